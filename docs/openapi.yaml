@@ -767,6 +767,7 @@ paths:
                   description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                 error: {type: string, description: The reason kept with a dead letter.}
                 delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                result: {$ref: '#/components/schemas/JobResult'}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 answer: {type: string, enum: [counts]}
       responses:
@@ -958,6 +959,7 @@ paths:
                             description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
                           error: {type: string, description: The reason kept with a dead letter.}
                           delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                          result: {$ref: '#/components/schemas/JobResult'}
                           consumerGroup: {$ref: '#/components/schemas/Name'}
                 requiredLeases: {type: array, items: {type: string}}
                 kv:
@@ -2748,6 +2750,7 @@ paths:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/consumerGroup'
         - {name: state, in: query, description: List only jobs in this state., schema: {$ref: '#/components/schemas/JobState'}}
+        - {name: partition, in: query, description: List only this partition. The counts stay those of the queue., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
         - $ref: '#/components/parameters/after'
       responses:
@@ -2762,6 +2765,7 @@ paths:
                   queue: {type: string}
                   consumerGroup: {type: [string, 'null']}
                   consumerGroups: {type: array, items: {type: string}, description: 'The groups of the queue, up to 1,000.'}
+                  hasPartitions: {type: boolean, description: Whether the queue has named partitions.}
                   counts:
                     type: object
                     required: [scheduled, ready, running, retrying, completed, dead, cancelled]
@@ -2835,6 +2839,8 @@ paths:
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'
         - {name: offset, in: query, description: The offset of the job., schema: {$ref: '#/components/schemas/JobOffset'}}
+        - {name: wait, in: query, description: 'Answer once the job is completed, dead or cancelled, or at the timeout. The job need not exist yet.', schema: {type: boolean, default: false}}
+        - $ref: '#/components/parameters/timeout'
       responses:
         '200':
           description: OK
@@ -2845,10 +2851,10 @@ paths:
   /api/v1/jobs/{queue}/{transactionId}/cancel:
     post:
       operationId: cancelJob
-      summary: Cancel a scheduled, ready or retrying job
+      summary: Cancel a job
       description: >-
-        A scheduled job is cancelled for all groups, and any other for one. A running, completed or dead job gets 409 with its state.
-        A seek back over a cancelled job that the group has passed delivers it again.
+        A scheduled job is cancelled for all groups, and any other for one. A completed or dead job gets 409 with its state,
+        and so does a running one without the field running. Without an offset, the other waiting jobs with this id in the partition are cancelled too.
       tags: [Jobs]
       x-access: read-write
       parameters:
@@ -2856,12 +2862,48 @@ paths:
         - $ref: '#/components/parameters/transactionIdInPath'
       requestBody:
         required: false
-        content: {application/json: {schema: {$ref: '#/components/schemas/JobChoice'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/JobCancel'}}}
       responses:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/JobChange'}}}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}/{transactionId}/progress:
+    post:
+      operationId: reportJobProgress
+      summary: Store the progress of a running job
+      description: It answers 409 with the code lease_lost if the lease has expired, or the job has ended or was cancelled. It does not renew the lease.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/transactionIdInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [leaseId, progress]
+              properties:
+                leaseId: {$ref: '#/components/schemas/Name'}
+                progress: {description: Any JSON up to 1 KiB. The dashboard draws a number from 0 to 100 as a bar.}
+                consumerGroup: {$ref: '#/components/schemas/Name'}
+                offset: {$ref: '#/components/schemas/JobOffset'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, stored]
+                properties:
+                  success: {type: boolean}
+                  stored: {type: boolean, description: false for a message of an ordered partition.}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/jobs/{queue}/{transactionId}/run:
@@ -3531,7 +3573,7 @@ paths:
       summary: Read messages from given offsets
       description: |
         A message that is damaged or cannot be decrypted gives 500.
-        If a queue has messages for `Default` from before and after a change of `leaseScope`, reads by offset see those of the current setting.
+        The offsets of `Default` continue across a queue's first change of `leaseScope`. After a further change, reads by offset see the messages of the current setting.
       tags: [Reads without a lease]
       x-access: read
       requestBody:
@@ -5565,6 +5607,7 @@ components:
           description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
         error: {type: string, description: The reason kept with a dead letter.}
         delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+        result: {$ref: '#/components/schemas/JobResult'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
     Next:
       type: object
@@ -5633,6 +5676,7 @@ components:
         profile: {type: string, enum: [none, jobs]}
         spread: {type: integer, minimum: 0, maximum: 4096}
         retryMode: {type: string, enum: [inOrder, later]}
+        jobHistory: {type: boolean}
         leaseScope: {type: string, enum: [partition, message]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
@@ -5700,11 +5744,12 @@ components:
     JobState:
       type: string
       enum: [scheduled, ready, running, retrying, completed, dead, cancelled]
-      description: completed includes jobs that a seek has skipped, and failed ones that have no dead letter.
+      description: completed includes skipped jobs, and cancelled includes failed ones that have no dead letter. Those have a reason.
     JobReason:
       type: [string, 'null']
       enum: [purged, expired, replayed, dropped, skipped, null]
       description: Why a job has ended that nobody completed or cancelled.
+    JobResult: {description: 'Any JSON up to 64 KiB, for a job that is completed. A larger one is dropped with a warning.'}
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:
@@ -5713,7 +5758,7 @@ components:
       properties:
         transactionId: {type: [string, 'null'], description: null if the message cannot be read.}
         state: {$ref: '#/components/schemas/JobState'}
-        attempts: {type: [integer, 'null'], description: Deliveries so far. null for a completed job.}
+        attempts: {type: [integer, 'null'], description: Deliveries so far. null for a completed job without a history.}
         lastError: {type: [string, 'null']}
         runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due.'}
         startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
@@ -5721,6 +5766,9 @@ components:
         failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
         reason: {$ref: '#/components/schemas/JobReason'}
+        endedAt: {$ref: '#/components/schemas/JobTime'}
+        durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
+        canCancel: {type: boolean, description: 'Whether a cancel would change it, with running if it runs.'}
         dlqId: {type: [string, 'null'], format: uuid}
         createdAt: {$ref: '#/components/schemas/JobTime'}
         partition: {type: string}
@@ -5733,9 +5781,25 @@ components:
         replayOf: {$ref: '#/components/schemas/ReplayOf'}
         traceId: {type: string, format: uuid}
         producerSub: {type: string}
-        queue: {type: string, description: 'This and the next two fields are absent in a listing.'}
+        queue: {type: string, description: 'This and the following fields are absent in a listing.'}
         consumerGroup: {type: [string, 'null']}
         groups: {type: array, items: {$ref: '#/components/schemas/JobInGroup'}}
+        history:
+          type: array
+          description: The last 20 ended attempts, oldest first.
+          items:
+            type: object
+            required: [startedAt, endedAt, outcome, error]
+            properties:
+              startedAt: {$ref: '#/components/schemas/JobTime'}
+              endedAt: {$ref: '#/components/schemas/JobTime'}
+              outcome: {type: string, enum: [completed, failed, postponed, expired, cancelled]}
+              error: {type: [string, 'null']}
+        result: {$ref: '#/components/schemas/JobResult'}
+        resultDropped: {type: boolean}
+        resultError: {type: string, description: Why the result cannot be decrypted.}
+        progress: {description: What the last attempt of an open or cancelled job has reported.}
+        progressError: {type: string, description: Why the progress cannot be decrypted.}
     JobInGroup:
       type: object
       required: [consumerGroup, state]
@@ -5750,11 +5814,22 @@ components:
         failedAt: {$ref: '#/components/schemas/JobTime'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
         reason: {$ref: '#/components/schemas/JobReason'}
+        endedAt: {$ref: '#/components/schemas/JobTime'}
+        durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
+        canCancel: {type: boolean, description: 'Whether a cancel would change it, with running if it runs.'}
         dlqId: {type: [string, 'null'], format: uuid}
     JobChoice:
       type: object
       additionalProperties: false
       properties:
+        consumerGroup: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name'}
+        offset: {$ref: '#/components/schemas/JobOffset'}
+    JobCancel:
+      type: object
+      additionalProperties: false
+      properties:
+        running: {type: boolean, description: Cancel it even if it runs. Its ack is then refused.}
         consumerGroup: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         offset: {$ref: '#/components/schemas/JobOffset'}

@@ -53,6 +53,7 @@ create table queen.queues (
     made_by_schedule boolean,                         -- a schedule's PUT created it, and it was never configured
     delays_since timestamptz,                         -- its first delayed push; from then on, pushes look for waiting timers
     lease_scope text,                                 -- partition or message
+    job_history boolean,
     primary key (id),
     unique (name)
 );
@@ -324,6 +325,7 @@ create table queen.log_jobs (
     copied_at timestamptz,                -- limits by age count from here
     blob bytea,                           -- a segment with this one message
     reason text,                          -- of a row at infinity that nobody has cancelled (README.md, "Jobs")
+    progress bytea,                       -- of its last attempt, stored like a payload
     primary key (group_id, partition_id, "offset"),
     check (num_nonnulls(created_at, copied_at, blob) = any (array[0, 3]))
 );
@@ -563,6 +565,26 @@ create index log_timers_due on log_timers (visible_at, updated_at, message_id);
 create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
+
+-- An ended attempt of a job (functions/job_history/README.md).
+create table queen.job_attempts (
+    group_id bigint not null,
+    "offset" bigint not null,
+    seq bigint not null default nextval('job_attempts_seq'),
+    started_at timestamptz,  -- NULL = it was acked without a lease
+    ended_at timestamptz not null,
+    attempts int not null,   -- this and the next are those of its row of log_jobs, before the ack
+    failures int not null,
+    hash bytea,              -- of job_attempt_hash_v1
+    outcome text not null,
+    error text,
+    payload bytea,           -- the result; empty = it was dropped
+    primary key (group_id, "offset", seq)
+);
+create index job_attempts_hash on job_attempts (hash) where hash is not null;
+
+-- Orders the attempts of a job.
+create sequence queen.job_attempts_seq;
 
 -- A scheduled job that was cancelled. Only the job routes read it.
 create table queen.cancelled_timers (

@@ -41,7 +41,7 @@ static const struct pg_statement vacuums[] = {
     VACUUM_OF(log_segments), VACUUM_OF(log_txns),           VACUUM_OF(log_old_txns),
     VACUUM_OF(log_dlq),      VACUUM_OF(log_timers),         VACUUM_OF(kv),
     VACUUM_OF(outbox),       VACUUM_OF(ephemeral_messages), VACUUM_OF(message_traces),
-    VACUUM_OF(stream_state), VACUUM_OF(schedules),
+    VACUUM_OF(stream_state), VACUUM_OF(schedules),          VACUUM_OF(job_attempts),
 };
 
 PG_STATEMENT(due_statement, "reclaim_due", "select queen.storage_vacuum_due_v1($1)", PG_TEXT_ARRAY);

@@ -134,6 +134,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/jobs/:/:", ACCESS_READ, WORK_GLANCE, job_handle_get, BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/cancel", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_cancel,
      BY_QUEUE},
+    {"POST", "api/v1/jobs/:/:/progress", ACCESS_READ_WRITE, WORK_KEYS, job_handle_progress,
+     BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run, BY_QUEUE},
     {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, BY_QUEUE},
     {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names, BY_TENANT},

@@ -142,10 +142,11 @@ export const byQueue = {
     'POST api/v1/schedules/:/*/resume': (w) => [[`${V1}/schedules/${w.queue}/s/resume`, (r) => !r.paused && r.queue === w.queue]],
     'POST api/v1/schedules/:/*/run': (w) => [[`${V1}/schedules/${w.queue}/s/run`, 'queued', { transactionId: 'run' }]],
     'GET api/v1/jobs/:': (w) => [[`${V1}/jobs/${w.queue}?consumerGroup=g`, w.letterId]],
-    'GET api/v1/jobs/:/:': (w) => [[`${V1}/jobs/${w.queue}/held?consumerGroup=g`, w.mark]],
+    'GET api/v1/jobs/:/:': (w) => ['', '&wait=true&timeout=1'].map((more) => [`${V1}/jobs/${w.queue}/held?consumerGroup=g${more}`, w.mark]),
     'POST api/v1/jobs/:': (w) => [['cancel', 'scheduled'], ['run', 'dead']]
         .map(([action, state]) => [`${V1}/jobs/${w.queue}`, (r) => r.count === 1, { action, state }]),
     'POST api/v1/jobs/:/:/cancel': (w) => [[`${V1}/jobs/${w.queue}/${w.mark}/cancel`, (r) => r.changed, {}]],
+    'POST api/v1/jobs/:/:/progress': (w) => [[`${V1}/jobs/${w.queue}/held/progress`, (r) => r.success, { leaseId: w.leaseId, progress: 1 }]],
     'POST api/v1/jobs/:/:/run': (w) => [[`${V1}/jobs/${w.queue}/dead/run`, (r) => r.changed, { consumerGroup: 'g' }]],
     'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],
     'POST api/v1/fetch/offsets': (w) => [[`${V1}/fetch/offsets`, '"offset":0', { entries: [{ queue: w.queue, partition: w.mark, timestamp: 0 }] }]],

@@ -1,4 +1,4 @@
--- Many waiting retries or due timers cost other work nothing, and too large a cancel changes nothing.
+-- Many waiting retries, finished jobs or due timers cost other work nothing, and too large a cancel changes nothing.
 \ir helpers.psql
 select no_plan();
 
@@ -29,7 +29,7 @@ begin
     return case when v_right then v_after - v_before end;
 end $$;
 create function pg_temp.is_flat(p_what text, p_sql text) returns text language sql as $$
-    select cmp_ok(pg_temp.reads(p_sql, 'many'), '<=', pg_temp.reads(p_sql, 'few') + 30, p_what || ' reads as much with four times the retries') $$;
+    select cmp_ok(pg_temp.reads(p_sql, 'many'), '<=', pg_temp.reads(p_sql, 'few') + 30, p_what || ' reads as much with four times the jobs') $$;
 
 select pg_temp.fill('few', 1000), pg_temp.fill('many', 4000) \g /dev/null
 vacuum queen.log_jobs;
@@ -46,6 +46,17 @@ delete from queen.log_jobs where "offset" < 5;
 select ok(pg_temp.fits('many', 5) and not pg_temp.fits('many', 6), 'a later one counts again');
 select queen.group_seek_v2('g', 'many', null, false, '2000-01-01') \g /dev/null
 select ok(not pg_temp.fits('many', 1), 'so does a push after a seek back');
+
+create function pg_temp.finish_jobs(p_queue text, p_count int) returns void language sql as $$
+    select pg_temp.configure(p_queue, '{"profile": "jobs", "dedupWindowSeconds": 0}');
+    select pg_temp.add(p_queue, n, 1) from generate_series(0, p_count - 1) as n;
+    select pg_temp.pop(p_queue, p_queue, p_count, p_count);
+    select queen.job_ack_v1(j.partition_id, 'g', p_queue, array_agg(j."offset"), array_agg(j.hash), array_agg('completed'::text), null, null)
+    from queen.jobs_leased_v1(p_queue) as j group by j.partition_id $$;
+select pg_temp.finish_jobs('few done', 120), pg_temp.finish_jobs('many done', 480) \g /dev/null
+vacuum queen.log_jobs, queen.log_partitions;
+select pg_temp.is_flat('the look-up of the oldest finished job', $$select history ~ 'completed'
+    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
 
 select pg_temp.configure('unread', '{"profile": "jobs"}'), pg_temp.add('unread', 0, 1) \g /dev/null
 update queen.log_partitions set last_offset = 101199 where queue_id = pg_temp.queue('unread');

@@ -3,6 +3,7 @@
 
 #include "log/job_id.h"
 #include "wire/json_field.h"
+#include "worker/ack/ack_result.h"
 
 enum {
     ACK_MAX_ITEMS = 100000, /* bounds the memory of one request */
@@ -56,7 +57,7 @@ bool ack_lease_is_plausible(struct slice lease)
 }
 
 struct ack_fields {
-    struct json_value transaction_id, partition_id, status, lease_id, reason, delay;
+    struct json_value transaction_id, partition_id, status, lease_id, reason, delay, result;
 };
 
 /* One partition may be spelled in two ways. */
@@ -127,6 +128,7 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
                                         {"leaseId", &f.lease_id},
                                         {"error", &f.reason},
                                         {"delaySeconds", &f.delay},
+                                        {"result", &f.result},
                                         {"consumerGroup", NULL},
                                         {"answer", NULL}};
     /* Only a single ack has the last two beside the other fields. */
@@ -153,7 +155,9 @@ static bool ack_parse_item(struct ack_request *ack, struct table *table, struct 
     item->hash = txn_hash_of(item->transaction_id);
     item->status = ack_status_of(f.status, status);
     ack_delay_read(f.delay, arena, item);
+    ack_result_read(ack->w, f.result, key.jobs, arena, item);
     item->group = ack_group_get(ack, table, &key);
+    item->group->has_results |= item->result.p != NULL;
     item->group->all_completed &= item->status == ACK_COMPLETED;
     item->group->count++;
     return true;

@@ -1,6 +1,7 @@
 /* Only SQL knows which nack comes first in the partition, so it gets the text of each. */
 #include "worker/ack/ack_errors.h"
 
+#include "wire/base64.h"
 #include "wire/json_write.h"
 
 /* SQL keeps 500 characters, and each has at most four bytes. */
@@ -39,11 +40,28 @@ static void ack_delays_write(struct buf *json, struct ack_item *const *items, si
     buf_putc(json, '}');
 }
 
+static void ack_results_write(struct buf *json, struct ack_item *const *items, size_t count)
+{
+    size_t written = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (items[i]->result.p == NULL)
+            continue;
+        buf_put_slice(json, slice_of(written++ > 0 ? "," : ",\"results\":{"));
+        ack_key_write(json, items[i]);
+        buf_putc(json, '"');
+        base64_encode(items[i]->result, json);
+        buf_putc(json, '"');
+    }
+    if (written > 0)
+        buf_putc(json, '}');
+}
+
 void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
 {
     bool first = true;
     buf_putc(json, '{');
     ack_delays_write(json, items, count);
+    ack_results_write(json, items, count);
     for (size_t i = 0; i < count; i++) {
         const struct ack_item *item = items[i];
         if (item->status == ACK_COMPLETED || item->reason.n == 0)

@@ -41,7 +41,7 @@ void ack_group_start(struct ack_group *g)
     size_t distinct = 0;
     if (g->jobs) { /* their ids name their rows, so the registry is not asked */
         g->by_hash = g->whole = true;
-        if (!g->all_completed || !g->lease_is_minted || !w->settings.ack_fusion ||
+        if (!g->all_completed || g->has_results || !g->lease_is_minted || !w->settings.ack_fusion ||
             !ack_pipe_send(g))
             ack_job_start(g);
         return;

@@ -21,6 +21,7 @@ struct ack_item {
     enum ack_status status;
     struct slice reason;     /* why it failed; empty = none */
     int64_t delay_ms;        /* until it is delivered again; -1 = the queue decides */
+    struct slice result;     /* of a job, as stored; p NULL = none, empty = dropped */
     struct ack_group *group; /* NULL in a transaction */
     /* The answer. */
     bool success, lease_released, dlq, noop;
@@ -37,6 +38,7 @@ struct ack_group {
     bool partition_is_uuid, lease_is_minted; /* else the id above says nothing */
     bool jobs;
     bool all_completed;
+    bool has_results;
     struct ack_item **items;
     size_t count;
     uint64_t queue; /* hash, for the wake-up after a release; 0 = not known */

@@ -181,6 +181,11 @@ struct slice payload_seal(struct worker *w, struct arena *arena, struct slice qu
                                                  : json;
 }
 
+struct slice payload_seal_any(struct worker *w, struct arena *arena, struct slice json)
+{
+    return worker_has_key(w) ? payload_pack(w, arena, true, json, &(struct attributes){0}) : json;
+}
+
 struct slice payload_copy(struct worker *w, struct arena *arena, struct slice queue,
                           const struct payload *payload)
 {

@@ -21,6 +21,9 @@ MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct j
 struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
                           struct slice json, const struct attributes *attributes);
 
+/* The same if the queue is not known, so a host with a key always encrypts. */
+struct slice payload_seal_any(struct worker *w, struct arena *arena, struct slice json);
+
 /* payload_copy() for stored bytes that are replayed to a queue. `replay_of` is added to the
  * attributes, unless they already name an original. */
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,

@@ -12,19 +12,21 @@
 #include "worker/jobs/job_row.h"
 
 PG_STATEMENT(act_statement, "job_act",
-             "select changed, fired, state, ordered from queen.job_act_v1($3, $1, $2, $4, $5, $6)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8);
+             "select changed, fired, state, ordered"
+             " from queen.job_act_v1($3, $1, $2, $4, $5, $6, $7)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL);
 enum { ACT_CHANGED, ACT_FIRED, ACT_STATE, ACT_ORDERED };
 
 PG_STATEMENT(copies_statement, "job_copies_cancel",
              "select changed, scan_id, scan_from, scan_below"
-             " from queen.job_copies_cancel_v1($1, nullif($2, ''), $3, $4, nullif($5, -1))",
-             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8);
+             " from queen.job_copies_cancel_v1($1, nullif($2, ''), $3, $4, nullif($5, -1), $6)",
+             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_BOOL);
 enum { COPIES_CHANGED, COPIES_SCAN_ID, COPIES_SCAN_FROM, COPIES_SCAN_BELOW };
 
 struct job_action {
     struct job_find find;
     bool cancel; /* else run */
+    bool running; /* cancel it even then */
     /* The job's place. */
     struct slice source;
     struct uuid id;
@@ -92,6 +94,7 @@ static void copies_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
     pg_param_text(params, action->partition);
     pg_param_int8(params, action->copy_found);
+    pg_param_bool(params, action->running);
 }
 
 static int copies_render(struct admin_call *admin, const PGresult *r, struct buf *body);
@@ -154,6 +157,8 @@ static int act_render(struct admin_call *admin, const PGresult *r, struct buf *b
         audit_done(admin->audit, changed);
         return action_answer(action, state, changed, body);
     }
+    if (action->running && pg_get_bool(r, 0, ACT_ORDERED))
+        request_warn(admin->r, "running was ignored: it applies only to jobs without a partition");
     if (!stale && ready && pg_get_bool(r, 0, ACT_ORDERED))
         return action_refuse(state, "job_is_ordered",
                              ", but the group reads its partition in order and cannot skip it. "
@@ -180,6 +185,7 @@ static void act_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, action->source);
     pg_param_uuid(params, &action->id);
     pg_param_int8(params, action->number);
+    pg_param_bool(params, action->running);
 }
 
 static int action_found(struct job_find *find, const PGresult *r, struct buf *body)
@@ -213,7 +219,10 @@ static void action_start(const struct route_call *c, bool cancel)
     struct job_action *action = arena_zarray(request_arena(c->r), 1, sizeof *action);
     action->cancel = cancel;
     action->find.found = action_found;
-    if (!job_find_init(&action->find, c))
+    struct json_value running;
+    const struct json_field field = {"running", &running};
+    if (!job_find_init(&action->find, c, &field, cancel) ||
+        (cancel && !job_call_read_bool(&action->find.call, field, &action->running)))
         return;
     if (cancel)
         job_call_resolve(&action->find.call.admin);

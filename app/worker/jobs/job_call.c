@@ -105,6 +105,16 @@ bool job_call_read_int(struct job_call *call, struct json_field field, int64_t *
     return false;
 }
 
+bool job_call_read_bool(struct job_call *call, struct json_field field, bool *out)
+{
+    struct err err;
+    if (uri_param_bool(input_current()->query, field.name, out, &err) &&
+        json_field_bool(*field.out, field.name, out, &err))
+        return true;
+    request_answer_error(call->admin.r, 400, "%s", err.text);
+    return false;
+}
+
 void job_call_write_error(struct buf *body, const char *code, const char *fmt, ...)
 {
     char text[JOB_ERROR_BYTES];

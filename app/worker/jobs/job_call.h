@@ -33,6 +33,7 @@ MUST_CHECK bool job_call_init(struct job_call *call, const struct route_call *c,
 MUST_CHECK bool job_call_read_text(struct job_call *call, struct json_field field,
                                    struct slice *out);
 MUST_CHECK bool job_call_read_int(struct job_call *call, struct json_field field, int64_t *out);
+MUST_CHECK bool job_call_read_bool(struct job_call *call, struct json_field field, bool *out);
 
 /* Finds the queue and the group, and calls resolved() unless it refuses the request. It may be
  * called again if what was found has changed. */

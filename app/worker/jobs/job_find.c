@@ -1,13 +1,10 @@
-/* The look-up of one job, and GET /api/v1/jobs/:queue/:transactionId. */
+/* The look-up of one job. */
 #include "worker/jobs/job_find.h"
 
-#include "worker/jobs/job_row.h"
-#include "worker/jobs/jobs.h"
-
 PG_STATEMENT(get_statement, "job_get",
-             "select " JOB_ROW_SQL ", groups from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8)",
+             "select " JOB_ROW_SQL ", groups, history, result, progress"
+             " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8)",
              PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID);
-enum { GET_GROUPS = JOB_COLUMNS };
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);
 
@@ -18,14 +15,12 @@ static int find_refuse(const char *hint, struct buf *body)
     return 404;
 }
 
-static void get_build(struct pg_job *job, struct pg_params *params)
+void job_find_bind(const struct job_find *find, struct pg_params *params)
 {
-    const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
     struct err err;
     struct txn_hash hash = txn_hash_of(find->transaction_id);
     bool may_be_key = name_check("timerKey", find->transaction_id, &err) == 0;
     int64_t offset = find->scan_hit ? find->scan.below : find->offset;
-    job_call_bind(&find->call, params);
     pg_param_bytea(params, find->transaction_id);
     pg_param_text(params, may_be_key ? find->transaction_id : SLICE_LITERAL(""));
     pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
@@ -34,8 +29,15 @@ static void get_build(struct pg_job *job, struct pg_params *params)
         pg_param_int8(params, offset);
     else
         pg_param_null(params);
-    if (find->scan_hit)
-        pg_param_uuid(params, &find->scan.partition);
+}
+
+static void get_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
+    job_call_bind(&find->call, params);
+    job_find_bind(find, params);
+    if (find->scan_hit || find->cancelled != NULL)
+        pg_param_uuid(params, find->scan_hit ? &find->scan.partition : find->cancelled);
     else
         pg_param_null(params);
 }
@@ -43,6 +45,8 @@ static void get_build(struct pg_job *job, struct pg_params *params)
 static int find_scanned(struct job_call *call, bool found, struct buf *body)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
+    if (!found && find->missing != NULL && find->missing(find))
+        return 0;
     if (!found)
         return find_refuse(job_scan_gave_up(&find->scan)
                                ? " among the newer jobs; give the offset of an older one"
@@ -81,15 +85,18 @@ static int find_start(struct job_call *call, struct buf *body)
     return 0;
 }
 
-bool job_find_init(struct job_find *find, const struct route_call *c)
+bool job_find_init(struct job_find *find, const struct route_call *c, const struct json_field *own,
+                   size_t count)
 {
     static const int64_t absent = INT64_MIN, largest = INT64_C(1) << 47;
     struct json_value partition, offset;
-    const struct json_field fields[] = {{"partition", &partition}, {"offset", &offset}};
+    struct json_field fields[4] = {{"partition", &partition}, {"offset", &offset}};
+    for (size_t i = 0; i < count; i++)
+        fields[2 + i] = own[i];
     find->call.resolved = find_start;
     find->transaction_id = c->names[1];
     find->offset = absent;
-    if (!job_call_init(&find->call, c, fields, sizeof fields / sizeof *fields) ||
+    if (!job_call_init(&find->call, c, fields, 2 + count) ||
         !job_call_read_text(&find->call, fields[0], &find->partition) ||
         !job_call_read_int(&find->call, fields[1], &find->offset))
         return false;
@@ -97,25 +104,4 @@ bool job_find_init(struct job_find *find, const struct route_call *c)
         return true;
     request_answer_error(c->r, 400, "offset must be from 0 to %lld", (long long)largest);
     return false;
-}
-
-static int job_show(struct job_find *find, const PGresult *r, struct buf *body)
-{
-    struct segment_iter segment = {0};
-    buf_putc(body, '{');
-    job_call_write_names(&find->call, body);
-    buf_putc(body, ',');
-    job_row_write(find->call.admin.w, r, 0, &segment, body);
-    BUF_PUT_LITERAL(body, ",\"groups\":");
-    buf_put_slice(body, pg_get_bytes(r, 0, GET_GROUPS));
-    buf_putc(body, '}');
-    return 200;
-}
-
-void job_handle_get(const struct route_call *c)
-{
-    struct job_find *find = arena_zarray(request_arena(c->r), 1, sizeof *find);
-    find->found = job_show;
-    if (job_find_init(find, c))
-        job_call_resolve(&find->call.admin);
 }

@@ -13,11 +13,13 @@ enum {
 };
 
 PG_STATEMENT(counts_statement, "job_counts",
-             "select row_to_json(c)::text from queen.job_counts_v1($1, $2) as c", PG_UUID, PG_TEXT);
+             "select row_to_json(c)::text, queen.job_queue_has_partitions_v1($1)"
+             " from queen.job_counts_v1($1, $2) as c",
+             PG_UUID, PG_TEXT);
 
 PG_STATEMENT(page_statement, "job_page",
-             "select " JOB_ROW_SQL ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7)",
-             PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4);
+             "select " JOB_ROW_SQL ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8)",
+             PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4, PG_TEXT);
 enum { PAGE_STATE = JOB_COLUMNS };
 
 /* In the order of a listing without a state. */
@@ -29,11 +31,13 @@ struct job_list {
     struct job_call call;
     size_t state, state_count; /* a range of `states` */
     int64_t limit;
+    struct slice partition; /* empty = any */
     /* The place at which the page before has ended; source is empty for the first page. */
     struct slice source;
     struct uuid id;
     int64_t number;
     struct slice counts; /* JSON */
+    bool has_partitions;
 };
 
 static size_t state_index(struct slice name)
@@ -97,6 +101,7 @@ static void page_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     }
     pg_param_int4(params, (int32_t)list->limit);
+    pg_param_text(params, list->partition);
 }
 
 static int page_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -108,6 +113,8 @@ static int page_render(struct admin_call *admin, const PGresult *r, struct buf *
     job_call_write_names(&list->call, body);
     BUF_PUT_LITERAL(body, ",\"consumerGroups\":");
     buf_put_slice(body, list->call.groups);
+    BUF_PUT_LITERAL(body, ",\"hasPartitions\":");
+    json_write_bool(body, list->has_partitions);
     BUF_PUT_LITERAL(body, ",\"counts\":");
     buf_put_slice(body, list->counts);
     BUF_PUT_LITERAL(body, ",\"jobs\":[");
@@ -137,6 +144,7 @@ static int counts_render(struct admin_call *admin, const PGresult *r, struct buf
     struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
     (void)body;
     list->counts = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 0));
+    list->has_partitions = pg_get_bool(r, 0, 1);
     admin_call_next(admin, &page_statement, page_build, page_render);
     return 0;
 }
@@ -153,13 +161,15 @@ void jobs_handle_list(const struct route_call *c)
 {
     struct job_list *list = arena_zarray(request_arena(c->r), 1, sizeof *list);
     struct json_value unused;
-    const struct json_field fields[] = {{"state", &unused}, {"after", &unused}, {"limit", &unused}};
+    const struct json_field fields[] = {
+        {"state", &unused}, {"after", &unused}, {"limit", &unused}, {"partition", &unused}};
     struct slice state, after;
     list->call.resolved = list_resolved;
     list->limit = LIST_DEFAULT_LIMIT;
     if (!job_call_init(&list->call, c, fields, sizeof fields / sizeof *fields) ||
         !job_call_read_text(&list->call, fields[0], &state) ||
         !job_call_read_text(&list->call, fields[1], &after) ||
+        !job_call_read_text(&list->call, fields[3], &list->partition) ||
         !job_call_read_int(&list->call, fields[2], &list->limit))
         return;
     list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);

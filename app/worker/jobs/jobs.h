@@ -8,6 +8,7 @@ void jobs_handle_list(const struct route_call *c);
 void jobs_handle_bulk(const struct route_call *c);
 void job_handle_get(const struct route_call *c);
 void job_handle_cancel(const struct route_call *c);
+void job_handle_progress(const struct route_call *c);
 void job_handle_run(const struct route_call *c);
 
 #endif

@@ -1,7 +1,9 @@
 /* The body of a transaction: operations, riders, leases (contract 1, section 5). */
 #include "worker/transaction/transaction.h"
 
+#include "log/job_id.h"
 #include "wire/json_field.h"
+#include "worker/ack/ack_result.h"
 #include "worker/core/payload.h"
 #include "worker/kv/kv_condition.h"
 #include "worker/push/push_binary.h"
@@ -188,13 +190,14 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     struct transaction *t = p->t;
     struct ack_item *ack = &t->acks[t->ack_count++];
     struct txn_entry *entry = &t->entries[t->entry_count];
-    struct json_value transaction_id, partition_id, status, group, lease_id, reason, delay;
+    struct json_value transaction_id, partition_id, status, group, lease_id, reason, delay, result;
     const struct json_field fields[] = {{"transactionId", &transaction_id},
                                         {"partitionId", &partition_id},
                                         {"status", &status},
                                         {"consumerGroup", &group},
                                         {"leaseId", &lease_id},
                                         {"error", &reason},
+                                        {"result", &result},
                                         {"delaySeconds", &delay},
                                         {"type", NULL}};
     struct slice partition = {0}, status_text = {0}, lease = SLICE_LITERAL("");
@@ -223,6 +226,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
         hopeless(t, t->entry_count++, ACK_UNRESOLVABLE);
         return true;
     }
+    ack_result_read(t->w, result, job_id_offset(&key.partition_id) >= 0, p->arena, ack);
     struct txn_cursor *c = cursor_get(p, &key);
     /* One cursor has one lease: a second id of the same cursor is stale for certain. */
     if (!ack_lease_is_plausible(lease) ||

@@ -31,6 +31,8 @@ as $$
                 format('option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
             when sent.key = 'leaseScope' and (p_stored ->> 'spread')::int > 0 then
                 'option leaseScope has no effect until spread is 0'
+            when sent.key = 'jobHistory' and queen.spread_in_effect_v1((p_stored ->> 'spread')::int, p_stored ->> 'leaseScope') >= 0 then
+                'option jobHistory applies only to jobs without a partition, which need profile jobs or leaseScope message'
             when spec.is_unused then
                 concat_ws('; ', format('option %s is stored but has no effect', sent.key), spec.instead)
             when p_stored -> spec.needs_option = 'false' then

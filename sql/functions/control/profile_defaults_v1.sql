@@ -10,5 +10,5 @@ as $$
         "profile": "jobs", "retry_mode": "later", "retry_backoff": 10, "retry_delay_max": 3600000,
         "enforce": ["retryDelay", "maxSize", "priority"], "max_deliveries": 3,
         "retention_enabled": true, "completed_retention_seconds": 604800}'::jsonb
-        || case when p_spreads then '{"spread": 1024}' else '{"spread": 0, "lease_scope": "message"}' end::jsonb else '{}' end;
+        || case when p_spreads then '{"spread": 1024}' else '{"spread": 0, "lease_scope": "message", "job_history": true}' end::jsonb else '{}' end;
 $$;

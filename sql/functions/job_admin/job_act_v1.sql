@@ -5,13 +5,14 @@
 --             ordered  it is in a partition that the group reads in order
 -- Tables, Locks: those of job_change_v1
 create or replace function queen.job_act_v1(p_action text, p_queue_id uuid, p_group text, p_source text, p_id uuid, p_number bigint,
+                                            p_running boolean default false,
                                             out changed bigint, out fired bigint, out state text, out ordered boolean)
 language plpgsql
 as $$
 begin
     select 0, 0 into changed, fired;
     if p_source in ('timer', 'log') then
-        select c.* into changed, fired from queen.job_change_v1(p_action, p_queue_id, p_group, null, p_source, array[p_id], array[p_number]) as c;
+        select c.* into changed, fired from queen.job_change_v1(p_action, p_queue_id, p_group, null, p_source, array[p_id], array[p_number], p_running) as c;
     else
         perform queen.await_standby_v1();
     end if;

@@ -1,7 +1,7 @@
 -- job_change_v1: cancels or runs the jobs at some places. A dead job is run by dlq_retry_step_v1 instead.
 --
 -- Parameters: p_action  cancel or run; p_group  NULL = the queue has none
---             p_state   as of job_cancel_v1; p_source, p_ids, p_numbers  the places, with the source timer or log
+--             p_state, p_running  as of job_cancel_v1; p_source, p_ids, p_numbers  the places, with the source timer or log
 -- Returns:    changed, fired  as of job_timers_change_v1. changed is NULL if the queue's groups are no longer what the
 --             caller saw, and nothing was done.
 -- Raises:     as jobs_early_check_v1
@@ -10,7 +10,8 @@
 -- Locks, in order: those of job_timers_change_v1; or the queue FOR UPDATE if it has no group, those of log_group_register_v1
 --             and log_cursors_ensure_v1, the cursors FOR UPDATE ascending, log_jobs ascending by key
 create or replace function queen.job_change_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_source text,
-                                               p_ids uuid[], p_numbers bigint[], out changed bigint, out fired bigint)
+                                               p_ids uuid[], p_numbers bigint[], p_running boolean default false,
+                                               out changed bigint, out fired bigint)
 language plpgsql
 set jit = off
 as $$
@@ -46,7 +47,7 @@ begin
     changed := 0;
     for v_partition in select u.id, array_agg(u.off) as offsets from unnest(p_ids, p_numbers) as u (id, off) group by u.id order by u.id loop
         changed := changed + case when p_action = 'run' then queen.job_run_v1(v_group, v_partition.id, v_partition.offsets)
-                                  else queen.job_cancel_v1(v_group, v_partition.id, v_partition.offsets, p_state) end;
+                                  else queen.job_cancel_v1(v_group, v_partition.id, v_partition.offsets, p_state, p_running) end;
     end loop;
 end
 $$;

@@ -1,11 +1,12 @@
 -- job_copies_cancel_v1: cancels the waiting jobs that have a transaction id, which can repeat beyond the dedup window.
 --
--- Parameters: p_group  NULL = all; p_partition  as clients name it
+-- Parameters: p_group  NULL = all; p_partition  as clients name it; p_running  as of job_cancel_v1
 --             p_found  an offset at which the worker has found the id among the jobs whose hashes are purged; NULL = it has not searched
 -- Returns:    changed  as of job_change_v1
 --             scan_id, scan_from, scan_below  those jobs, if some of them may wait and the worker has not searched
 -- Tables, Locks: those of job_change_v1
 create or replace function queen.job_copies_cancel_v1(p_queue_id uuid, p_group text, p_hash bytea, p_partition text, p_found bigint,
+                                                      p_running boolean,
                                                       out changed bigint, out scan_id uuid, out scan_from bigint, out scan_below bigint)
 language plpgsql
 set enable_seqscan = off
@@ -47,12 +48,13 @@ begin
               union
               select j.partition_id, j."offset" from queen.jobs_returned_v1(v_group.id, p_hash) as j
               where j.partition_id in (select queen.partitions_named_v1(p_queue_id, p_partition))
-              union -- an expired first delivery
-              select c_jobs, j."offset" from queen.jobs_open_v1(v_group.id, c_jobs, (v_at.cursor).jobs_floor, now()) as j
+              union -- a first delivery
+              select c_jobs, j."offset" from queen.jobs_open_v1(v_group.id, c_jobs, (v_at.cursor).jobs_floor,
+                                                                case when p_running then 'infinity' else now() end) as j
               where j.hash = p_hash) as u (id, off)
         where not exists (select from queen.job_row_v1(v_group.id, u.id, u.off) as j where j.due_at = 'infinity');
         if v_places.ids is not null then
-            changed := changed + (queen.job_change_v1('cancel', p_queue_id, v_name, null, 'log', v_places.ids, v_places.offsets)).changed;
+            changed := changed + (queen.job_change_v1('cancel', p_queue_id, v_name, null, 'log', v_places.ids, v_places.offsets, p_running)).changed;
         end if;
         scan_from := least(scan_from, v_at.committed + 1, (
             select j."offset" from queen.log_jobs j

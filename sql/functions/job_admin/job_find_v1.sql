@@ -7,7 +7,7 @@
 --             segments of the partition `id` below the offset `number`, whose hashes are purged.
 -- Algorithm:  a waiting timer comes first, then an open row, then the newest message. The search goes back in rounds of
 --             growing age, so that a recent job in one partition does not cost the history of another.
--- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq, those of job_search_v1 and job_status_v1 (read)
+-- Tables:     log_timers, cancelled_timers, log_jobs, job_attempts, log_partitions, log_catalog, log_dlq, those of job_search_v1 and job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
                                              p_offset bigint, out source text, out id uuid, out number bigint)
@@ -57,6 +57,18 @@ begin
     select t.message_id, t.cancelled_at into v_cancelled from queen.cancelled_timers t
     where p_offset is null and t.hash = p_hash and (t.queue_id = p_group.queue_id and p_partition in ('', t.partition)) is true
     order by t.cancelled_at desc limit 1;
+    -- An entry of the history spares the search through finished jobs. A later job with that id is near the cursor or ahead of it.
+    select 'log', c_jobs, coalesce(queen.job_search_v1(c_jobs, p_hash, greatest(h.off, p.committed - 100), p.last),
+                                   queen.job_search_v1(c_jobs, p_hash, h.off, h.off))
+    into source, id, number
+    from (select max(a."offset" + 0) as off from queen.job_attempts a
+          where a.hash = queen.job_attempt_hash_v1(p_hash) and (a.group_id = p_group.id) is true) as h,
+         queen.job_position_v1(p_group, c_jobs, c_now) as p
+    where h.off >= p.first and p_offset is null and p_partition in ('', 'Default') and v_cancelled.cancelled_at is null;
+    if number is not null then
+        return;
+    end if;
+
     foreach v_since in array c_rounds || '-infinity'::timestamptz loop
         v_since := greatest(v_since, v_cancelled.cancelled_at);
         select 'log', w.id, s.off into source, id, number

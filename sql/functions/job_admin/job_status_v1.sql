@@ -2,7 +2,7 @@
 --
 -- Parameters: p_group  of job_group_v1
 --             p_source, p_id, p_number  the job's place (README.md)
--- Returns:    state  NULL = the job is gone. attempts: NULL for a completed job, of which nothing is kept.
+-- Returns:    state  NULL = the job is gone. attempts: NULL for a completed job.
 --             partition_id, "offset"  NULL unless it has reached the log
 --             reason  of a job that has ended although nobody completed or cancelled it
 -- Tables:     log_timers, cancelled_timers, log_jobs, log_dlq, those of job_position_v1 (read)
@@ -11,7 +11,8 @@ create or replace function queen.job_status_v1(p_group queen.log_groups, p_sourc
                                                out state text, out attempts int, out last_error text, out run_at timestamptz,
                                                out started_at timestamptz, out lease_expires_at timestamptz, out failed_at timestamptz,
                                                out cancelled_at timestamptz, out letter_id uuid, out partition text,
-                                               out partition_id uuid, out "offset" bigint, out reason text)
+                                               out partition_id uuid, out "offset" bigint, out reason text,
+                                               out can_cancel boolean)
 language plpgsql stable
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -25,9 +26,11 @@ declare
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
 begin
+    can_cancel := false;
     if p_source in ('timer', 'cancelled') then
         select 'scheduled', 0, t.last_error, t.visible_at, t.partition into state, attempts, last_error, run_at, partition
         from queen.job_timer_v1(p_group.queue_id, p_id, p_number) as t;
+        can_cancel := found;
         if not found then
             select 'cancelled', 0, t.cancelled_at, t.partition into state, attempts, cancelled_at, partition
             from queen.cancelled_timers t where t.queue_id = p_group.queue_id and t.message_id = p_id;
@@ -78,5 +81,7 @@ begin
         reason := nullif(queen.search_group_state_v1(p_number, v_at.committed, v_cursor, p_now, false, (
             select h.created_at < queen.group_start_time_v1(p_group.id) from queen.log_head_v1(p_id, p_number) as h)), 'completed');
     end if;
+    can_cancel := (state in ('ready', 'retrying') and v_job.due_at is not null)
+                  or (state in ('ready', 'running') and queen.job_cursor_is_v1(p_id, p_group.consumer_group));
 end
 $$;

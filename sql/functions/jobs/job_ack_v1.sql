@@ -1,17 +1,17 @@
 -- job_ack_v1: the authoritative ack of rows: each item names one, and affects no other.
 --
 -- Parameters: p_partition_id, p_group  the cursor; p_worker  the lease id; '' = none
---             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms  aligned; the last two may be NULL
+--             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results  aligned; the last three may be NULL
 -- Returns:    a row for each item. outcome: of job_outcome_v1, or for a message without a row:
 --             noop (it is completed again), dead (it has a dead letter), stale (any other nack), unknown (there is no such cursor).
 --             queue: its name, if waiting polls should look again
 -- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over completed.
--- Tables:     log_jobs (update, delete), log_failures (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1
---             and job_late_ack_v1
+-- Tables:     log_jobs (update, delete), log_failures (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1,
+--             job_late_ack_v1 and job_attempt_add_v1
 -- Locks, in order: the cursor FOR UPDATE, unless only delivered jobs are completed; log_jobs FOR UPDATE ascending by offset;
 --             those of job_renew_acked_v1
 create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[], p_hashes bytea[],
-                                            p_statuses text[], p_errors text[], p_delays_ms bigint[])
+                                            p_statuses text[], p_errors text[], p_delays_ms bigint[], p_results bytea[] default null)
 returns table (ordinal int, outcome text, queue text)
 language plpgsql
 set enable_seqscan = off
@@ -34,7 +34,7 @@ declare
     v_renews text[];
     v_listed bigint[];
 begin
-    if not c_settles and p_worker <> '' then
+    if not c_settles and p_worker <> '' and array_remove(coalesce(p_results, '{}'), null) = '{}' then
         select c.queue into queue
         from queen.job_complete_v1(array_fill(1, array[c_count]), array_fill(p_partition_id, array[c_count]), array_fill(p_group, array[c_count]),
                                    array_fill(p_worker, array[c_count]), array_fill(coalesce(queen.scope_v1(), ''), array[c_count]),
@@ -72,7 +72,7 @@ begin
     v_now := clock_timestamp();
 
     with items as materialized (
-        select u.*, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
+        select u.*, j.job, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
                case when (j.job).due_at is not null and (j.job).reason is null
                         then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
                     when u.off = any (v_listed) then case when u.status = 'completed' then u.status else 'ignored' end
@@ -81,7 +81,7 @@ begin
                     when u.status = 'completed' then 'noop'
                     when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off) then 'dead'
                     else 'stale' end as outcome
-        from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms) with ordinality as u (off, hash, status, error, delay_ms, ord)
+        from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results) with ordinality as u (off, hash, status, error, delay_ms, result, ord)
         left join lateral (select x as job, x.ctid as place from queen.log_jobs x
                            where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.off
                            limit 1) as j on true
@@ -105,7 +105,11 @@ begin
     select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
            array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews)
     into v_outcomes, v_renews
-    from decided d;
+    from decided d
+    where case when d.wins and d.outcome <> 'dying' and (v_queue.job_history or d.result is not null)
+               then queen.job_attempt_add_v1(v_queue, d.job, replace(d.status, 'retry', 'postponed'),
+                                             case when d.status <> 'completed' then d.error end, d.result)
+               else true end;
     if 'invalid' = any (v_outcomes) then
         perform queen.job_late_ack_v1(v_group_id, p_partition_id, array(select p_offsets[n] from unnest(array_positions(v_outcomes, 'invalid')) as n));
     end if;

@@ -6,7 +6,7 @@
 --             p_hashes  of the transaction ids; only their first eight bytes count
 -- Returns:    a row for each ack whose jobs are all completed now. The caller passes any other to job_ack_v1.
 --             queue: its name, if the ack may have made room under maxConcurrency
--- Tables:     log_jobs (delete), log_catalog, queues, log_groups (read)
+-- Tables:     log_jobs (delete), job_attempts (insert), log_catalog, queues, log_groups (read)
 -- Locks, in order: log_jobs ascending by key. (The plan is a nested loop over the sorted inputs.) Then those of job_renew_acked_v1.
 create or replace function queen.job_complete_v1(p_acks int[], p_partition_ids uuid[], p_groups text[], p_workers text[],
                                                  p_scopes text[], p_offsets bigint[], p_hashes bytea[])
@@ -27,14 +27,14 @@ begin
     return query
     with named as (
         select g.id as group_id, t.id, u.off, u.ack, u.worker, case when q.max_concurrency > 0 then q.name end as queue,
-               count(*) over w as jobs, count(j.place) over w as held, j.place
+               count(*) over w as jobs, count(j.place) over w as held, j.place, q.job_history
         from (select x.id, x.name, x.scope, array_agg(x.ack) as acks, array_agg(x.worker) as workers, array_agg(x.off) as offsets,
                      array_agg(x.hash) as hashes
               from unnest(p_acks, p_partition_ids, p_groups, p_workers, p_scopes, p_offsets, p_hashes)
                    as x (ack, id, name, worker, scope, off, hash)
               group by x.id, x.name, x.scope) as t
         cross join lateral (
-            select x.id, x.name, x.max_concurrency from queen.queues x
+            select x.id, x.name, x.max_concurrency, x.job_history from queen.queues x
             where x.id = (select k.queue_id from queen.log_catalog_v1(t.id) as k)
               and case when t.scope <> '' then queen.scope_owns_as_v1(t.scope, t.id)
                        else queen.name_tenant_v1(x.name) = queen.tenant_default_v1() end
@@ -51,7 +51,12 @@ begin
         delete from queen.log_jobs j
         using (select * from named n where n.held = n.jobs order by n.group_id, n.id, n.off) as n
         where j.ctid = n.place
-        returning n.ack, n.jobs, n.queue, case when queen.job_renews_v1(j, c_now) then n.worker end as renews
+        returning n.ack, n.jobs, n.queue, case when queen.job_renews_v1(j, c_now) then n.worker end as renews,
+                  n.job_history, j.group_id, j."offset", j.leased_at, j.attempts, j.failures, j.hash
+    ), recorded as (
+        insert into queen.job_attempts (group_id, "offset", started_at, ended_at, attempts, failures, hash, outcome)
+        select r.group_id, r."offset", r.leased_at, c_now, r.attempts, r.failures, queen.job_attempt_hash_v1(r.hash), 'completed'
+        from removed r where r.job_history
     )
     select r.ack, min(r.queue)
     from removed r

@@ -4,7 +4,7 @@
 --             p_worker  the lease id, which may have expired; '' = any
 --             p_offsets .. p_errors  aligned, as of log_dlq_head_v1. Without a reason of its own, a letter gets the row's last error.
 -- Returns:    a row for each new dead letter. A repeat finds no row, and files nothing.
--- Tables:     log_jobs (delete), those of dlq_insert_v1 and job_cursor_settle_v1
+-- Tables:     log_jobs (delete), those of dlq_insert_v1, job_attempt_add_v1 and job_cursor_settle_v1
 -- Locks, in order: the cursor FOR UPDATE, log_jobs in the order of p_offsets, which must ascend
 create or replace function queen.job_dead_letters_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[],
                                                      p_message_ids uuid[], p_txns bytea[], p_payloads bytea[], p_errors text[])
@@ -21,9 +21,9 @@ as $$
 #variable_conflict use_column
 declare
     c_no_reason constant text := 'Retries exhausted';
-    c_group_id constant bigint := queen.log_group_id_v1((select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
-    c_max constant int := nullif(coalesce((select q.max_deliveries from queen.log_queue_of_v1(p_partition_id) as q),
-                                          queen.host_default_v1('max_deliveries')::int), 0);
+    c_queue constant queen.queues := (select q from queen.log_queue_of_v1(p_partition_id) as q);
+    c_group_id constant bigint := queen.log_group_id_v1(c_queue.id, p_group);
+    c_max constant int := nullif(coalesce(c_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
     v_cursor queen.log_consumers;
 begin
     select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
@@ -40,12 +40,13 @@ begin
                                      and (x.leased_at is not null and p_worker in ('', x.worker_id)) is true
                                    limit 1) as r) as u
         where j.ctid = u.place
-        returning u.off, u.message_id, u.txn, u.payload, j.failures, j.created_at,
+        returning j as job, nullif(u.error, c_no_reason) as own_error, u.off, u.message_id, u.txn, u.payload, j.failures, j.created_at,
                   j.attempts - (j.expiries >= c_max is true)::int as attempts, -- the claim of an exhausted job delivers nothing
                   coalesce(nullif(u.error, c_no_reason), j.last_error, c_no_reason) as error
     )
     select r.off, queen.dlq_insert_v1(v_cursor, r.off, r.error, r.failures, r.message_id, r.txn, r.payload, null, r.created_at, r.attempts)
-    from removed r;
+    from removed r
+    where case when r.attempts = (r.job).attempts then queen.job_attempt_add_v1(c_queue, r.job, 'failed', r.own_error) else true end;
     if found then
         perform queen.job_cursor_settle_v1(p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1]);
     end if;

@@ -14,7 +14,9 @@ as $$
     select case
         when not queen.job_has_hash_v1(p_job, p_hash) then 'unresolved'
         when p_worker = '' and p_job.leased_at is null then
-            case when p_status = 'completed' and p_job.due_at < 'infinity' then 'completed' else 'ignored' end
+            case when p_status = 'completed' and p_job.due_at < 'infinity' then 'completed'
+                 when p_job.due_at = 'infinity' and p_job.attempts > 0 and p_job.worker_id is null then 'invalid' -- it was cancelled while it ran
+                 else 'ignored' end
         when p_worker <> '' and not queen.job_is_held_v1(p_job, p_worker, p_now) then
             case when p_job.worker_id = p_worker and p_job.leased_at is null and p_status in ('failed', 'retry')
                  then 'repeat' else 'invalid' end

@@ -7,7 +7,7 @@
 --             So a row with an expiry shares no lease. Each row brings a whole segment, which the worker unpacks again, so
 --             a batch also ends at 4 MiB of those. A row whose message is gone is deleted, and takes no claim.
 -- Raises:     QE001, see log_auto_ack_check_v1
--- Tables:     log_jobs (update, delete), log_segments (read)
+-- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1
 -- Locks:      log_jobs FOR UPDATE SKIP LOCKED; the caller holds the cursor
 create or replace function queen.job_redeliver_v1(p_queue queen.queues, p_cursor queen.log_consumers, p_group_id bigint,
                                                   p_now timestamptz, p_claims int[], p_lease_seconds int[], p_workers text[],
@@ -38,10 +38,11 @@ begin
         v_want := v_want + coalesce(p_widths[claim], 1);
     end loop;
     for v_row in
-        select d.place, d."offset", d.attempts, d.expiries, d.suspect, d.last_error, coalesce(s.base_offset, d."offset") as base_offset,
+        select d.place, d."offset", d.attempts, d.expiries, d.suspect, d.expired, d.last_error,
+               coalesce(s.base_offset, d."offset") as base_offset,
                coalesce(d.created_at, s.created_at) as created_at, coalesce(d.blob, s.blob) as blob,
                queen.log_answer_size_v1(queen.log_segment_size_v1(coalesce(d.blob, s.blob)), 1) as answer
-        from (select x.ctid as place, x."offset", x.attempts, x.last_error, x.created_at, x.blob,
+        from (select x.ctid as place, x."offset", x.attempts, x.last_error, x.created_at, x.blob, case when x.leased_at is not null then x end as expired,
                      queen.job_expiries_v1(row(x.*), p_now) as expiries, x.leased_at is not null or x.expiries > 0 as suspect
               from queen.log_jobs x
               where x.group_id = p_group_id and x.partition_id = c_id and x.due_at >= p_cursor.jobs_floor and x.due_at < p_now
@@ -69,6 +70,9 @@ begin
         v_dealt[claim] := v_dealt[claim] + 1;
         take := case when v_row.answer > p_most_bytes then -v_row.answer
                      when v_row.expiries >= c_max and not p_auto_ack[claim] then 0 else 1 end;
+        if take >= 0 and (v_row.expired).leased_at is not null then
+            perform queen.job_attempt_add_v1(p_queue, v_row.expired, 'expired');
+        end if;
         if take >= 0 and not p_auto_ack[claim] then
             v_places := v_places || v_row.place;
             v_claims := v_claims || claim;
@@ -91,7 +95,7 @@ begin
     update queen.log_jobs j
     set due_at = p_now + make_interval(secs => queen.lease_seconds_v1(p_queue, p_lease_seconds[u.claim])), leased_at = p_now,
         worker_id = p_workers[u.claim], attempts = j.attempts + 1, expiries = queen.job_expiries_v1(row(j.*), p_now), renews = null,
-        alone = v_dealt[u.claim] = 1
+        alone = v_dealt[u.claim] = 1, progress = null
     from unnest(v_places, v_claims) as u (place, claim)
     where j.ctid = u.place;
 end

@@ -1,5 +1,5 @@
 -- jobs_purge_v1: one bounded step of deleting the rows of removed groups, and the copies that have reached their queue's age limit.
--- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone.
+-- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone, and calls job_attempts_purge_v1.
 --
 -- Returns:    rows deleted
 -- Algorithm:  it steps through the groups that have rows. A copy's age counts from when it was made, because a replay of an old
@@ -64,6 +64,6 @@ begin
         get diagnostics v_rows = row_count;
         v_total := v_total + v_rows;
     end loop;
-    return v_total;
+    return v_total + queen.job_attempts_purge_v1(p_max_rows);
 end
 $$;

@@ -59,8 +59,8 @@ begin
     where u.blob is not null
     order by t.group_id, d.partition_id, d."offset", d.failed_at desc
     on conflict (group_id, partition_id, "offset") do update
-    set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason)
-        = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob, null)
+    set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason, progress)
+        = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob, null, null)
     where j.due_at = 'infinity';
     delete from queen.log_dlq d where d.id = any (p_ids);
     perform queen.job_cursor_settle_v1(u.id, u.name, g.id, v_now), queen.log_work_add_v1(g.queue_id, g.id, array[u.id])

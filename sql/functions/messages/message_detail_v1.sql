@@ -25,7 +25,8 @@ as $$
                queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int - r.unconsumed, cardinality(g.committed),
            coalesce(r.lease_expires_at, g.lease_expires_at), g.queue_mode_id is not null,
-           coalesce(d.error, r.last_error), coalesce(d.retry_count, r.failures, 0),
+           coalesce(d.error, r.last_error), coalesce(d.retry_count, r.failures, (
+               select max(h.failures) from unnest(g.group_ids) as x (id), lateral (select * from queen.job_attempts_v1(x.id, p.id, s.off) limit 1) as h), 0),
            json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                              'ttl', q.ttl, 'priority', q.priority)::text,
            coalesce(u.groups, '[]'), u.errors, coalesce(r.facts::text, '')

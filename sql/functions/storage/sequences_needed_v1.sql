@@ -19,6 +19,7 @@ as $$
                  1, p.epoch, c.epoch,
                  (select max(g.id) from queen.log_groups g),
                  (select max(j.group_id) from queen.log_jobs j),
+                 (select max(a.group_id) from queen.job_attempts a),
                  (select max(x.cursors_epoch) from (select * from queen.log_groups limit p_rows) as x),
                  (select max(x.epoch) from (select * from queen.consumer_groups_metadata limit p_rows) as x),
                  (select max(x.cleared_before) from (select * from queen.queues limit p_rows) as x),
@@ -30,6 +31,7 @@ as $$
                  (select max(w.position) from queen.log_work w where w.position > 0),
                  (select max(s.floor) - 1 from queen.log_sweeps s))),
              ('queen.kv_version_seq', (select max(x.version) from (select * from queen.kv limit p_rows) as x)),
+             ('queen.job_attempts_seq', (select max(x.seq) from (select * from queen.job_attempts limit p_rows) as x)),
              ('queen.outbox_id_seq', (select max(o.id) from queen.outbox o)),
              ('queen.safe_time_mark', case when p_rows is null and p.written_at > clock_timestamp()
                                            then (extract(epoch from p.written_at) * 1000000)::bigint else 1 end)) as v;

@@ -11,7 +11,7 @@
 --                        offset, message id, transaction id, payload (NULL: not readable any more), reason
 --             p_restores as of log_ack_by_hash_v1
 --             p_only_acks  the transaction does nothing else, so it may be repeated like a plain ack
---             p_errors   per cursor, as of log_ack_by_hash_v1; NULL = there is no nack
+--             p_errors   per cursor, as of log_ack_by_hash_v1, with the results of jobs in base64 under "results"; NULL = there is neither
 -- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}; NULL when there are none
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;

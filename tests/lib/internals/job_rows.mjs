@@ -51,3 +51,7 @@ export const lockCursorsOfJobRowsSql = (queue) => `select from queen.log_consume
 /* Whether the statement of a transaction request waits for a lock. */
 export const transactionIsBlocked = async (instance) =>
     await instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query ~ 'log_transaction'") !== '0';
+
+/* The stored results and progress of all queues, and their errors, as one text. */
+export const storedJobNotes = (instance) => instance.psql(`select concat(encode(payload, 'escape'), error) from queen.job_attempts
+    union all select encode(progress, 'escape') from queen.log_jobs`);

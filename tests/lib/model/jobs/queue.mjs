@@ -58,6 +58,7 @@ export class JobQueueModel extends QueueModel {
         for (const cursor of this.cursorsOf(flow.group)) {
             if (cursor.rows.remove(() => true) > 0) this.saw('remove group: rows deleted');
             cursor.startAnew();
+            cursor.rows.history = [];
             cursor.rows.lastTurn = null;
         }
         flow.spent = [];

@@ -7,6 +7,7 @@ const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0
 export class Rows {
     all = new Map(); // by offset: NEW_ROW's members, with offset, id and body. The id of a replayed copy is known once it is delivered.
 
+    history = []; // {offset, outcome, error, result} of each ended attempt. Only a job partition shows them.
     lastTurn = null; // {isRow, head} of the last delivery, if both a row and a new message waited
 
     constructor(cursor) {
@@ -18,6 +19,11 @@ export class Rows {
         const row = { ...NEW_ROW, offset, id, body, ...members };
         this.all.set(offset, row);
         return row;
+    }
+
+    /* Before the row changes. Without an outcome, its lease has expired if it has one. */
+    record({ offset, leased }, outcome = 'expired', { error, result } = {}) {
+        if ((leased && this.queue.options.jobHistory) || result) this.history.push({ offset, outcome, error, result });
     }
 
     remove(isGone) {
@@ -68,7 +74,8 @@ export class Rows {
     deliver(row, lease, alone = true) {
         if (row.leased) this.queue.saw(`expired: ${row.alone ? 'alone' : 'with others'}`);
         if (!lease.autoAck && this.exhausted.includes(row)) return { offset: row.offset, id: 'a dead letter' };
-        Object.assign(row, { expiries: row.expiries + (row.leased && row.alone), attempts: row.attempts + 1, lease, leased: true, alone,
+        this.record(row);
+        Object.assign(row, { progress: null, expiries: row.expiries + (row.leased && row.alone), attempts: row.attempts + 1, lease, leased: true, alone,
             dueAt: this.queue.now + lease.seconds });
         if (lease.autoAck) this.all.delete(row.offset);
         this.cursor.flow.spend(1);
@@ -94,7 +101,8 @@ export class Rows {
     }
 
     /* Applies a mark to its row, and returns whether that became a dead letter. */
-    settle(row, { status, error, delaySeconds }) {
+    settle(row, { status, error, delaySeconds, result }) {
+        this.record(row, { retry: 'postponed', dlq: 'failed' }[status] ?? status, { error, result });
         const { retryLimit, deadLetterQueue } = this.queue.options;
         const usedUp = status === 'failed' && row.failures >= retryLimit;
         if (usedUp) this.queue.saw(`retries used up: ${deadLetterQueue ? 'dead' : 'dropped'}`);
@@ -125,6 +133,7 @@ export class Rows {
         const row = this.all.get(mark.offset);
         if (!row) return this.#ackWithoutRow(lease, mark);
         if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
+        if (row.stopped) return { error: ERROR_LEASE };
         if (!lease && !row.leased && (mark.status !== 'completed' || row.dueAt === Infinity)) return { success: true };
         if (lease && !this.heldBy(lease).includes(row)) {
             const repeats = row.lease === lease && !row.leased && ['failed', 'retry'].includes(mark.status);

@@ -52,6 +52,7 @@ async function followFilings(t, cursors) {
         for (const row of cursor.rows.exhausted) {
             const known = t.model.deadLetters.letters.filter((letter) => letter.cursor === cursor && letter.body === row.body);
             if (listed.filter(({ consumerGroup, data }) => consumerGroup === cursor.group && data === row.body).length === known.length) continue;
+            cursor.rows.record(row);
             cursor.rows.bury(row);
             t.model.saw('maxDeliveries: row given up');
         }
@@ -106,20 +107,21 @@ function held({ cursor, lease, messages, isBatch }) {
 export const liveDeliveries = (t) => t.deliveries.filter((delivery) => held(delivery).length > 0);
 
 /* The other model knows neither the error nor the delay of a nack that stays in order. */
-function someMarks({ random, model }, { isBatch }, messages) {
+function someMarks({ random, model }, { isBatch, cursor }, messages) {
     const always = random.pick(messages), staysInOrder = isBatch && model.options.retryMode !== 'later';
     const marks = messages.filter((message) => message === always || random.chance(0.6)).map(({ offset, id, partitionId }) => {
         const status = random.pick(STATUSES);
         const delaySeconds = !staysInOrder && ['failed', 'retry'].includes(status) && random.chance(0.25) ? 1.5 * HOUR : undefined;
-        return { offset, id, partitionId, status, delaySeconds, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
+        const result = cursor instanceof JobCursor && status === 'completed' && offset % 3 === 0 ? model.nextEvent() : undefined;
+        return { offset, id, partitionId, status, delaySeconds, result, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
     });
     const firstNack = marks.find(({ status }) => status !== 'completed'); // a plain retry stays in order in any mode
     if (isBatch && firstNack?.status === 'retry' && !firstNack.delaySeconds) for (const mark of marks) mark.error = undefined;
     return random.chance(0.5) ? marks.reverse() : marks;
 }
 
-const ackItems = ({ cursor, lease }, marks) => marks.map(({ id, partitionId, status, error, delaySeconds }) => (
-    { transactionId: id, partitionId, leaseId: lease?.id, consumerGroup: cursor.group, status, error, delaySeconds }));
+const ackItems = ({ cursor, lease }, marks) => marks.map(({ id, partitionId, status, error, delaySeconds, result }) => (
+    { transactionId: id, partitionId, leaseId: lease?.id, consumerGroup: cursor.group, status, error, delaySeconds, result }));
 
 function sendAcks(t, delivery, marks, host) {
     const body = { consumerGroup: delivery.cursor.group, acknowledgments: ackItems(delivery, marks) };

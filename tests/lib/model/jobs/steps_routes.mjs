@@ -14,8 +14,9 @@ function openJobs(cursor) {
 
 function cancelInModel({ model }, jobs) {
     if (model.options.completedRetentionSeconds > 0 && jobs.some(({ row }) => !row)) throw new Unspecified('a row that an empty pop may pass');
-    for (const { cursor, row, offset } of jobs) {
-        Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, leased: false });
+    for (const { cursor, row, offset, state } of jobs) {
+        if (row) cursor.rows.record(row, state === 'running' ? 'cancelled' : undefined);
+        Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, leased: false, stopped: state === 'running' });
         if (row?.lease && cursor.retry?.lease === row.lease) cursor.release(cursor.next);
         model.saw(`cancel: ${!row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
     }
@@ -32,16 +33,17 @@ function someJob(t, states) {
     return t.random.pick(t.model.cursorsOf(group).flatMap(openJobs).filter(({ row, state }) => states.includes(state) && (row?.copiedAt ?? null) === null));
 }
 
-async function act(t, action, { cursor, id, state }, status) {
-    const answer = await t.request('POST', `${jobsPath(t)}/${id}/${action}`, { consumerGroup: cursor.group });
+async function act(t, action, { cursor, id, state }, status, running) {
+    const answer = await t.request('POST', `${jobsPath(t)}/${id}/${action}`, { consumerGroup: cursor.group, running });
     t.expect(`${action} ${state} ${id} of ${cursor.name}`, answer.status, status);
 }
 
 export function cancel(t) {
     const job = someJob(t, [t.random.pick(['ready', 'retrying', 'running'])]);
     if (!job) return false;
-    if (job.state !== 'running') cancelInModel(t, [job]);
-    return act(t, 'cancel', job, job.state === 'running' ? 409 : 200);
+    const running = job.cursor instanceof JobCursor && t.random.chance(0.5), cancels = running || job.state !== 'running';
+    if (cancels) cancelInModel(t, [job]);
+    return act(t, 'cancel', job, cancels ? 200 : 409, running);
 }
 
 export function run(t) {

@@ -7,15 +7,16 @@ import { GROUPS, Tenant } from '../tenant.mjs';
 import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
 import { JobQueueModel } from './queue.mjs';
 import * as consume from './steps_consume.mjs';
+import * as history from './steps_history.mjs';
 import * as operate from './steps_operate.mjs';
 import * as routes from './steps_routes.mjs';
 
 export const JOB_WEIGHTS = {
     push: 14, pushAgain: 2, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
     changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
-    cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8,
+    cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8, reportProgress: 6, showHistory: 12,
 };
-const STEPS = { ...consume, ...operate, ...routes };
+const STEPS = { ...consume, ...history, ...operate, ...routes };
 const STEPS_IN_ROUND = 30;
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
 const ROUNDS_BETWEEN_KILLS = 5;
@@ -26,7 +27,7 @@ function someJobOptions(rng, seed) {
     const deadLetterQueue = options.deadLetterQueue || options.maxDeliveries > 0;
     return { ...options, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue, leaseScope: 'partition', retryMode: 'later', retryScope: 'message',
         leaseTime: rng.pick([0.5, 1.5]) * HOUR, retryDelay: rng.pick([0, 500]) * HOUR, retryBackoff: 3, retryDelayMax: 1500 * HOUR,
-        retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 24]) * HOUR };
+        jobHistory: seed % 4 !== 0, retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 24]) * HOUR };
 }
 
 class JobWalk {

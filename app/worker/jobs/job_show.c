@@ -1,0 +1,177 @@
+/* GET /api/v1/jobs/:queue/:transactionId. An ack wakes nobody, so a call with wait looks again
+ * after pauses that grow with its age. */
+#include "worker/jobs/jobs.h"
+
+#include "wire/input.h"
+#include "wire/json_write.h"
+#include "wire/uri.h"
+#include "worker/core/payload.h"
+#include "worker/jobs/job_find.h"
+#include "worker/wait/long_poll.h"
+
+enum { FIRST_PAUSE_MS = 20, PAUSE_SHARE = 4 };
+
+PG_STATEMENT(wait_statement, "job_wait",
+             "select source, id, number, p_from, ended, partition"
+             " from queen.job_wait_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)",
+             PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID,
+             PG_INT8, PG_INT8);
+enum { WAIT_FROM = JOB_NUMBER + 1, WAIT_ENDED, WAIT_PARTITION };
+
+struct job_show {
+    struct job_find find;
+    struct long_poll poll;
+    uint64_t began_ms, until_ms;
+    /* What the last look has returned. */
+    struct slice source;
+    struct uuid id;
+    int64_t number, from;
+};
+
+static void wait_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_show *show = TABLE_OWNER(job, struct job_show, poll.call.pg.job);
+    pg_param_text(params, show->find.call.queue);
+    pg_param_text(params, show->find.call.asked_group);
+    job_find_bind(&show->find, params);
+    pg_param_text(params, show->source);
+    pg_param_uuid(params, &show->id);
+    pg_param_int8(params, show->number);
+    pg_param_int8(params, show->from);
+}
+
+static void show_follow(struct job_show *show, const PGresult *r)
+{
+    show->source =
+        arena_copy(request_arena(show->find.call.admin.r), pg_get_bytes(r, 0, JOB_SOURCE));
+    show->id = pg_get_uuid(r, 0, JOB_ID);
+    show->number = pg_get_int8(r, 0, JOB_NUMBER);
+}
+
+static int wait_render(struct long_poll *poll, const PGresult *r, struct buf *body)
+{
+    struct job_show *show = TABLE_OWNER(poll, struct job_show, poll);
+    (void)body;
+    show_follow(show, r);
+    show->from = pg_get_int8(r, 0, WAIT_FROM);
+    if (!pg_get_bool(r, 0, WAIT_ENDED) && !poll->last) {
+        uint64_t pause_ms =
+            FIRST_PAUSE_MS + (loop_now_ms(poll->call.w->loop) - show->began_ms) / PAUSE_SHARE;
+        poll->again_ms = pause_ms < poll->again_ms ? pause_ms : poll->again_ms;
+        return 0;
+    }
+    if (slice_is(show->source, "cancelled")) {
+        show->find.cancelled = &show->id;
+    } else if (slice_is(show->source, "log") && !pg_is_null(r, 0, WAIT_PARTITION)) {
+        show->find.partition =
+            arena_copy(request_arena(poll->call.r), pg_get_bytes(r, 0, WAIT_PARTITION));
+        show->find.offset = show->number;
+    }
+    return LONG_POLL_RESTART;
+}
+
+static void wait_ended(struct long_poll *poll)
+{
+    struct admin_call *admin = &TABLE_OWNER(poll, struct job_show, poll)->find.call.admin;
+    admin_call_init(admin, admin->w, admin->r, NULL, NULL);
+    admin->pg.job.deadline_ms = worker_deadline_ms(admin->w);
+    job_call_resolve(admin);
+}
+
+static void wait_start(struct job_show *show)
+{
+    const struct admin_call *admin = &show->find.call.admin;
+    uint64_t now = loop_now_ms(admin->w->loop);
+    show->poll = (struct long_poll){.render = wait_render, .restart = wait_ended};
+    admin_call_init(&show->poll.call, admin->w, admin->r, &wait_statement, wait_build);
+    long_poll_run(&show->poll, show->until_ms > now ? (int64_t)(show->until_ms - now) : 0, NULL, 0);
+}
+
+/* The wait was left only for a search of old segments. */
+static bool wait_is_interrupted(const struct job_show *show)
+{
+    return slice_is(show->source, "unhashed") && !show->poll.last;
+}
+
+static bool show_missing(struct job_find *find)
+{
+    struct job_show *show = TABLE_OWNER(find, struct job_show, find);
+    if (!wait_is_interrupted(show))
+        return false;
+    show->source = SLICE_LITERAL("");
+    wait_start(show);
+    return true;
+}
+
+static void show_stored(struct worker *w, const char *name, struct slice stored, struct buf *body)
+{
+    struct err err;
+    struct payload payload;
+    payload_open(&(struct frame){.payload = stored.n > 0 ? stored : SLICE_LITERAL("null")},
+                 &payload);
+    buf_printf(body, ",\"%s\":", name);
+    if (payload_write_json(w, &payload, body, &err))
+        return;
+    buf_printf(body, ",\"%sError\":", name);
+    json_write_string(body, slice_of(err.text));
+}
+
+static int show_found(struct job_find *find, const PGresult *r, struct buf *body)
+{
+    struct job_show *show = TABLE_OWNER(find, struct job_show, find);
+    struct worker *w = find->call.admin.w;
+    struct segment_iter segment = {0};
+    if (wait_is_interrupted(show)) {
+        show_follow(show, r);
+        wait_start(show);
+        return 0;
+    }
+    buf_putc(body, '{');
+    job_call_write_names(&find->call, body);
+    buf_putc(body, ',');
+    job_row_write(w, r, 0, &segment, body);
+    show_stored(w, "progress", pg_get_bytes_or_empty(r, 0, FOUND_PROGRESS), body);
+    show_stored(w, "result", pg_get_bytes_or_empty(r, 0, FOUND_RESULT), body);
+    BUF_PUT_LITERAL(body, ",\"resultDropped\":");
+    json_write_bool(body,
+                    !pg_is_null(r, 0, FOUND_RESULT) && pg_get_bytes(r, 0, FOUND_RESULT).n == 0);
+    BUF_PUT_LITERAL(body, ",\"history\":");
+    buf_put_slice(body, pg_get_bytes(r, 0, FOUND_HISTORY));
+    BUF_PUT_LITERAL(body, ",\"groups\":");
+    buf_put_slice(body, pg_get_bytes(r, 0, FOUND_GROUPS));
+    buf_putc(body, '}');
+    return 200;
+}
+
+/* 0 = the call does not wait. A wrong value only gets a warning, like any unknown parameter. */
+static int64_t show_read_timeout(const struct settings *s)
+{
+    struct err err;
+    bool wait = false;
+    int64_t timeout = INT64_MIN;
+    if (!uri_param_bool(input_current()->query, "wait", &wait, &err) ||
+        !uri_param_int(input_current()->query, "timeout", &timeout, &err))
+        input_warn("%s, so it was ignored", err.text);
+    if (timeout == INT64_MIN)
+        timeout = s->pop_default_timeout_ms < s->pop_max_timeout_ms ? s->pop_default_timeout_ms
+                                                                    : s->pop_max_timeout_ms;
+    else if (!wait)
+        input_warn("timeout has no effect without wait=true");
+    return wait ? input_clamp("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
+}
+
+void job_handle_get(const struct route_call *c)
+{
+    struct job_show *show = arena_alloc(request_arena(c->r), sizeof *show);
+    *show = (struct job_show){.find = {.found = show_found, .missing = show_missing},
+                              .began_ms = loop_now_ms(c->w->loop),
+                              .source = SLICE_LITERAL(""),
+                              .from = -1};
+    if (!job_find_init(&show->find, c, NULL, 0))
+        return;
+    show->until_ms = show->began_ms + (uint64_t)show_read_timeout(&c->w->settings);
+    if (show->until_ms > show->began_ms)
+        wait_start(show);
+    else
+        job_call_resolve(&show->find.call.admin);
+}
