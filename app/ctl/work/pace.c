@@ -106,12 +106,13 @@ static bool pace_charge_for_time(struct pace *pace, const struct task *task,
 }
 
 /* While a handler restarts, its gateway fails jobs much sooner than the one that killed it. */
-static bool pace_note_restart(struct pace *pace, const struct task *task, uint64_t now_ms)
+static bool pace_note_restart(struct pace *pace, const struct task *task,
+                              const struct suspect *suspect, uint64_t now_ms)
 {
     if (now_ms < pace->restart_end_ms &&
         (task->duration_ms + 1) * RESTART_SPEEDUP < pace->crash_duration_ms)
         return true;
-    if (task->shared_crash || task->isolation != ISOLATION_NONE) {
+    if (suspect->shared_crashes > 0) {
         pace->crash_duration_ms = task->duration_ms;
         pace->restart_end_ms = now_ms + RESTART_MS;
     }
@@ -134,7 +135,7 @@ static bool pace_judge(struct pace *pace, const struct task *task, uint64_t now_
     suspect->shared_crashes += task->shared_crash;
     if (task->job.fault == FAULT_TIMEOUT)
         return false;
-    bool bystander = pace_note_restart(pace, task, now_ms) || task->shared_crash;
+    bool bystander = pace_note_restart(pace, task, suspect, now_ms) || task->shared_crash;
     return blamed ? !bystander : pace_charge_for_time(pace, task, suspect, now_ms);
 }
 

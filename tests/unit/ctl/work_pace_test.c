@@ -165,7 +165,7 @@ static void a_job_is_not_blamed_while_the_handler_restarts(void **state)
         struct task task = {.source = &source,
                             .id = runs[i].id,
                             .duration_ms = runs[i].duration_ms,
-                            .isolation = ISOLATION_WORKER,
+                            .shared_crash = i < 2,
                             .answered = runs[i].outcome == JOB_COMPLETED};
         task.job.outcome = task.answered ? JOB_COMPLETED : JOB_UNAVAILABLE;
         pace_start(&source.pace, &task, runs[i].at_ms - task.duration_ms);
