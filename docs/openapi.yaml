@@ -4552,6 +4552,10 @@ paths:
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
+        - name: includePartitions
+          in: query
+          description: With false, `partitions` is empty and the answer has `partitionCount`.
+          schema: {type: boolean, default: true}
       responses:
         '200':
           description: OK
@@ -4561,6 +4565,7 @@ paths:
                 type: object
                 required: [queue, partitions, totals]
                 properties:
+                  partitionCount: {type: integer}
                   queue:
                     type: object
                     properties:
@@ -5674,7 +5679,7 @@ components:
         leaseTime: {type: integer, format: int32}
         retryLimit: {type: integer, format: int32}
         profile: {type: string, enum: [none, jobs]}
-        spread: {type: integer, minimum: 0, maximum: 4096}
+        spread: {type: integer, minimum: 0, maximum: 4096, description: 'Without leaseScope, 0 makes a job queue serial. null only turns spreading off.'}
         retryMode: {type: string, enum: [inOrder, later]}
         jobHistory: {type: boolean}
         leaseScope: {type: string, enum: [partition, message]}

@@ -1,10 +1,12 @@
 /* Status pages and time series (contract 2, section 8). SQL answers; this reads parameters. */
 #include "worker/status/status.h"
 
+#include "wire/input.h"
 #include "wire/json_tree.h"
-#include "worker/control/maintenance.h"
+#include "wire/uri.h"
 #include "worker/access/tenancy.h"
 #include "worker/call/report.h"
+#include "worker/control/maintenance.h"
 
 enum { STATUS_QUEUES_DEFAULT_LIMIT = 100 };
 
@@ -89,8 +91,17 @@ void status_handle_queue(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &queue_statement);
     report->not_found = "Queue not found";
-    if (report_queue(report, 0, c->names[0]) && report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
-        report_start(report);
+    if (!report_queue(report, 0, c->names[0]) || !report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
+        return;
+    struct slice path, query;
+    struct err err;
+    bool with_partitions = true;
+    uri_split(request_head(c->r)->target, &path, &query);
+    if (!uri_param_bool(query, "includePartitions", &with_partitions, &err))
+        input_warn("%s, and was ignored", err.text);
+    else if (!with_partitions)
+        report->call.number[0] = 0; /* the limit */
+    report_start(report);
 }
 
 void status_handle_analytics(const struct route_call *c)

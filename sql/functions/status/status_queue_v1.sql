@@ -1,7 +1,7 @@
 -- status_queue_v1: one queue and its partitions, live.
 --
 -- Parameters: p_queue
---             p_limit, p_offset  of its partitions, by name; the totals are over all
+--             p_limit, p_offset  of its partitions, by name; the totals are over all. A limit of 0 adds partitionCount.
 -- Returns:    the answer of GET /api/v1/status/queues/:queue (contract 2, section 8), as text; NULL = no
 --             such queue
 -- Tables:     queues, those of queue_load_v1 (read)
@@ -13,7 +13,7 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off
 as $$
-    select json_build_object(
+    select queen.json_extend_v1(json_build_object(
         'queue', json_build_object(
             'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task, 'priority', q.priority,
             'createdAt', queen.time_text_v1(q.created_at)::json,
@@ -21,7 +21,8 @@ as $$
                                         'ttl', q.ttl, 'maxQueueSize', q.max_size,
                                         'deadLetterQueue', q.dead_letter_queue or q.dlq_after_max_retries)),
         'partitions', coalesce(l.partitions, '[]'),
-        'totals', json_build_object('messages', queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead)))::text
+        'totals', json_build_object('messages', queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead))),
+        case when p_limit = 0 then json_build_object('partitionCount', coalesce(t.partitions, 0)) end)::text
     from queen.queues q
     left join lateral (select * from queen.queue_load_v1(array[q.id])) as t on true
     cross join lateral (

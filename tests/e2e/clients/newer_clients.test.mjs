@@ -37,6 +37,21 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
         assert.match((await c.queen.ack({ ...item('b'), answer: 'sums' })).headers['queen-warning'], /answer/);
     });
 
+    it('includePartitions=false gives the totals and the number of partitions', async () => {
+        const queue = unique();
+        for (const partition of ['a', 'b']) await c.queen.push(queue, ['m'], partition);
+        const status = async (value) => (await c.queen.get(`/api/v1/status/queues/${queue}?includePartitions=${value}`)).json;
+        const full = await status(true);
+        assert.equal(full.partitions.length, 2);
+        assert.deepEqual(await status(false), { ...full, partitions: [], partitionCount: 2 });
+        assert.deepEqual(await status('perhaps'), full);
+    });
+
+    it('the listing of stream queries and system/link are not served', async () => {
+        assert.equal((await c.queen.get('/streams/v1/queries')).status, 405);
+        assert.equal((await c.queen.get('/api/v1/system/link')).json.code, 'no_such_route');
+    });
+
     it('features that are not served are refused by name, and change nothing', async () => {
         const queue = unique();
         assertError(await c.queen.pop(queue, { consumerGroup: 'g', where: 'data.n > 1' }), 400, /where .* not supported/);
