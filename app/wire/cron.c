@@ -82,14 +82,18 @@ static bool item_read(const struct field *f, struct slice text, uint64_t *values
     int first = f->low, last = f->high, step = 1, most = f->high - f->low + 1;
     bool stepped = cut_at(&text, '/', &step_text);
     if (stepped && !number_read(step_text, 1, most, &step))
-        return err_set(err, "the step \"%.*s\" is not from 1 to %d", INPUT_QUOTE(step_text), most);
+        return err_set(err,
+                       "the step \"%.*s\" is not from 1 to %d, as in */2; for a longer interval, "
+                       "use everySeconds",
+                       INPUT_QUOTE(step_text), most);
     if (cut_at(&text, '-', &end_text)) {
         if (!value_read(f, text, &first, err) || !value_read(f, end_text, &last, err))
             return false;
         if (f == &fields[CRON_WEEKDAY] && last == 0 && first > 0)
             last = SUNDAY;
         if (last < first)
-            return err_set(err, "the range %d-%d runs backwards", first, last);
+            return err_set(err, "the range %d-%d runs backwards; write %d-%d,%d-%d", first, last,
+                           first, f->high, f->low, last);
     } else if (!slice_is(text, "*")) {
         if (!value_read(f, text, &first, err))
             return false;
@@ -201,6 +205,19 @@ static bool shorthand_expand(struct slice *text, struct err *err)
                    INPUT_QUOTE(*text));
 }
 
+/* Other schedulers take the zone as a first word, CRON_TZ=... or TZ=... */
+static bool zone_prefix_check(struct slice text, struct err *err)
+{
+    struct slice words[CRON_FIELDS], zone;
+    if (words_split(text, words) == 0 || !cut_at(&words[0], '=', &zone) ||
+        !(slice_is_any_case(words[0], "CRON_TZ") || slice_is_any_case(words[0], "TZ")))
+        return true;
+    const char *end = zone.p + zone.n;
+    struct slice rest = slice_trim((struct slice){end, (size_t)(text.p + text.n - end)});
+    return err_set(err, "cron: give the zone separately: cron \"%.*s\" with timezone \"%.*s\"",
+                   SLICE_ARGS(rest), INPUT_QUOTE(zone));
+}
+
 static bool is_starred(struct slice word)
 {
     return *word.p == '*' || *word.p == '?';
@@ -212,6 +229,8 @@ bool cron_parse(struct slice text, struct cron *out, struct err *err)
     if (text.n > TEXT_MAX_BYTES)
         return err_set(err, "cron: it has %zu bytes, the limit is %d", text.n, TEXT_MAX_BYTES);
     text = slice_trim(text);
+    if (!zone_prefix_check(text, err))
+        return false;
     bool shorthand = text.n > 0 && *text.p == '@';
     if (shorthand && !shorthand_expand(&text, err))
         return false;
@@ -219,7 +238,7 @@ bool cron_parse(struct slice text, struct cron *out, struct err *err)
     if (count != CRON_FIELDS)
         return err_set(err,
                        "cron: expected 5 fields (minute, hour, day of month, month, day of week), "
-                       "found %zu",
+                       "found %zu; for example, \"30 9 * * MON-FRI\"",
                        count);
     *out = (struct cron){.either_day =
                              !is_starred(words[CRON_DAY]) && !is_starred(words[CRON_WEEKDAY]),

@@ -277,7 +277,8 @@ bool json_field_number(struct json_value v, const char *name, struct arena *aren
     if (!json_present(v))
         return true;
     if (number.type != JSON_NUMBER)
-        return err_set(err, "%s must be a number, found %.*s", name, INPUT_QUOTE(v.raw));
+        return err_set(err, "%s must be a number, found %.*s; write it without a unit, such as 90",
+                       name, INPUT_QUOTE(v.raw));
     *out = strtod(arena_cstr(arena, number.raw), NULL);
     return true;
 }

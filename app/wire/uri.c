@@ -166,7 +166,8 @@ bool uri_param_int(struct slice query, const char *name, int64_t *out, struct er
     if (ok && !negative)
         ok = n != INT64_MIN;
     if (!ok)
-        return err_set(err, "query parameter %s: \"%s\" is not a whole number", name, text);
+        return err_set(err, "query parameter %s: \"%s\" is not a whole number, such as 30", name,
+                       text);
     *out = negative ? n : -n;
     return true;
 }

@@ -94,6 +94,37 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
         json_write_string(out, slice_of(text));
 }
 
+/* A valid value of the option, as it is typed on the command line. */
+static const char *setting_example(struct arena *arena, struct json_value entry)
+{
+    static const char *const by_type_or_unit[][2] = {
+        {"rate", "100/m"},    {"boolean", "true"},        {"string", "billing"},
+        {"seconds", "1m30s"}, {"milliseconds", "1500ms"}, {"integer", "10"}};
+    const char *type = answer_text(arena, entry, "type"), *unit = answer_text(arena, entry, "unit");
+    for (size_t i = 0; i < sizeof by_type_or_unit / sizeof *by_type_or_unit; i++)
+        if (strcmp(type, by_type_or_unit[i][0]) == 0 || strcmp(unit, by_type_or_unit[i][0]) == 0)
+            return by_type_or_unit[i][1];
+    const char *example = "";
+    struct json_value choice;
+    for (struct json_iter it = answer_each(entry, "choices"); json_next(&it, &choice);) {
+        const char *word = answer_text(arena, choice, "");
+        bool joins = *example != '\0' && strcmp(type, "choices") == 0;
+        example = joins ? answer_format(arena, "%s,%s", example, word) : word;
+    }
+    return example;
+}
+
+/* The broker's refusal begins with the option's name, and knows only the forms of JSON. */
+static void setting_suggest(struct client *client, struct json_value table)
+{
+    const char *error = answer_text(&client->arena, client->answer, "error");
+    const char *name = arena_cstr(&client->arena, (struct slice){error, strcspn(error, " .")});
+    struct json_value entry = table_find(&client->arena, table, name);
+    if (json_present(entry))
+        terminal_note("For example: %s=%s, or %s=null for the default.", name,
+                      setting_example(&client->arena, entry), name);
+}
+
 /* Writes the arguments as a JSON object. Without a table, any name is sent. */
 static bool settings_write(struct arena *arena, const struct options *options,
                            struct json_value table, struct buf *out)
@@ -104,7 +135,8 @@ static bool settings_write(struct arena *arena, const struct options *options,
         const char *name = arena_cstr(arena, (struct slice){setting, length});
         struct json_value entry = table_find(arena, table, name);
         if (length == 0 || setting[length] != '=')
-            return terminal_error("expected OPTION=VALUE, found %s", setting);
+            return terminal_error("expected OPTION=VALUE, found %s; for example, leaseTime=5m",
+                                  setting);
         if (!utf8_valid(slice_of(setting)))
             return terminal_error("%s is not valid UTF-8", name);
         if (json_present(table) && !json_present(entry))
@@ -160,6 +192,8 @@ static bool configure_set(struct client *client, const struct options *options,
     if (!done)
         client->exit_code = CTL_USAGE;
     done = done && queue_options_set(client, options, buf_slice(&wanted));
+    if (client->status == 400)
+        setting_suggest(client, table);
     if (!exists && answer_is_true(client->answer, "configured"))
         terminal_note("Created the queue %s.", options->queue);
     if (done && options->value[OPT_JSON])

@@ -126,7 +126,8 @@ static bool options_check_value(int id, const char *value)
     struct json_value json;
     struct err err;
     if (known[id].json && !json_validate(slice_of(value), &json, &err))
-        return terminal_error("--%s must be JSON: %s", known[id].name, err.text);
+        return terminal_error("--%s must be JSON: %s; for example, '{\"kind\":\"daily\"}'",
+                              known[id].name, err.text);
     int64_t number;
     if ((id == OPT_FROM || id == OPT_TO) && *value != '+' && duration_parse(value, 1, &number))
         return terminal_error("--%s needs a point in time; for that long ago, write -%s",

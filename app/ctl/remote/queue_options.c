@@ -3,14 +3,31 @@
 
 #include "base/exit_code.h"
 #include "ctl/remote/terminal.h"
-#include "wire/json_field.h"
 #include "wire/json_write.h"
+
+#include <stdlib.h>
 
 /* A queue reports its labels beside its other options. */
 struct json_value queue_options_get(struct json_value queue, const char *name)
 {
     bool label = strcmp(name, "namespace") == 0 || strcmp(name, "task") == 0;
     return answer_get(label ? queue : answer_get(queue, "options"), name);
+}
+
+/* In a string, the broker also accepts leading zeros. */
+static bool value_is_number(struct arena *arena, struct json_value value, int64_t *number)
+{
+    char *end;
+    const char *text = answer_text(arena, value, "");
+    *number = strtoll(text, &end, 10);
+    return (end != text && *end == '\0') || json_int64(value, number);
+}
+
+static bool value_same_number(struct arena *arena, struct json_value a, struct json_value b)
+{
+    int64_t first, second;
+    return value_is_number(arena, a, &first) && value_is_number(arena, b, &second) &&
+           first == second;
 }
 
 /* Whether a list of words has every word of another, or a rate every number of another. */
@@ -21,22 +38,18 @@ static bool value_includes(struct arena *arena, struct json_value whole, struct 
     while (part.type == JSON_ARRAY && json_next(&it, &element))
         if (memmem(whole.raw.p, whole.raw.n, element.raw.p, element.raw.n) == NULL)
             return false;
-    while (part.type == JSON_OBJECT && json_next_member(&it, &key, &element)) {
-        int64_t number = 0;
-        if (!json_field_int(element, "", &number, NULL) ||
-            number != answer_int(whole, answer_text(arena, key, "")))
+    while (part.type == JSON_OBJECT && json_next_member(&it, &key, &element))
+        if (!value_same_number(arena, element, answer_get(whole, answer_text(arena, key, ""))))
             return false;
-    }
     return true;
 }
 
 /* The broker reads numbers and booleans in several spellings, and omits an option that is off. */
 static bool value_is_stored(struct arena *arena, struct json_value sent, struct json_value stored)
 {
-    int64_t number = 0;
     switch (stored.type) {
     case JSON_NUMBER:
-        return json_field_int(sent, "", &number, NULL) && number == answer_int(stored, "");
+        return value_same_number(arena, sent, stored);
     case JSON_STRING:
         return slice_equal(json_prose(sent, arena), json_prose(stored, arena));
     case JSON_ARRAY:

@@ -169,8 +169,9 @@ static bool timer_time(const struct timer_parse *p, struct json_value element,
                                "delayMs, delaySeconds or deliverAt is required");
     if (delay.type != JSON_NUMBER)
         return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_delay_required",
-                           "operation %zu: %s must be a number, found %.*s", p->index, field,
-                           INPUT_QUOTE(delay.raw));
+                           "operation %zu: %s must be a number, found %.*s; write it without "
+                           "quotes or a unit, such as 90",
+                           p->index, field, INPUT_QUOTE(delay.raw));
     if (json_present(m->deliver_at)) {
         /* Programs rely on it that another letter case is ignored beside a delay. */
         if (json_pick(element, &(struct json_field){"deliverAt", &exact}, 1, NULL) &&

@@ -1,9 +1,10 @@
 -- configure_integer_v1: the whole number in an option, or in a field of one. Clients also send numbers as text.
 --
 -- Parameters: p_refuse  a number outside the range is an error; otherwise it is moved into the range
+--             p_unit    what it counts, for the error
 -- Raises:     SQLSTATE 22023, with a text that starts with p_name
 create or replace function queen.configure_integer_v1(p_name text, p_value jsonb, p_low bigint, p_high bigint,
-                                                      p_refuse boolean)
+                                                      p_refuse boolean, p_unit text default null)
 returns jsonb
 language plpgsql immutable
 as $$
@@ -11,7 +12,8 @@ declare
     v_number numeric;
 begin
     if jsonb_typeof(p_value) <> 'number' and p_value #>> '{}' ~ '^-?[0-9]{1,18}$' is not true then
-        raise exception '% must be a number, found %', p_name, left(p_value::text, 64) using errcode = '22023';
+        raise exception '% must be a number, found %; write %digits alone, such as %', p_name, left(p_value::text, 64),
+            coalesce('the ' || p_unit || ' in ', ''), greatest(p_low, 30) using errcode = '22023';
     end if;
     v_number := p_value #>> '{}';
     if v_number <> trunc(v_number) or v_number not between -2147483648 and 2147483647 then

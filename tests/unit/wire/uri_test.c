@@ -271,7 +271,7 @@ static void integers(void **state)
     assert_true(uri_param_int(exact(SLICE_LITERAL("m=5")), "n", &n, &err));
     assert_int_equal(n, 99);
     assert_false(uri_param_int(exact(SLICE_LITERAL("n=ten")), "n", &n, &err));
-    assert_string_equal(err.text, "query parameter n: \"ten\" is not a whole number");
+    assert_string_equal(err.text, "query parameter n: \"ten\" is not a whole number, such as 30");
 }
 
 static void texts(void **state)
