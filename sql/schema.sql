@@ -50,7 +50,7 @@ create table queen.queues (
     profile text,                                     -- jobs or none; configure stores its defaults in the other columns
     spread int,                                       -- partitions for the messages of Default; 0 = off
     retry_mode text,                                  -- inOrder or later
-    made_by_schedule boolean,                         -- a schedule's PUT created it, and it was never configured
+    made_by_schedule boolean,                         -- a schedule's PUT or a delayed push created it, and it was never configured
     delays_since timestamptz,                         -- its first delayed push; from then on, pushes look for waiting timers
     lease_scope text,                                 -- partition or message
     job_history boolean,

@@ -131,6 +131,11 @@ begin
         select format('%s stays %s: with a profile, the default that create() of a client sends does not change it; send it alone', s.key, answer -> 'options' -> s.key)
         from jsonb_each(v_sent) as s
         where not v_options ? s.key and s.value <> answer -> 'options' -> s.key));
+    if v_options -> 'spread' <> 'null' and v_new -> 'spread' = '0' and not v_options ? 'leaseScope' and changed <> '{}'
+       and v_new ->> 'lease_scope' is distinct from 'message' and (v_new ->> 'profile' = 'jobs' or v_old ->> 'lease_scope' = 'message') then
+        warnings := warnings || to_jsonb(text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
+                                              'to run them in parallel, set leaseScope to message');
+    end if;
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings || to_jsonb(format(
             'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',

@@ -1,10 +1,11 @@
 -- log_queue_create_v1: creates the queues of these names that do not exist, with column defaults and the host's profile.
 --
 -- Parameters: p_names       queue names; NULL and empty ones are passed over
+--             p_adoptable   they get no message yet, so configure may treat them as new (schedule_queue_adopt_v1)
 -- Returns:    nothing
 -- Tables:     queues (insert, update)
 -- Locks, in order: the inserted queues rows, ascending by name.
-create or replace function queen.log_queue_create_v1(p_names text[])
+create or replace function queen.log_queue_create_v1(p_names text[], p_adoptable boolean default false)
 returns void
 language plpgsql
 as $$
@@ -13,9 +14,9 @@ declare
     v_ids uuid[];
 begin
     with created as (
-        insert into queen.queues (id, name, namespace, task)
+        insert into queen.queues (id, name, namespace, task, made_by_schedule)
         select queen.uuid_v7_v1(), n.name,
-               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task')
+               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task'), nullif(p_adoptable, false)
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''
           and not exists (select 1 from queen.queues q where q.name = n.name)

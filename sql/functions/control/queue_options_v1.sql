@@ -37,7 +37,7 @@ as $$
          "description": "With message, each message for the partition Default is a job that is leased, acked and retried by itself."},
         {"option": "spread", "col": "spread", "section": "Delivery",
          "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions", "refuse": true,
-         "description": "Messages for the partition Default are spread over this many partitions; 0 turns that off."},
+         "description": "Messages for the partition Default are spread over this many partitions; 0 without leaseScope makes jobs run one at a time."},
         {"option": "leaseTime", "col": "lease_time", "section": "Delivery",
          "type": "integer", "default": 300, "low": 1, "unit": "seconds",
          "description": "An unacknowledged batch is delivered again after this time."},

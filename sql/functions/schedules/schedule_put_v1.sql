@@ -9,7 +9,7 @@
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
 --             after the last tick, so no transaction id is used twice, even if the clock was set back.
--- Tables:     schedules, queues (insert, update), system_state (read)
+-- Tables:     schedules (insert, update), those of log_queue_create_v1, system_state (read)
 -- Locks, in order: the row of schedules, a new queues row
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
                                                  p_partition text, p_payload bytea, p_first_at timestamptz,
@@ -54,8 +54,7 @@ begin
             returning s.*;
         end if;
         continue when not found;
-        perform queen.log_queue_create_v1(array[p_queue]);
-        update queen.queues q set made_by_schedule = true where q.name = p_queue and q.xmin = pg_current_xact_id()::xid;
+        perform queen.log_queue_create_v1(array[p_queue], true);
         exit;
     end loop;
 end

@@ -1,8 +1,8 @@
--- schedule_queue_adopt_v1: lets the first configure treat a queue as new if only a schedule has created it.
--- An application therefore gets the same options whether it sends its schedules or its configure first.
+-- schedule_queue_adopt_v1: lets the first configure treat a queue as new if only a schedule or a delayed push has created it.
+-- An application therefore gets the same options whether it sends those or its configure first.
 --
--- Returns:    whether the queue was never configured, and has no partition and no group
--- Tables:     queues (update), log_catalog, log_groups (read)
+-- Returns:    whether the queue was never configured, and has had no message and no group
+-- Tables:     queues (update), log_catalog, log_partitions, log_groups (read)
 -- Locks:      the queues row FOR UPDATE
 create or replace function queen.schedule_queue_adopt_v1(p_queue text)
 returns boolean
@@ -16,7 +16,8 @@ begin
         return false;
     end if;
     update queen.queues q set made_by_schedule = null where q.id = v_id;
-    return not exists (select from queen.log_catalog_page_v1(v_id, '', 1))
+    return not exists (select from queen.log_catalog k -- a delayed push makes an empty partition
+                       where k.queue_id = v_id and (select p.last_offset from queen.log_partitions p where p.id = k.id) >= 0)
            and not exists (select from queen.log_groups g where g.queue_id = v_id);
 end
 $$;
