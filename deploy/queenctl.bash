@@ -18,7 +18,7 @@ _queenctl() {
         'seek --to') words='start end' ;;
         *' --sort') words='name pending' ;;
         *' --role') words='operator admin read-write read-only write-only' ;;
-        *' --cacert' | *' --secret-file' | 'push '* | 'exec '* | 'pg '*) compopt -o default ;;
+        *' --cacert' | *' --secret-file' | 'push '* | 'apply '* | 'exec '* | 'pg '*) compopt -o default ;;
         esac
     fi
     mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")

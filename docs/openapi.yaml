@@ -1110,6 +1110,60 @@ paths:
                   pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/export:
+    get:
+      operationId: exportQueues
+      summary: Export queues with their own options and their schedules
+      description: Defaults and pauses are left out. More than 20,000 queues and schedules, or 32 MiB of payloads, get 413.
+      tags: [Queues]
+      x-access: read
+      parameters:
+        - {name: queue, in: query, description: Only this queue, schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/apply:
+    post:
+      operationId: applyQueues
+      summary: Make the named queues match a file
+      description: |
+        One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options and schedules that a named queue does not list are reset or removed.
+        Pauses and other queues stay. An unknown field or a number outside its range gets 400, and a change of a protected queue's options 409. See recipes/queue-file.md.
+      tags: [Queues]
+      x-access: read-write
+      parameters:
+        - {name: dryRun, in: query, description: Only report the changes., schema: {type: boolean}}
+        - {name: override, in: query, description: Lets an admin change protected queues., schema: {type: boolean}}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [dryRun, changes, warnings]
+                properties:
+                  dryRun: {type: boolean}
+                  changes:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        kind: {type: string, enum: [queue, option, schedule], description: queue means that it was created.}
+                        name: {type: string, description: The option or the key}
+                        from: {description: The old value or schedule; null if there was none}
+                        to: {description: The new value or schedule; null if there is none}
+                  warnings:
+                    type: array
+                    items: {type: object, properties: {queue: {type: string}, text: {type: string}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues:
     get:
       operationId: listQueues
@@ -3431,16 +3485,7 @@ paths:
         content:
           application/json:
             schema:
-              type: object
-              required: [payload]
-              oneOf: [{required: [cron]}, {required: [everySeconds]}]
-              properties:
-                cron: {type: string, maxLength: 512, description: 'Five fields, or a name such as @daily. See recipes/delays-and-schedules.md.'}
-                timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
-                everySeconds: {type: integer, minimum: 1, maximum: 315360000}
-                payload: {}
-                partition: {$ref: '#/components/schemas/Name', default: Default}
-                headers: {$ref: '#/components/schemas/Headers'}
+              $ref: '#/components/schemas/ScheduleDefinition'
       responses:
         '200':
           description: OK
@@ -5884,6 +5929,30 @@ components:
         updatedAt: {type: string, format: date-time}
         created: {type: boolean, description: Only in the answer to a PUT.}
         changed: {type: boolean, description: Only in the answer to a PUT.}
+    ScheduleDefinition:
+      type: object
+      required: [payload]
+      oneOf: [{required: [cron]}, {required: [everySeconds]}]
+      properties:
+        cron: {type: string, maxLength: 512, description: 'Five fields, or a name such as @daily. See recipes/delays-and-schedules.md.'}
+        timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
+        everySeconds: {type: integer, minimum: 1, maximum: 315360000}
+        payload: {}
+        partition: {$ref: '#/components/schemas/Name', default: Default}
+        headers: {$ref: '#/components/schemas/Headers'}
+    QueueFile:
+      type: object
+      required: [queues]
+      properties:
+        dryRun: {type: boolean, description: As the parameter of apply}
+        queues:
+          type: object
+          description: By name
+          additionalProperties:
+            type: object
+            properties:
+              options: {$ref: '#/components/schemas/QueueOptions'}
+              schedules: {type: object, description: By key, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
     SchedulePause:
       type: object
       required: [queue, key, paused, changed, next]

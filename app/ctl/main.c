@@ -187,6 +187,16 @@ static const struct command commands[] = {
      "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
      "The value null restores the default. --override changes a protected queue.",
      remote_command},
+    {TASK_QUEUES, "export", "[QUEUE...]",
+     "Print queues' options and schedules as JSON.\n"
+     "Defaults and pauses are left out. queenctl apply reads the result.",
+     remote_command},
+    {TASK_QUEUES, "apply", "FILE [--dry-run] [--override]",
+     "Make the queues that a file names match it.\n"
+     "Options and schedules that it omits for them are reset or removed.\n"
+     "Pauses stay, and a fault changes nothing. The file - is standard input.\n"
+     "--dry-run shows the differences. --override changes protected queues.",
+     remote_command},
     {TASK_QUEUES, "pause", "QUEUE [--group GROUP] [--override] [--yes]",
      "Stop delivering from a queue, or to one group.\n"
      "Pushes and acks continue.",

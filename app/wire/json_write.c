@@ -65,3 +65,17 @@ void json_write_time(struct buf *out, int64_t wall_us)
     buf_put(out, text, CLOCK_ISO_SIZE - 1);
     buf_putc(out, '"');
 }
+
+void json_write_compact(struct buf *out, struct slice json)
+{
+    bool in_string = false;
+    for (size_t i = 0; i < json.n; i++) {
+        char c = json.p[i];
+        if (in_string || (unsigned char)c > ' ')
+            buf_putc(out, c);
+        if (c == '\\')
+            buf_putc(out, json.p[++i]);
+        else if (c == '"')
+            in_string = !in_string;
+    }
+}

@@ -15,6 +15,9 @@ void json_write_uuid(struct buf *out, const struct uuid *u);
 /* Quoted ISO time with microseconds and Z. */
 void json_write_time(struct buf *out, int64_t wall_us);
 
+/* Valid JSON without its white space. */
+void json_write_compact(struct buf *out, struct slice json);
+
 static inline void json_write_bool(struct buf *out, bool v)
 {
     if (v)

@@ -32,6 +32,7 @@
 #include "worker/messages/traces.h"
 #include "worker/pop/pop_request.h"
 #include "worker/push/push.h"
+#include "worker/queue_file/queue_file.h"
 #include "worker/schedules/schedules.h"
 #include "worker/status/dashboard.h"
 #include "worker/status/health.h"
@@ -71,6 +72,8 @@ static const struct route routes[] = {
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
      BY_QUEUE},
     {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle, BY_QUEUE},
+    {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, BY_QUEUE},
+    {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply, BY_QUEUE},
     {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete, BY_QUEUE},
     {"GET", "api/v1/dlq", ACCESS_READ, WORK_REPORT, dlq_handle_list, BY_QUEUE},
     {"DELETE", "api/v1/dlq", ACCESS_ADMIN, WORK_BULK, dlq_handle_purge, BY_QUEUE},
@@ -304,6 +307,7 @@ static const struct {
     {message_handle_dead_letter, {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
     {ephemeral_handle_reset, {TARGET_MESSAGES, .field = FIELD_QUEUE}},
     {configure_handle, {.field = FIELD_MODE}},
+    {queue_file_handle_apply, {TARGET_QUEUES, .has_dry_run = true}},
     {kv_handle_put, {.field = FIELD_EXPECT}},
     {kv_handle_delete, {.field = FIELD_EXPECT}},
     {maintenance_handle_set, {TARGET_QUEUES, .spans_tenants = true}},
@@ -322,7 +326,7 @@ static enum change_conditions route_conditions(const struct route *route)
         route->call == kv_handle_batch || route_is_of_schedule(route))
         return CONDITIONS_READ;
     if (route->call == configure_handle || route->call == ephemeral_handle_configure ||
-        route->call == timers_handle_batch)
+        route->call == timers_handle_batch || route->call == queue_file_handle_apply)
         return CONDITIONS_REFUSED_UPSERT;
     bool is_action = route->work == WORK_CONTROL || route->work == WORK_BULK ||
                      route->work == WORK_WATCH || route->call == timers_handle_cancel;

@@ -80,6 +80,8 @@ export const byQueue = {
         [`${V1}/transaction`, 'duplicate', { operations: [{ type: 'push', items: [item(w, 'next')] }] }],
         [`${V1}/transaction`, 'rescheduled', { operations: [], timers: [timer(w, 't')] }]],
     'POST api/v1/configure': (w) => [[`${V1}/configure`, (r) => r.task === 'orders', { queue: w.queue, options: { retryLimit: 9 } }]],
+    'GET api/v1/export': (w) => [[`${V1}/export`, w.mark], [`${V1}/export?queue=${w.queue}`, w.mark]],
+    'POST api/v1/apply': (w) => [[`${V1}/apply`, w.mark, { queues: { [w.queue]: { options: { retryLimit: 9 }, schedules: { t: schedule(w) } } } }]],
     'DELETE api/v1/resources/queues/:': (w) => [[`${V1}/resources/queues/${w.queue}`, (r) => r.deleted]],
     'GET api/v1/dlq': (w) => [[`${V1}/dlq`, w.letterId], [`${V1}/dlq?queue=${w.queue}`, w.letterId]],
     'DELETE api/v1/dlq': (w) => [[`${V1}/dlq?queue=${w.queue}`, (r) => r.deleted === 1]],

@@ -2,6 +2,7 @@
 #include "ctl/remote/answer.h"
 
 #include "ctl/remote/terminal.h"
+#include "wire/json_write.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -110,16 +111,7 @@ const char *answer_format(struct arena *arena, const char *format, ...)
 const char *answer_compact(struct arena *arena, struct json_value value)
 {
     struct buf out = {0};
-    bool in_string = false;
-    for (size_t i = 0; i < value.raw.n; i++) {
-        char c = value.raw.p[i];
-        if (in_string || (unsigned char)c > ' ')
-            buf_putc(&out, c);
-        if (c == '\\')
-            buf_putc(&out, value.raw.p[++i]);
-        else if (c == '"')
-            in_string = !in_string;
-    }
+    json_write_compact(&out, value.raw);
     return answer_keep(arena, &out);
 }
 

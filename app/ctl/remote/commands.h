@@ -15,6 +15,8 @@ MUST_CHECK bool command_end_lease(struct client *client, const struct options *o
 MUST_CHECK bool command_pause(struct client *client, const struct options *options);
 MUST_CHECK bool command_resume(struct client *client, const struct options *options);
 MUST_CHECK bool command_configure(struct client *client, const struct options *options);
+MUST_CHECK bool command_export(struct client *client, const struct options *options);
+MUST_CHECK bool command_apply(struct client *client, const struct options *options);
 MUST_CHECK bool command_clear(struct client *client, const struct options *options);
 MUST_CHECK bool command_delete(struct client *client, const struct options *options);
 MUST_CHECK bool command_timers_list(struct client *client, const struct options *options);

@@ -243,17 +243,18 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     options_resolve_time(&out->value[OPT_FROM], out->from);
     options_resolve_time(&out->value[OPT_TO], out->to);
     int count = argc - optind;
+    const char *first = strcmp(argv[0], "apply") == 0 ? "file name" : "queue name";
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
     if (count == 0 ? syntax->min_arguments > 0 : *argv[optind] == '\0')
-        return terminal_error("a queue name is required");
+        return terminal_error("a %s is required", first);
     if (syntax->min_arguments > 1 && (count == 1 || *argv[optind + 1] == '\0'))
         return terminal_error("a key is required");
     out->queue = count > 0 ? argv[optind] : NULL;
     out->arguments = argv + optind + (count > 0);
     out->argument_count = count - (count > 0);
     return count == 0 || utf8_valid(slice_of(out->queue)) ||
-           terminal_error("the queue name is not valid UTF-8");
+           terminal_error("the %s is not valid UTF-8", first);
 }
 
 const char *options_value(const struct options *options, enum option_id id, int index)

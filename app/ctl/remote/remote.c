@@ -41,6 +41,8 @@ static const struct remote {
     {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0}},
     {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0}},
     {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING, 0}},
+    {"export", NULL, command_export, {0, OPTIONS_ANY_NUMBER, 0, 0}},
+    {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0}},
     {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0}},
     {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0}},
     {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0}},

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
+#include "worker/core/refusal.h"
 #include "worker/schedules/schedule_condition.h"
 #include "worker/timers/timer_ops.h"
 
@@ -87,6 +88,17 @@ void schedule_tell_keeper(struct worker *w, const PGresult *r)
 {
     int64_t wait_us = pg_get_time_us(r, 0, SCHEDULE_NEXT_AT) - pg_get_time_us(r, 0, SCHEDULE_NOW);
     timer_tell_keeper(w, clock_mono_ms() + (uint64_t)(wait_us > 0 ? wait_us / 1000 : 0));
+}
+
+void schedule_write_fail(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    struct refusal refusal;
+    if (outcome->status != PG_REFUSED || strcmp(outcome->sqlstate, "QS001") != 0) {
+        admin_call_fail(call, outcome);
+        return;
+    }
+    refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
+    refusal_answer(call->r, &refusal);
 }
 
 int schedule_render_absent(struct buf *body)

@@ -54,6 +54,9 @@ MUST_CHECK bool schedule_find_next(const PGresult *r, int row, struct recurrence
 /* After a commit: tells the keeper when the schedule in the first row is due. */
 void schedule_tell_keeper(struct worker *w, const PGresult *r);
 
+/* A fail() for a statement that calls schedule_put_v1. */
+void schedule_write_fail(struct admin_call *call, const struct pg_outcome *outcome);
+
 /* Renders the 404. */
 int schedule_render_absent(struct buf *body);
 

@@ -20,8 +20,7 @@ as $$
             when sent.value is null or lower(sent.key) = 'queue' or sent.key = 'override' then null
             when spec.option is null then
                 format('option "%s" is unknown and was ignored', left(sent.key, 64))
-                || coalesce((select format('; did you mean %s?', o.option) from queen.queue_options_v1() as o
-                             where lower(o.option) = lower(translate(sent.key, '_- ', ''))), '')
+                || coalesce(queen.configure_suggest_v1(sent.key), '')
             when n.number < spec.low then
                 format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
             when n.number > spec.high then

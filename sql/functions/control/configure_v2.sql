@@ -3,6 +3,7 @@
 -- Parameters: p_queue  name ('' is allowed)
 --             p_body   the request: namespace, task, options (or the options at top level), mode, override
 --             p_admin  the caller may override the protection of a queue
+--             p_literal  every option is meant, so configure_meant_v1 does not apply
 -- Returns:    answer     of POST /api/v1/configure
 --             warnings   a JSON array of texts; those about protection and weakening come first
 --             changed    the names of the options that have a new value
@@ -20,8 +21,8 @@
 --             options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), group_usage (read)
 -- Locks:      the queues row FOR UPDATE
-create or replace function queen.configure_v2(p_queue text, p_body jsonb, p_admin boolean, out answer jsonb,
-                                              out warnings jsonb, out changed text[], out weakened text[])
+create or replace function queen.configure_v2(p_queue text, p_body jsonb, p_admin boolean, p_literal boolean default false,
+                                              out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
 language plpgsql
 as $$
 declare
@@ -63,7 +64,8 @@ begin
 
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
     v_sent := v_options;
-    v_options := queen.configure_meant_v1(v_options, v_profile #>> '{}') || jsonb_build_object('profile', v_profile);
+    v_options := case when p_literal then v_options else queen.configure_meant_v1(v_options, v_profile #>> '{}') end
+                 || jsonb_build_object('profile', v_profile);
     v_spreads := case when v_old ->> 'profile' = 'jobs' then v_old -> 'lease_scope' = 'null' else not queen.host_knows_jobs_v1() end;
     v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
     if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' and queen.host_knows_jobs_v1() then

@@ -92,3 +92,14 @@ it('queenctl work keeps its jobs with a broker whose renewals list none, and tha
     await finish({ instance }, ['work', 'q', '--concurrency', '5', '--until-empty', '--post', handler.url]);
     assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
 });
+
+it('queenctl apply changes nothing on a broker without its route', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl apply with a released broker') }, async (t) => {
+    const { startInstance } = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
+    const c = { instance: await startInstance({ workers: 1 }) };
+    t.after(() => c.instance.stop());
+    for (const [leaseTime, ...flags] of [[5, '--dry-run'], ['soon'], [5]]) {
+        const input = JSON.stringify({ queues: { a: {}, b: { options: { leaseTime } } } });
+        assert.match((await finish(c, ['apply', '-', ...flags], { input, code: 1 })).err, /its version\nNothing was changed/);
+    }
+    assert.deepEqual(JSON.parse((await finish(c, ['queues', '--json'])).out).queues, []);
+});

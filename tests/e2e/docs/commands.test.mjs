@@ -6,9 +6,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { checkout, run, startInstance } from '../../lib/instance.mjs';
+import { checkout, freePort, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, proseOf, readPage } from '../../lib/markdown.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { answer, hangUp, routeOf, startRelay } from './relay.mjs';
@@ -29,8 +30,10 @@ const PAGES = {
     'docs/recipes/jobs.md': { sh: 3, text: 3, php: 1, ini: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
+    'docs/recipes/queue-file.md': { sh: 2, text: 2 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
+    'docs/recipes/testing.md': { sh: 3, text: 1 },
     'docs/recipes/traces.md': { sh: 1, text: 1 },
     'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
 };
@@ -169,8 +172,9 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
     };
     /* The lines that a recipe may write to standard error. */
-    const NOTES = { jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
-    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox'];
+    const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
+        jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
+    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -188,6 +192,20 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         await instance.psql(`set role shop; set search_path = public; ${push.text}`);
         const { json } = await queen.popPartition('orders', 'c7', { consumerGroup: 'test', wait: true });
         assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-42', { id: 42 }]]);
+    });
+
+    it('the recipe testing, which ignores the settings of its caller and leaves nothing behind', async (t) => {
+        const tmp = fs.mkdtempSync(`${os.tmpdir()}/t`);
+        t.after(() => fs.rmSync(tmp, { recursive: true }));
+        fs.chmodSync(tmp, 0o755);
+        fs.writeFileSync(`${tmp}/queen`, `#!/bin/sh\nQUEEN_BUILD_DIR='${PROGRAMS}/..' exec '${checkout}/deploy/queen.sh' "$@"`, { mode: 0o755 });
+        const [start, reset, stop] = commandsOf('docs/recipes/testing.md');
+        const timerOnly = `curl -fsS -o /dev/null $QUEENCTL_URL/api/v1/timers \
+            -d '{"operations":[{"op":"schedule","queue":"a b/c","timerKey":"k","txn":"t","delayMs":900000,"payload":"MQ=="}]}'`;
+        const script = [`trap '${stop.text}' EXIT`, start.text, timerOnly, reset.text, 'curl -sS $QUEENCTL_URL/api/v1/resources/timers | jq .timers'];
+        const env = { PATH: `${tmp}:${PROGRAMS}:${process.env.PATH}`, TMPDIR: tmp, TEST_PORT: `${await freePort()}`, QUEEN_DATABASE_URL: `host=${tmp}` };
+        assert.equal((await run('bash', ['-ec', script.join('\n')], { env })).trimEnd(), `${reset.output}[]`);
+        assert.deepEqual(fs.readdirSync(tmp), ['queen']);
     });
 
     it('docs/queues.md: options, retention, pauses and an ephemeral queue', async (t) => {

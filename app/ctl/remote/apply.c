@@ -1,0 +1,104 @@
+/* queenctl apply: sends a queue file as it is, and prints the differences that the broker reports.
+ */
+#include "ctl/remote/commands.h"
+#include "ctl/remote/terminal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+enum { FILE_MAX_MIB = 64, READ_BYTES = 1 << 16 };
+
+static bool file_read(int fd, const char *name, struct buf *text)
+{
+    while (text->n <= (size_t)FILE_MAX_MIB << 20) {
+        buf_reserve(text, READ_BYTES);
+        ssize_t got = read(fd, text->p + text->n, READ_BYTES);
+        if (got < 0)
+            return terminal_error("%s: %s", name, strerror(errno));
+        if (got == 0)
+            return text->n > 0 || terminal_error("%s is empty", name);
+        text->n += (size_t)got;
+    }
+    return terminal_error("%s has more than %d MiB", name, FILE_MAX_MIB);
+}
+
+static void change_print(struct arena *arena, struct json_value change)
+{
+    const char *queue = answer_text(arena, change, "queue"),
+               *kind = answer_text(arena, change, "kind");
+    const char *what =
+        answer_format(arena, "%s: %s%s", queue, strcmp(kind, "schedule") == 0 ? "schedule " : "",
+                      answer_text(arena, change, "name"));
+    const char *from = answer_compact(arena, answer_get(change, "from"));
+    const char *to = answer_compact(arena, answer_get(change, "to"));
+    if (strcmp(kind, "queue") == 0)
+        terminal_print("+ %s", queue);
+    else if (!answer_has(change, "from"))
+        terminal_print("+ %s %s", what, to);
+    else if (!answer_has(change, "to"))
+        terminal_print("- %s %s", what, from);
+    else if (strcmp(from, to) == 0)
+        terminal_print("~ %s is stored again", what); /* to encrypt it */
+    else
+        terminal_print("~ %s %s -> %s", what, from, to);
+}
+
+static void apply_print(struct client *client, const struct options *options)
+{
+    struct arena *arena = &client->arena;
+    struct json_value item;
+    size_t count = 0;
+    bool dry_run = answer_is_true(client->answer, "dryRun"); /* the file may ask for one too */
+    for (struct json_iter it = answer_each(client->answer, "warnings"); json_next(&it, &item);)
+        terminal_note("queenctl: warning%s: %s: %s", dry_run ? " of the dry run" : "",
+                      answer_text(arena, item, "queue"), answer_text(arena, item, "text"));
+    if (options->value[OPT_JSON]) {
+        answer_print(client->answer);
+        return;
+    }
+    for (struct json_iter it = answer_each(client->answer, "changes"); json_next(&it, &item);
+         count++)
+        change_print(arena, item);
+    if (count == 0)
+        terminal_note("The queues match the file.");
+    else
+        terminal_note("%s %zu change%s.", dry_run ? "Would make" : "Made", count,
+                      count == 1 ? "" : "s");
+}
+
+static bool apply_send(struct client *client, const struct options *options, const char *name,
+                       struct slice text)
+{
+    client_path(client, "apply");
+    client_parameter(client, "dryRun", options->value[OPT_DRY_RUN] ? "true" : NULL);
+    client_parameter(client, "override", options->value[OPT_OVERRIDE] ? "true" : NULL);
+    if (client_send(client, "POST", text))
+        return true;
+    (void)terminal_error("%s: %s", name, client->error.text);
+    if (options->value[OPT_DRY_RUN] || !client->sent || client->status / 100 == 4)
+        terminal_note("Nothing was changed.%s",
+                      client->status == 409 ? " An admin can add --override." : "");
+    else
+        terminal_note(
+            "Either all of the file was applied or none of it. It is safe to apply it again.");
+    return false;
+}
+
+bool command_apply(struct client *client, const struct options *options)
+{
+    const char *path = options_operand(options, 0);
+    bool piped = strcmp(path, "-") == 0;
+    const char *name = piped ? "standard input" : path;
+    int fd = piped ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return terminal_error("%s: %s", name, strerror(errno));
+    struct buf text = {0};
+    bool done = file_read(fd, name, &text) && apply_send(client, options, name, buf_slice(&text));
+    buf_free(&text);
+    if (!piped)
+        close(fd);
+    if (done)
+        apply_print(client, options);
+    return done;
+}

@@ -1,0 +1,296 @@
+/* POST /api/v1/apply, in three statements. The first checks the options, which say whose payloads
+ * to encrypt. The second reads the stored schedules, which only a worker can compare. The third
+ * makes every change, so a failure at any point leaves all of them or none. */
+#include "worker/queue_file/queue_file.h"
+
+#include "base/clock.h"
+#include "fcgi/request_input.h"
+#include "log/cipher.h"
+#include "wire/json_write.h"
+#include "wire/time_zone.h"
+#include "wire/uri.h"
+#include "worker/access/audit.h"
+#include "worker/access/change_guard.h"
+#include "worker/access/gate.h"
+#include "worker/access/key_guard.h"
+#include "worker/core/listing.h"
+#include "worker/core/queue_list.h"
+#include "worker/queue_file/contents.h"
+#include "worker/timers/timer_ops.h"
+#include "worker/wait/wake.h"
+
+PG_STATEMENT(
+    check_statement, "apply_check",
+    "select queen.queue_file_options_v1(u.name, u.options) @> '{\"encryptionEnabled\":true}',"
+    " clock_timestamp() from unnest($1, $2) as u (name, options)",
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY);
+enum { CHECK_ENCRYPTED, CHECK_NOW };
+
+PG_STATEMENT(look_statement, "apply_look",
+             "select " SCHEDULE_COLUMNS " from (select (schedule).* from queen.queues_export_v1($1)"
+             " where options is null) as s",
+             PG_TEXT_ARRAY);
+
+PG_STATEMENT(write_statement, "apply_write",
+             "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"
+             " coalesce(new_value, 'null') from (select *, (schedule).* from queen.queues_apply_v1("
+             "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14) with ordinality) as a"
+             " order by queue_name collate \"C\", ordinality",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY,
+             PG_INT4_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
+enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
+
+struct apply_call {
+    struct admin_call admin;
+    struct contents file;
+    bool dry_run, override;
+};
+
+static struct apply_call *apply_of(struct pg_job *job)
+{
+    return TABLE_OWNER(job, struct apply_call, admin.pg.job);
+}
+
+static void look_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct contents *file = &apply_of(job)->file;
+    PG_ARRAY(params, PG_TEXT, file->queue_count, file->queues[i].name);
+}
+
+static void check_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct contents *file = &apply_of(job)->file;
+    look_build(job, params);
+    PG_ARRAY(params, PG_TEXT, file->queue_count, file->queues[i].options.raw);
+}
+
+static void write_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct apply_call *apply = apply_of(job);
+    const struct file_schedule *all = apply->file.schedules;
+    size_t count = apply->file.schedule_count;
+    check_build(job, params);
+    PG_ARRAY(params, PG_TEXT, count, all[i].queue->name);
+    PG_ARRAY(params, PG_TEXT, count, all[i].key);
+    PG_ARRAY(params, PG_TEXT, count, all[i].def.cron);
+    PG_ARRAY(params, PG_TEXT, count, all[i].def.zone);
+    PG_ARRAY(params, PG_INT4, count, (int32_t)all[i].def.every_s);
+    PG_ARRAY(params, PG_TEXT, count, all[i].def.partition);
+    PG_ARRAY(params, PG_BYTEA, count, all[i].stored);
+    PG_ARRAY(params, PG_TIMESTAMPTZ, count, all[i].def.first * SECOND_US - CLOCK_PG_EPOCH_US);
+    PG_ARRAY(params, PG_INT4, count, all[i].def.syntax);
+    PG_ARRAY_IF(params, PG_TIMESTAMPTZ, count, all[i].matched_us != 0,
+                all[i].matched_us - CLOCK_PG_EPOCH_US);
+    pg_param_bool(params, apply->override);
+    pg_param_bool(params, apply->dry_run);
+}
+
+static bool row_is(const PGresult *r, int row, const char *kind)
+{
+    return slice_is(pg_get_bytes(r, row, ROW_KIND), kind);
+}
+
+/* The schedule that the row reports as stored, or NULL. */
+static const struct file_schedule *row_schedule(const struct apply_call *apply, const PGresult *r,
+                                                int row)
+{
+    if (!row_is(r, row, "schedule"))
+        return NULL;
+    return contents_find(&apply->file, pg_get_bytes(r, row, ROW_QUEUE),
+                         pg_get_bytes(r, row, ROW_SUBJECT));
+}
+
+/* Appends the row's stored schedule. False if its payload is shown as null for want of the key. */
+static bool row_write_schedule(const struct admin_call *call, const PGresult *r, int row,
+                               struct buf *out)
+{
+    struct schedule_definition old;
+    struct err err;
+    bool readable = schedule_definition_load(&old, call, r, row, &err);
+    schedule_definition_write(&old, out);
+    return readable;
+}
+
+/* Appends the row to a list of changes or of warnings. */
+static void row_write(const struct apply_call *apply, const PGresult *r, int row, struct buf *list)
+{
+    buf_printf(list, "%s{\"queue\":", list->p[list->n - 1] == '[' ? "" : ",");
+    json_write_string(list, scope_plain_name(pg_get_bytes(r, row, ROW_QUEUE)));
+    if (row_is(r, row, "warning"))
+        listing_write_text(list, "text", r, row, ROW_SUBJECT);
+    else
+        listing_write_text(list, "kind", r, row, ROW_KIND);
+    if (row_is(r, row, "option") || row_is(r, row, "schedule")) {
+        const struct file_schedule *schedule = row_schedule(apply, r, row);
+        listing_write_text(list, "name", r, row, ROW_SUBJECT);
+        BUF_PUT_LITERAL(list, ",\"from\":");
+        if (pg_is_null(r, row, SCHEDULE_KEY))
+            json_write_compact(list, pg_get_bytes(r, row, ROW_OLD));
+        else
+            (void)row_write_schedule(&apply->admin, r, row, list);
+        BUF_PUT_LITERAL(list, ",\"to\":");
+        if (schedule == NULL)
+            json_write_compact(list, pg_get_bytes(r, row, ROW_NEW));
+        else
+            schedule_definition_write(&schedule->def, list);
+    }
+    buf_putc(list, '}');
+}
+
+/* Logs a change as configure or a schedule's route would. */
+static void row_audit(struct apply_call *apply, const PGresult *r, int row)
+{
+    struct admin_call *call = &apply->admin;
+    struct slice queue = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_QUEUE));
+    struct slice subject = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_SUBJECT));
+    if (row_is(r, row, "schedule")) {
+        const char *action = row_schedule(apply, r, row) ? "schedule.put" : "schedule.delete";
+        audit_done(AUDIT_WATCH(call, action, {"queue", queue}, {"key", subject}), 1);
+    } else if (row_is(r, row, "audit")) {
+        struct audit *audit =
+            AUDIT_WATCH(call, "queue.configure", {"queue", queue}, {"changes", subject});
+        int64_t count = 1;
+        for (size_t i = 0; i < subject.n; i++)
+            count += subject.p[i] == ',';
+        audit_field(audit, "weakened", pg_get_bytes(r, row, ROW_OLD));
+        audit_done(audit, count);
+    }
+}
+
+static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    struct apply_call *apply = apply_of(&call->pg.job);
+    buf_printf(body, "{\"dryRun\":%s,\"changes\":[", apply->dry_run ? "true" : "false");
+    for (int row = 0; row < PQntuples(r); row++)
+        if (!row_is(r, row, "warning") && !row_is(r, row, "audit"))
+            row_write(apply, r, row, body);
+    BUF_PUT_LITERAL(body, "],\"warnings\":[");
+    for (int row = 0; row < PQntuples(r); row++)
+        if (row_is(r, row, "warning"))
+            row_write(apply, r, row, body);
+    BUF_PUT_LITERAL(body, "]}");
+    if (apply->dry_run)
+        return 200;
+    for (int row = 0; row < PQntuples(r); row++)
+        row_audit(apply, r, row);
+    /* Also without a change, which an unanswered try or another caller may just have made. */
+    for (size_t i = 0; i < apply->file.queue_count; i++)
+        wake_send(call->w, table_hash(apply->file.queues[i].name, (struct slice){0}), 0, 0);
+    timer_tell_keeper(call->w, clock_mono_ms());
+    queue_list_confirm(call->w, call->r, buf_slice(body));
+    return 0;
+}
+
+/* Who stored it does not count. A payload that lacks the current encryption does. */
+static bool schedule_matches(const struct admin_call *call, const struct file_schedule *schedule,
+                             const PGresult *r, int row)
+{
+    if (schedule->queue->encrypted && worker_has_key(call->w) &&
+        !cipher_is_current(call->w->cipher, pg_get_bytes(r, row, SCHEDULE_PAYLOAD)))
+        return false;
+    struct buf old = {0}, wanted = {0};
+    schedule_definition_write(&schedule->def, &wanted);
+    bool same =
+        row_write_schedule(call, r, row, &old) && slice_equal(buf_slice(&old), buf_slice(&wanted));
+    buf_free(&old);
+    buf_free(&wanted);
+    return same;
+}
+
+/* False: refused and answered. */
+static bool schedules_start(struct request *r, struct contents *file)
+{
+    struct err err;
+    bool valid = true;
+    for (size_t i = 0; valid && i < file->schedule_count; i++)
+        valid =
+            schedule_definition_start(&file->schedules[i].def, file->schedules[i].earliest, &err);
+    time_zone_release();
+    if (!valid)
+        request_answer_error(r, 400, "%s", err.text);
+    return valid;
+}
+
+static int look_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    (void)body;
+    struct apply_call *apply = apply_of(&call->pg.job);
+    size_t matched = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        struct file_schedule *schedule = contents_find(
+            &apply->file, pg_get_bytes(r, row, SCHEDULE_QUEUE), pg_get_bytes(r, row, SCHEDULE_KEY));
+        if (schedule == NULL)
+            continue;
+        if (schedule_matches(call, schedule, r, row)) {
+            schedule->matched_us = pg_get_time_us(r, row, SCHEDULE_UPDATED_AT);
+            matched++;
+        }
+        schedule->earliest = schedule_definition_earliest(r, row);
+    }
+    if (!schedules_start(call->r, &apply->file))
+        return 0;
+    if (matched < apply->file.schedule_count && storage_refuses(call->w, call->r))
+        return 0;
+    if (!apply->dry_run && call->audit == NULL)
+        call->audit = audit_open(call->r, &call->pg, "queues.apply", false, NULL, 0);
+    admin_call_next(call, &write_statement, write_build, write_render);
+    return 0;
+}
+
+static int check_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    (void)body;
+    struct contents *file = &apply_of(&call->pg.job)->file;
+    for (int row = 0; row < PQntuples(r); row++) {
+        file->queues[row].encrypted = pg_get_bool(r, row, CHECK_ENCRYPTED);
+        if (file->queues[row].encrypted && !worker_has_key(call->w))
+            request_warn(
+                call->r,
+                "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: this host encrypts nothing");
+    }
+    for (size_t i = 0; i < file->schedule_count; i++) {
+        struct file_schedule *schedule = &file->schedules[i];
+        const struct file_queue *queue = schedule->queue;
+        const struct payload payload = {.content = schedule->def.json,
+                                        .encrypted = queue->encrypted,
+                                        .attributes = schedule->def.attributes};
+        /* As for an ephemeral queue, the worker's list does not say that it is encrypted. */
+        if (queue->encrypted && key_guard_refuses_ephemeral(call->w, call->r, queue->name))
+            return 0;
+        schedule->earliest = pg_get_time_us(r, 0, CHECK_NOW) / SECOND_US;
+        schedule->stored = payload_copy(call->w, request_arena(call->r), queue->name, &payload);
+    }
+    admin_call_next(call, &look_statement, look_build, look_render);
+    return 0;
+}
+
+/* If a first tick has passed meanwhile, it starts again within the same deadline. */
+static void apply_fail(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    if (strcmp(outcome->sqlstate, "QS003") == 0 && !call->pg.unsettled)
+        admin_call_next(call, &check_statement, check_build, check_render);
+    else
+        schedule_write_fail(call, outcome);
+}
+
+void queue_file_handle_apply(const struct route_call *c)
+{
+    struct err err;
+    struct slice path, query;
+    struct apply_call *apply = arena_zarray(request_arena(c->r), 1, sizeof *apply);
+    admin_call_init(&apply->admin, c->w, c->r, &check_statement, check_build);
+    apply->admin.render = check_render;
+    apply->admin.fail = apply_fail;
+    uri_split(request_head(c->r)->target, &path, &query);
+    int status = contents_read(&apply->file, &apply->admin, &err);
+    if (status == 0 && !(change_guard_read_dry_run(apply->file.dry_run, &apply->dry_run, &err) &&
+                         uri_param_bool(query, "override", &apply->override, &err)))
+        status = 400;
+    if (status != 0)
+        request_answer_error(c->r, status, "%s", err.text);
+    else if (apply->override && !caller_may(c->caller, ACCESS_ADMIN))
+        request_answer_error(c->r, 403, "override needs the admin role");
+    else
+        key_guard_await(&apply->admin, admin_call_start);
+}

@@ -1,0 +1,38 @@
+/* What a queue file contains. Its options stay JSON, because SQL judges them. */
+#ifndef WORKER_QUEUE_FILE_CONTENTS_H
+#define WORKER_QUEUE_FILE_CONTENTS_H
+
+#include "worker/schedules/schedule_definition.h"
+
+struct file_queue {
+    struct slice name; /* stored */
+    struct json_value options, schedules;
+    bool encrypted; /* by these options; the caller sets it */
+};
+
+struct file_schedule {
+    const struct file_queue *queue;
+    struct slice key;
+    struct schedule_definition def;
+    /* The caller sets these. */
+    struct slice stored; /* the payload and attributes, sealed */
+    int64_t matched_us;  /* updated_at of a stored schedule that is the same; 0 = none */
+    time_t earliest;     /* a new timing starts after this */
+};
+
+struct contents {
+    struct file_queue *queues;       /* by name */
+    struct file_schedule *schedules; /* by queue and key */
+    size_t queue_count, schedule_count;
+    struct json_value dry_run;
+};
+
+/* Reads the request's body into its arena. Returns 0, or the HTTP status with err, which names the
+ * place. What another route would ignore with a warning is an error. */
+MUST_CHECK int contents_read(struct contents *file, const struct admin_call *call, struct err *err);
+
+/* NULL if the file has no such schedule. */
+struct file_schedule *contents_find(const struct contents *file, struct slice queue,
+                                    struct slice key);
+
+#endif

@@ -1,0 +1,23 @@
+-- queue_own_options_v1: the options that a queue file must list to describe this queue.
+--
+-- Returns:    an object of those that differ from the defaults of its profile, in the order of the form. A pause is left out.
+-- Tables:     none
+-- Locks:      none
+create or replace function queen.queue_own_options_v1(p_queue queen.queues)
+returns json
+language plpgsql stable
+as $$
+declare
+    c_defaults constant jsonb := queen.profile_defaults_v1(p_queue.profile) - 'profile';
+    c_stored constant jsonb := to_jsonb(p_queue) || jsonb_build_object(
+        'profile', case when 'jobs' in (p_queue.profile, queen.host_default_v1('profile')) then coalesce(p_queue.profile, 'none') end,
+        -- A job queue of 0.4.0 has none.
+        'lease_scope', coalesce(p_queue.lease_scope, case when p_queue.profile = 'jobs' and p_queue.spread = 0 then 'partition' end));
+begin
+    return (select coalesce(json_object_agg(o.option, c_stored -> o.col order by o.place), '{}')
+            from queen.queue_options_v1() as o
+            where o.option <> 'paused' and c_stored -> o.col not in (
+                'null', case when o.is_label then to_jsonb(queen.queue_default_label_v1(p_queue.name, o.option))
+                             else coalesce(c_defaults -> o.col, o.default_value) end));
+end
+$$;
