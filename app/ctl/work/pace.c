@@ -16,6 +16,7 @@ enum {
     FREE_TIMEOUTS = 3,
     FREE_OUTAGE_S = 900, /* for several jobs, however short retryDelayMax is */
     RESTART_MS = 10000,
+    GATEWAY_FAILS_MS = 100,
     RESTART_SPEEDUP = 4,
     GIVE_UP_MS = 60000,
     /* One job's Retry-After may concern only its customer, so another job is tried after this. */
@@ -109,7 +110,7 @@ static bool pace_charge_for_time(struct pace *pace, const struct task *task,
 static bool pace_note_restart(struct pace *pace, const struct task *task,
                               const struct suspect *suspect, uint64_t now_ms)
 {
-    if (now_ms < pace->restart_end_ms &&
+    if (now_ms < pace->restart_end_ms && task->duration_ms < GATEWAY_FAILS_MS &&
         (task->duration_ms + 1) * RESTART_SPEEDUP < pace->crash_duration_ms)
         return true;
     if (suspect->shared_crashes > 0) {

@@ -156,9 +156,9 @@ static void a_job_is_not_blamed_while_the_handler_restarts(void **state)
         uint64_t at_ms, id, duration_ms;
         enum job_outcome outcome;
     } runs[] = {
-        {1000, 1, 500, JOB_UNAVAILABLE}, {1000, 2, 500, JOB_UNAVAILABLE},
-        {20000, 3, 500, JOB_COMPLETED},  {21000, 1, 500, JOB_FAILED},
-        {22000, 2, 1, JOB_UNAVAILABLE},  {31000, 2, 1, JOB_FAILED},
+        {12000, 1, 500, JOB_UNAVAILABLE}, {12000, 2, 2500, JOB_UNAVAILABLE},
+        {20000, 3, 500, JOB_COMPLETED},   {21000, 1, 500, JOB_FAILED},
+        {22000, 2, 1, JOB_UNAVAILABLE},   {31000, 2, 1, JOB_FAILED},
     };
     struct source source = {.delay_max_s = HOUR_S};
     for (size_t i = 0; i < sizeof runs / sizeof *runs; i++) {
