@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
-import { spreadAsReleased } from '../../lib/internals/released_jobs.mjs';
+import { spreadAsReleased, unsetJobHistory } from '../../lib/internals/released_jobs.mjs';
 import { changeSchedules, changeSchedulesSql, storedSchedulePayload } from '../../lib/internals/schedules.mjs';
 import { useQueen } from '../../lib/queen.mjs';
 import { caller } from '../../lib/tenant_routes.mjs';
@@ -127,9 +127,11 @@ describe('a queue file', { concurrency: 6 }, () => {
         assert.equal((await u.get('pop/queue/secret?wait=true')).messages[0].data, 'classified');
     });
 
-    it('keeps the spread of a job queue of 0.4.0 while it is listed', async () => {
+    it('keeps the older profile of a released job queue while the file lists it', async () => {
         const u = user(DEFAULT_TENANT), file = { old: { options: { profile: 'jobs' }, schedules: {} } };
         await u.apply(file);
+        await unsetJobHistory(c.instance, 'old');
+        assert.deepEqual((await u.exported('old')).old.options, { profile: 'jobs', jobHistory: false });
         await spreadAsReleased(c.instance, 'old');
         const { options } = (await u.exported('old')).old;
         assert.equal((await u.apply({ old: { options: { ...options, retryLimit: 4 } } }, ['--dry-run'])).out, '~ old: retryLimit 3 -> 4\n');

@@ -5,6 +5,9 @@ import { literal } from './sql.mjs';
 /* Gives a job queue the options that 0.4.0 stored. */
 export const spreadAsReleased = (instance, queue) => instance.psql(`update queen.queues set spread = 1024, lease_scope = null where name = ${literal(queue)}`);
 
+/* Makes a job queue one of 0.5.0, whose profile had no jobHistory. */
+export const unsetJobHistory = (instance, queue) => instance.psql(`update queen.queues set job_history = null where name = ${literal(queue)}`);
+
 /* Configures a queue as a host of 0.4.0 does. */
 export const configureAsReleased = (instance, queue, options) =>
     instance.psql(`select queen.configure_v2(${literal(queue)}, ${literal(JSON.stringify(options))}, false)`);
