@@ -125,6 +125,8 @@ static const struct command commands[] = {
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
      "--delay 10m or --at TIME makes each message wait as a timer.\n"
+     "--wait prints each job's result as JSON, and fails if a job dies or is cancelled.\n"
+     "It waits for --timeout SECONDS (1h), and needs --group if the queue has several.\n"
      "--new-ids ignores the ids in the input. It waits 30 s for a full queue, or --max-wait "
      "SECONDS.",
      remote_command},
@@ -140,12 +142,17 @@ static const struct command commands[] = {
      "--dead-on LIST and --later-on LIST name statuses or exit codes, such as 400-499,501,\n"
      "that dead-letter or postpone a job. --header 'NAME: VALUE' adds a request header.\n"
      "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests; repeat it to rotate.\n"
+     "--keep-result stores the answer or standard output, up to 64 KiB, as the job's result.\n"
+     "--pass-token gives the command the worker's token, as for queenctl jobs progress.\n"
      "SIGTERM lets running jobs finish; a second one ends them.",
      work_command},
     {TASK_MESSAGES, "jobs",
      "[list] QUEUE [--state STATE] [--limit N] [--after CURSOR] | show|run|cancel QUEUE ID...",
      "List, show, run or cancel the jobs of a job queue.\n"
      "STATE is scheduled, ready, running, retrying, completed, dead or cancelled.\n"
+     "list takes --partition NAME. show includes the history, result and progress.\n"
+     "cancel --running also ends a job that is running.\n"
+     "In a command of queenctl work, jobs progress VALUE reports a percentage, JSON or text.\n"
      "run makes a scheduled or retrying job ready now, and replays a dead one.\n"
      "run and cancel take --dry-run and --yes, and --state instead of ids for all such jobs.\n"
      "A queue with several consumer groups needs --group GROUP, except for show.",

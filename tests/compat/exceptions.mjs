@@ -201,6 +201,11 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    {
+        releases: [...FOURTH, ...FIFTH], file: 'ctl/work', test: 'posts the payload unchanged, with ids and headers that cannot break the request, and past any proxy',
+        error: "{ […] + 'lease-id': '…', + 'partition-id': '…', […] + offset: '0', […] }",
+        corrects: 'A handler did not get the ids for progress and traces. The test compares the whole set of Queen-Job headers.',
+    },
     ...[
         ['the names', "[ 'completedRetentionSeconds', […] - 'profile', […] - 'retryMode', - 'retryScope', - 'spread', 'task', 'ttl', 'windowBuffer' ]"],
         ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],

@@ -56,8 +56,17 @@ bool interrupt_wait(int fd, int64_t seconds)
     return caught == 0;
 }
 
+static void interrupt_release(int number)
+{
+    struct sigaction now;
+    if (sigaction(number, NULL, &now) == 0 && now.sa_handler == interrupt_note)
+        (void)signal(number, SIG_DFL);
+}
+
 void interrupt_deliver(void)
 {
+    interrupt_release(SIGINT);
+    interrupt_release(SIGTERM);
     if (caught == 0)
         return;
     (void)fflush(stdout);

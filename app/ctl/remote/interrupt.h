@@ -16,7 +16,8 @@ bool interrupt_overdue(void);
 /* Waits until `fd` is readable or `seconds` have passed; each may be -1. False if interrupted. */
 bool interrupt_wait(int fd, int64_t seconds);
 
-/* Ends the process by the pending signal, if there is one, so that a shell stops its script. */
+/* Ends the process by the pending signal, if there is one, so that a shell stops its script.
+ * Later signals act at once. */
 void interrupt_deliver(void);
 
 #endif

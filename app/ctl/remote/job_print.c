@@ -9,27 +9,38 @@
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 
-enum { US_PER_S = 1000000 };
+enum { US_PER_S = 1000000, US_PER_MS = 1000, MS_PER_S = 1000 };
 
 /* The times of a job. The first that it has belongs to its state. */
 static const struct {
     const char *path, *label;
-} times[] = {{"cancelledAt", "cancelled"},
-             {"startedAt", "started"},
-             {"runAt", "due"},
-             {"failedAt", "failed"},
-             {"createdAt", "pushed"}};
+} times[] = {{"cancelledAt", "cancelled"}, {"startedAt", "started"}, {"runAt", "due"},
+             {"failedAt", "failed"},       {"endedAt", "ended"},     {"createdAt", "pushed"}};
 enum { TIME_COUNT = sizeof times / sizeof *times };
 
 static const struct column job_columns[] = {
     {"ID", "job.transactionId", COLUMN_NAME},
+    {"PARTITION", "job.partition", COLUMN_NAME},
     {"STATE", "job.state", COLUMN_NAME},
     {"ATTEMPTS", "job.attempts", COLUMN_NUMBER},
     {"WHEN", "when", COLUMN_NAME},
+    {"RAN", "ran", COLUMN_NUMBER},
     {"ERROR", "job.lastError", COLUMN_PROSE},
     {"PAYLOAD", "job.data", COLUMN_JSON},
     {0},
 };
+
+static bool job_time(struct arena *arena, struct json_value object, const char *path, int64_t *us)
+{
+    struct err err;
+    return timestamp_parse(slice_of(answer_text(arena, object, path)), "time", us, &err);
+}
+
+static const char *job_duration(struct arena *arena, long long ms)
+{
+    return ms < MS_PER_S ? answer_format(arena, "%lldms", ms)
+                         : answer_seconds(arena, ms / MS_PER_S);
+}
 
 /* Such as "due in 3m 20s" or "started 5s ago". */
 static const char *job_when(struct arena *arena, struct json_value job)
@@ -38,8 +49,7 @@ static const char *job_when(struct arena *arena, struct json_value job)
     while (i + 1 < TIME_COUNT && !answer_has(job, times[i].path))
         i++;
     int64_t us;
-    struct err err;
-    if (!timestamp_parse(slice_of(answer_text(arena, job, times[i].path)), "time", &us, &err))
+    if (!job_time(arena, job, times[i].path, &us))
         return "-";
     long long seconds = (us - clock_wall_us()) / US_PER_S;
     if (seconds > 0)
@@ -68,25 +78,59 @@ void job_print_page(struct arena *arena, struct json_value page)
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
         json_write_string(&text, slice_of(job_when(arena, job)));
+        if (answer_has(job, "durationMs"))
+            buf_printf(&text, ",\"ran\":\"%s\"",
+                       job_duration(arena, answer_int(job, "durationMs")));
         buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
+    struct column columns[sizeof job_columns / sizeof *job_columns] = {0}, *next = columns;
+    for (const struct column *column = job_columns; column->title != NULL; column++)
+        if (strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions"))
+            *next++ = *column;
     if (json_validate(buf_slice(&text), &rows, NULL))
-        (void)columns_print(job_columns, answer_each(rows, ""));
+        (void)columns_print(columns, answer_each(rows, ""));
     buf_free(&text);
 }
 
 /* A stack trace keeps its lines. They are indented, so none can pass for a field. */
-static void job_print_error(const char *line)
+static void job_print_lines(const char *label, const char *indent, const char *line)
 {
-    for (const char *label = "error:"; *line != '\0'; label = "") {
+    for (; *line != '\0'; label = "") {
         size_t length = strcspn(line, "\n");
-        terminal_print("  %-9s %.*s", label, (int)length, line);
+        terminal_print("  %-9s %s%.*s", label, indent, (int)length, line);
         line += length + (line[length] == '\n');
     }
 }
 
-static void job_print_state(struct arena *arena, struct json_value status)
+/* `name` is "result" or "progress". */
+static void job_print_value(struct arena *arena, struct json_value job, const char *name)
+{
+    const char *label = answer_format(arena, "%s:", name);
+    const char *error = answer_format(arena, "%sError", name);
+    if (answer_has(job, error))
+        terminal_print("  %-9s unreadable: %s", label, answer_text(arena, job, error));
+    else if (answer_has(job, name))
+        terminal_print("  %-9s %s", label, answer_compact(arena, answer_get(job, name)));
+}
+
+static void job_print_history(struct arena *arena, struct json_value job)
+{
+    const char *label = "history:";
+    struct json_value attempt;
+    for (struct json_iter it = answer_each(job, "history"); json_next(&it, &attempt); label = "") {
+        int64_t start_us, end_us;
+        bool timed = job_time(arena, attempt, "startedAt", &start_us) &&
+                     job_time(arena, attempt, "endedAt", &end_us) && end_us >= start_us;
+        terminal_print("  %-9s %s  %s%s%s", label, answer_text(arena, attempt, "startedAt"),
+                       answer_text(arena, attempt, "outcome"), timed ? " after " : "",
+                       timed ? job_duration(arena, (end_us - start_us) / US_PER_MS) : "");
+        if (answer_has(attempt, "error"))
+            job_print_lines("", "  ", answer_text(arena, attempt, "error"));
+    }
+}
+
+void job_print_state(struct arena *arena, struct json_value status)
 {
     const char *group = answer_text(arena, status, "consumerGroup");
     const char *state = answer_text(arena, status, "state");
@@ -100,25 +144,25 @@ static void job_print_state(struct arena *arena, struct json_value status)
         terminal_print("  reason:   %s", answer_text(arena, status, "reason"));
     if (answer_int(status, "attempts") > 0)
         terminal_print("  attempts: %lld", answer_int(status, "attempts"));
+    bool completed = strcmp(state, "completed") == 0; /* other ends have a time of their own */
     for (size_t i = 0; i + 1 < TIME_COUNT; i++)
-        if (answer_has(status, times[i].path))
+        if (answer_has(status, times[i].path) &&
+            (completed || strcmp(times[i].path, "endedAt") != 0))
             terminal_print("  %-9s %s", answer_format(arena, "%s:", times[i].label),
                            answer_text(arena, status, times[i].path));
     if (answer_has(status, "lastError"))
-        job_print_error(answer_text(arena, status, "lastError"));
+        job_print_lines("error:", "", answer_text(arena, status, "lastError"));
+    job_print_value(arena, status, "progress");
+    job_print_value(arena, status, "result");
+    if (answer_is_true(status, "resultDropped"))
+        terminal_print("  result:   dropped");
+    job_print_history(arena, status);
 }
 
-void job_print_details(struct arena *arena, struct json_value job, bool each_group)
+void job_print_message(struct arena *arena, struct json_value job)
 {
     terminal_print("Job %s, queue %s", answer_text(arena, job, "transactionId"),
                    answer_text(arena, job, "queue"));
     terminal_print("  pushed:   %s", answer_text(arena, job, "createdAt"));
     message_print_content(arena, job, "data");
-    if (!each_group || !json_present(answer_first(job, "groups"))) {
-        job_print_state(arena, job);
-        return;
-    }
-    struct json_value status;
-    for (struct json_iter it = answer_each(job, "groups"); json_next(&it, &status);)
-        job_print_state(arena, status);
 }

@@ -7,7 +7,10 @@
 /* A listing: the counts by state on stderr, and a table of the jobs. */
 void job_print_page(struct arena *arena, struct json_value page);
 
-/* One job, with its state in each group, or only in the group that was asked for. */
-void job_print_details(struct arena *arena, struct json_value job, bool each_group);
+/* What all groups share of one job. */
+void job_print_message(struct arena *arena, struct json_value job);
+
+/* Its state in one group, with the progress, result and history that `status` has. */
+void job_print_state(struct arena *arena, struct json_value status);
 
 #endif

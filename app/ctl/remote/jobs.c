@@ -1,8 +1,11 @@
 /* queenctl jobs: list, show, run and cancel. */
+#include "ctl/remote/jobs.h"
+
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/job_print.h"
 #include "ctl/remote/terminal.h"
+#include "wire/json_write.h"
 
 /* Handles one job. On failure, client->error says why. */
 typedef bool job_step(struct client *client, const struct options *options, const char *id);
@@ -12,8 +15,7 @@ static bool jobs_refused_as(struct client *client, const char *code)
     return strcmp(answer_text(&client->arena, client->answer, "code"), code) == 0;
 }
 
-/* Prints why the last request failed, and returns false. */
-static bool jobs_fail(struct client *client)
+bool jobs_fail(struct client *client)
 {
     if (!jobs_refused_as(client, "group_required"))
         return terminal_error("%s", client->error.text);
@@ -29,10 +31,23 @@ static bool jobs_fail(struct client *client)
     return false;
 }
 
+void jobs_write_value(struct buf *out, struct slice text)
+{
+    struct json_value value;
+    struct buf nested = {0}; /* as deep as in a batch of acks */
+    buf_printf(&nested, "[[[%.*s]]]", SLICE_WHOLE(text));
+    if (json_validate(buf_slice(&nested), &value, NULL) && json_validate(text, &value, NULL))
+        buf_put_slice(out, value.raw);
+    else
+        json_write_string(out, text);
+    buf_free(&nested);
+}
+
 static bool jobs_send(struct client *client, const struct options *options, const char *method)
 {
     client_filters(client, options);
-    return client_send(client, method, slice_of(strcmp(method, "POST") == 0 ? "{}" : ""));
+    const char *body = options->value[OPT_RUNNING] ? "{\"running\":true}" : "{}";
+    return client_send(client, method, slice_of(strcmp(method, "POST") == 0 ? body : ""));
 }
 
 bool command_jobs_list(struct client *client, const struct options *options)
@@ -98,16 +113,43 @@ static bool job_get_in_any_group(struct client *client, const struct options *op
     return false;
 }
 
+/* An answer has the state in every group, but the history and result of only one. */
+static bool job_show_groups(struct client *client, const struct options *options, const char *id)
+{
+    struct arena *arena = &client->arena;
+    struct json_value job = client->answer, status;
+    for (struct json_iter it = answer_each(job, "groups"); json_next(&it, &status);) {
+        const char *group = answer_text(arena, status, "consumerGroup");
+        if (strcmp(group, answer_text(arena, job, "consumerGroup")) == 0) {
+            status = job;
+        } else if (answer_has(job, "history") && answer_has(job, "offset")) {
+            client_path(client, "jobs/:/:?consumerGroup=:&partition=:&offset=:", options->queue, id,
+                        group, answer_text(arena, job, "partition"),
+                        answer_text(arena, job, "offset"));
+            if (jobs_send(client, options, "GET"))
+                status = client->answer;
+            else if (client->exit_code != CTL_NOT_FOUND)
+                return false;
+        }
+        job_print_state(arena, status);
+    }
+    return true;
+}
+
 static bool job_show(struct client *client, const struct options *options, const char *id)
 {
     client_path(client, "jobs/:/:", options->queue, id);
     if (!jobs_send(client, options, "GET") &&
         !(jobs_refused_as(client, "group_required") && job_get_in_any_group(client, options, id)))
         return false;
-    if (options->value[OPT_JSON])
+    if (options->value[OPT_JSON]) {
         answer_print(client->answer);
-    else
-        job_print_details(&client->arena, client->answer, options->value[OPT_GROUP] == NULL);
+        return true;
+    }
+    job_print_message(&client->arena, client->answer);
+    if (options->value[OPT_GROUP] == NULL && json_present(answer_first(client->answer, "groups")))
+        return job_show_groups(client, options, id);
+    job_print_state(&client->arena, client->answer);
     return true;
 }
 
@@ -140,7 +182,12 @@ static bool job_run(struct client *client, const struct options *options, const 
 
 static bool job_cancel(struct client *client, const struct options *options, const char *id)
 {
-    return job_change(client, options, id, "cancel");
+    if (job_change(client, options, id, "cancel"))
+        return true;
+    if (!options->value[OPT_RUNNING] &&
+        slice_is(answer_get(client->answer, "state").raw, "\"running\""))
+        client_say_once(client, "note: --running cancels a running job that has no partition");
+    return false;
 }
 
 /* The body that spares jobs pushed since the dry run. */
@@ -160,6 +207,8 @@ static bool jobs_change_state(struct client *client, const struct options *optio
         return client_wrong_usage(client, "give either job ids or --state");
     if (options->value[OPT_PARTITION] != NULL || options->value[OPT_OFFSET] != NULL)
         return client_wrong_usage(client, "--partition and --offset need a job id");
+    if (options->value[OPT_RUNNING])
+        return client_wrong_usage(client, "--running needs a job id");
     client_path(client, "jobs/:?action=:", options->queue, action);
     client_filters(client, options);
     if (!client_send(client, "POST", SLICE_LITERAL("{\"dryRun\":true}")))

@@ -68,6 +68,10 @@ static const struct {
     [OPT_UNTIL_EMPTY] = {"until-empty", .flag = true},
     [OPT_DEAD_ON] = {.name = "dead-on"},
     [OPT_LATER_ON] = {.name = "later-on"},
+    [OPT_KEEP_RESULT] = {"keep-result", .flag = true},
+    [OPT_PASS_TOKEN] = {"pass-token", .flag = true},
+    [OPT_WAIT] = {"wait", .flag = true},
+    [OPT_RUNNING] = {"running", .flag = true},
     [OPT_STATE] = {"state", .parameter = "state"},
     [OPT_CAUSE] = {"cause", .parameter = "cause"},
     [OPT_BY] = {"by", .parameter = "groupBy"},
@@ -243,7 +247,9 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     options_resolve_time(&out->value[OPT_FROM], out->from);
     options_resolve_time(&out->value[OPT_TO], out->to);
     int count = argc - optind;
-    const char *first = strcmp(argv[0], "apply") == 0 ? "file name" : "queue name";
+    const char *first = strcmp(argv[0], "apply") == 0      ? "file name"
+                        : strcmp(argv[0], "progress") == 0 ? "value"
+                                                           : "queue name";
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
     if (count == 0 ? syntax->min_arguments > 0 : *argv[optind] == '\0')

@@ -227,7 +227,9 @@ static bool push_all(struct push *push)
 static void push_report(const struct push *push)
 {
     const struct push_batch *batch = &push->batch;
-    if (push->options->value[OPT_JSON])
+    if (batch->wait != NULL)
+        terminal_note("Pushed %lld, skipped %lld as duplicates.", batch->pushed, batch->duplicates);
+    else if (push->options->value[OPT_JSON])
         terminal_print("{\"pushed\":%lld,\"duplicates\":%lld,\"buffered\":%lld}", batch->pushed,
                        batch->duplicates, batch->buffered);
     else
@@ -246,16 +248,21 @@ static void push_report(const struct push *push)
 
 bool command_push(struct client *client, const struct options *options)
 {
+    if (!push_wait_check(client, options))
+        return false;
     const char *file = options->argument_count > 0 ? options->arguments[0] : "-";
     int fd = strcmp(file, "-") != 0 ? open(file, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
     if (fd < 0)
         return terminal_error("%s: %s", file, strerror(errno));
     if (isatty(fd))
         terminal_note("Type one JSON value per line; end with Ctrl-D.");
+    struct push_wait wait = {0};
     struct push push = {
         .options = options,
         .ages = json_tree_new(),
-        .batch = {.client = client, .max_wait_s = options_number(options, OPT_MAX_WAIT, -1)},
+        .batch = {.client = client,
+                  .wait = options->value[OPT_WAIT] ? &wait : NULL,
+                  .max_wait_s = options_number(options, OPT_MAX_WAIT, -1)},
         .from = {options_number(options, OPT_FROM_LINE, 1),
                  options_number(options, OPT_FROM_ITEM, 1)},
     };
@@ -271,5 +278,7 @@ bool command_push(struct client *client, const struct options *options)
     close(fd);
     push_report(&push);
     interrupt_deliver();
+    done = done && push_wait_run(&wait, client, options);
+    push_wait_free(&wait);
     return done;
 }

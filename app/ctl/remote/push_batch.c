@@ -65,6 +65,11 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
             continue;
         }
         stored++;
+        if (batch->wait != NULL)
+            push_wait_add(
+                batch->wait,
+                (struct slice){batch->text.p + items[i].start, items[i].end - items[i].start},
+                result);
     }
     terminal_progress("Pushed %lld", batch->pushed);
     return stored == count || terminal_error("stopped after line %s", last);

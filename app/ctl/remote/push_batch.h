@@ -2,7 +2,7 @@
 #ifndef CTL_REMOTE_PUSH_BATCH_H
 #define CTL_REMOTE_PUSH_BATCH_H
 
-#include "ctl/remote/client.h"
+#include "ctl/remote/push_wait.h"
 
 enum { BATCH_ITEMS = 1000 };
 
@@ -14,6 +14,7 @@ struct place {
 
 struct push_batch {
     struct client *client;
+    struct push_wait *wait; /* gets each stored item; may be NULL */
     int64_t max_wait_s; /* for one request that the broker keeps refusing with 429; -1 = default */
     long long pushed, duplicates, buffered;
     long long duplicate_copies; /* duplicates that have the id of a stored message */

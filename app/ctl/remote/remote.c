@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/usage.h"
 
@@ -18,7 +19,8 @@
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
 #define JOB      (CURSOR | OPT(OFFSET))
-#define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
+#define JOBS     (CURSOR | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
+#define WAITING  (OPT(WAIT) | OPT(TIMEOUT) | OPT(GROUP))
 /* Only pause can ask, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
 
@@ -33,7 +35,7 @@ static const struct remote {
     {"push",
      NULL,
      command_push,
-     {1, 2, INPUT | OPT(PARTITION) | OPT(MAX_WAIT) | OPT(DELAY) | OPT(AT), 0}},
+     {1, 2, INPUT | WAITING | OPT(PARTITION) | OPT(MAX_WAIT) | OPT(DELAY) | OPT(AT), 0}},
     {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0}},
     {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO)}},
     {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP)}},
@@ -62,7 +64,11 @@ static const struct remote {
     {"jobs", "list", command_jobs_list, {1, 1, JOBS, 0}},
     {"jobs", "show", command_jobs_show, {1, OPTIONS_ANY_NUMBER, JOB, 0}},
     {"jobs", "run", command_jobs_run, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0}},
-    {"jobs", "cancel", command_jobs_cancel, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0}},
+    {"jobs",
+     "cancel",
+     command_jobs_cancel,
+     {1, OPTIONS_ANY_NUMBER, JOB | OPT(RUNNING) | OPT(STATE) | CHANGE, 0}},
+    {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0}},
     {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0}}, /* any other word is a queue */
     {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
     {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE | OPT(BY), 0}},
@@ -81,6 +87,8 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for the widths of characters */
     if (!options_parse(&remote->syntax, argc, argv, &options))
         return CTL_USAGE;
+    if (remote->run == command_jobs_progress && options_operand(&options, 0) != NULL)
+        job_progress_inherit(&options);
     bool takes_cause = (remote->syntax.optional & OPT(CAUSE)) != 0;
     bool done = client_open(&client, &options) &&
                 (!takes_cause || cause_from_reason(&client, &options)) &&

@@ -14,6 +14,7 @@
 enum {
     BATCH_CALLS_MAX = 2, /* jobs that finish during these acks share the next one */
     BATCH_ITEMS_MAX = 250,
+    BATCH_RESULT_BYTES = 256 << 10, /* well below nginx's default limit for a body */
     YIELD_MAX_MS = 60000,
     ISOLATION_DELAY_MAX_S = 60,
 };
@@ -144,11 +145,12 @@ static bool dispatch_send_ack(struct dispatch *dispatch)
 {
     struct consumer *consumer = &dispatch->consumer;
     struct tasks batch = TAILQ_HEAD_INITIALIZER(batch);
-    size_t count = 0;
+    size_t count = 0, result_bytes = 0;
     const char *group = NULL;
     bool repeats = false, alone = false;
     for (struct task *next, *task = TAILQ_FIRST(&dispatch->unacked);
-         task != NULL && !alone && count < BATCH_ITEMS_MAX; task = next) {
+         task != NULL && !alone && count < BATCH_ITEMS_MAX && result_bytes < BATCH_RESULT_BYTES;
+         task = next) {
         next = TAILQ_NEXT(task, step);
         bool shares = task->repeated || source_allows_batches(task->source);
         if (!consumer_is_due(consumer, task->ack_due_ms) ||
@@ -160,6 +162,7 @@ static bool dispatch_send_ack(struct dispatch *dispatch)
         TAILQ_REMOVE(&dispatch->unacked, task, step);
         TAILQ_INSERT_TAIL(&batch, task, step);
         dispatch->occupied -= task->follower == NULL;
+        result_bytes += task->job.result.text.n;
         repeats |= task->repeated;
         alone = count++ == 0 && !shares;
     }
@@ -202,11 +205,26 @@ static void dispatch_confirm(struct dispatch *dispatch, struct task *task, struc
     dispatch_release(dispatch, task, (struct report){.dead = dead});
 }
 
+/* A body limit must not make finished jobs run again. False if the call had no result to drop. */
+static bool dispatch_drop_results(const struct call *call)
+{
+    bool found = false;
+    for (struct task *task = TAILQ_FIRST(&call->acked); task != NULL;
+         task = TAILQ_NEXT(task, step)) {
+        if (task->job.result.text.n == 0)
+            continue;
+        result_free(&task->job.result);
+        task->job.result.dropped = found = true;
+    }
+    return found;
+}
+
 /* An ack is repeated for as long as the lease can last. */
 static void dispatch_end_ack(struct dispatch *dispatch, struct call *call)
 {
     struct json_value answer = call->client.answer;
     struct json_iter items = answer_each(answer, answer.type == JSON_ARRAY ? "" : "results");
+    bool shortened = call->client.status == 413 && dispatch_drop_results(call);
     for (struct task *task; (task = task_take(&call->acked)) != NULL;) {
         struct json_value item;
         if (!json_next(&items, &item))
@@ -215,8 +233,8 @@ static void dispatch_end_ack(struct dispatch *dispatch, struct call *call)
         enum consumer_result result = consumer_judge_ack(&dispatch->consumer, call, item);
         if (result == CONSUMER_DONE) {
             dispatch_confirm(dispatch, task, item);
-        } else if (result == CONSUMER_REFUSED || clock_mono_ms() >= task->ack_end_ms ||
-                   stop_reached(STOP_ABORT)) {
+        } else if ((result == CONSUMER_REFUSED && !shortened) ||
+                   clock_mono_ms() >= task->ack_end_ms || stop_reached(STOP_ABORT)) {
             dispatch_release(dispatch, task, (struct report){.ack_error = call->client.error.text});
         } else {
             task->repeated = true;

@@ -10,6 +10,7 @@ struct handler {
     /* Whether a job could probably start, found out without one. */
     bool (*probe)(const struct handler *handler, struct err *err);
     int64_t timeout_s; /* of one job; 0 = none */
+    bool keeps_result;
 };
 
 #endif

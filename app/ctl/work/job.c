@@ -13,6 +13,7 @@ void job_free(struct job *job)
 {
     arena_free(&job->arena);
     buf_free(&job->error);
+    result_free(&job->result);
 }
 
 struct slice job_payload(const struct job *job)

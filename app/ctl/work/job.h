@@ -2,7 +2,7 @@
 #ifndef CTL_WORK_JOB_H
 #define CTL_WORK_JOB_H
 
-#include "base/buf.h"
+#include "ctl/work/result.h"
 #include "wire/json.h"
 
 #include <stdatomic.h>
@@ -40,6 +40,7 @@ struct job {
     enum job_outcome outcome;
     enum job_fault fault;
     struct buf error; /* any bytes; empty for a completed job */
+    struct result result;
     int64_t delay_s;
     int64_t throttle_s; /* postponed, and its whole queue is asked to pause this long */
 };

@@ -3,11 +3,16 @@
 
 #include "ctl/work/deadline.h"
 
-enum { RENEWALS_PER_LEASE = 3 };
+enum {
+    RENEWALS_PER_LEASE = 3,
+    /* A renewal reveals a cancel. With the wait before SIGKILL, this stays under ten seconds. */
+    CANCEL_CHECK_MS = 5000,
+};
 
 static uint64_t lease_interval_ms(const struct task *task)
 {
-    return (uint64_t)task->job.lease_s * SECOND_MS / RENEWALS_PER_LEASE;
+    uint64_t ms = (uint64_t)task->job.lease_s * SECOND_MS / RENEWALS_PER_LEASE;
+    return task->cancellable && ms > CANCEL_CHECK_MS ? CANCEL_CHECK_MS : ms;
 }
 
 void lease_confirm(struct task *task, uint64_t at_ms)

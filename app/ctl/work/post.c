@@ -16,6 +16,7 @@ enum { DELAY_MAX_S = 365 * 86400 };
 struct exchange {
     struct job *job;
     struct connection *connection;
+    bool keeps_result;
     struct excerpt body;    /* of the answer */
     struct buf retry_after; /* a C string, or empty without such a header */
 };
@@ -24,6 +25,8 @@ static size_t exchange_receive(const char *bytes, size_t size, size_t count, voi
 {
     struct exchange *exchange = context;
     excerpt_add(&exchange->body, (struct slice){bytes, size * count});
+    if (exchange->keeps_result)
+        result_add(&exchange->job->result, (struct slice){bytes, size * count});
     return size * count;
 }
 
@@ -190,7 +193,7 @@ static void exchange_judge_failure(const struct exchange *exchange, const struct
 
 static void exchange_run(struct job *job, const struct post *post, const struct buf *lines)
 {
-    struct exchange exchange = {.job = job};
+    struct exchange exchange = {.job = job, .keeps_result = post->handler.keeps_result};
     CURLcode result = exchange_send(&exchange, post, lines);
     if (result == CURLE_OK) {
         exchange_judge_answer(&exchange, post);

@@ -41,6 +41,8 @@ static void report_json(const struct job *job, const struct report *report)
         BUF_PUT_LITERAL(&line, ",\"error\":");
         json_write_string(&line, buf_slice(&job->error));
     }
+    if (job->result.dropped)
+        BUF_PUT_LITERAL(&line, ",\"resultDropped\":true");
     if (report->ack_error != NULL) {
         BUF_PUT_LITERAL(&line, ",\"ackError\":");
         json_write_string(&line, slice_of(report->ack_error));
@@ -66,8 +68,12 @@ static void report_text(struct job *job, const struct report *report)
     if (job->error.n > 0)
         BUF_PUT_LITERAL(&line, ": ");
     terminal_escape(&line, buf_slice(&job->error), 0);
+    if (job->result.dropped)
+        BUF_PUT_LITERAL(&line, "; its result is too large and was dropped");
     if (report->ack_error != NULL)
         buf_printf(&line, "; the job may run again: %s", report->ack_error);
+    if (job->lease_lost)
+        BUF_PUT_LITERAL(&line, " (a cancelled job does not)");
     printer_add(PRINTER_ERR, buf_slice(&line));
     buf_free(&line);
 }

@@ -2,6 +2,7 @@
 #include "ctl/work/runner.h"
 
 #include "ctl/remote/answer.h"
+#include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/attributes.h"
 #include "ctl/work/deadline.h"
@@ -11,8 +12,10 @@
 #include "ctl/work/output.h"
 #include "ctl/work/spawn.h"
 
+#include <curl/curl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -66,6 +69,8 @@ static ssize_t run_copy_chunk(struct run *run, int which)
         return 0;
     }
     excerpt_add(&run->kept[which], (struct slice){chunk, (size_t)length});
+    if (which == SPAWN_STDOUT && run->runner->handler.keeps_result)
+        result_add(&run->job->result, (struct slice){chunk, (size_t)length});
     run_pass_on(run, which, (struct slice){chunk, (size_t)length});
     return length;
 }
@@ -222,8 +227,37 @@ void runner_open(struct runner *runner, char *const *argv, int stdout_fd)
     (void)signal(SIGCHLD, SIG_DFL);   /* if it is ignored, exit codes are lost */
 }
 
+static void runner_add_variable(struct runner *runner, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    const char *variable = answer_format(&runner->arena, "%s=%s", name, value);
+    buf_put(&runner->inherited, &variable, sizeof variable);
+}
+
+/* What the worker's environment says about the broker is inherited anyway. */
+static void runner_name_broker(struct runner *runner, const struct options *options)
+{
+    const char *const *value = options->value;
+    char *bare_url = value[OPT_URL] != NULL ? secrets_strip_url(value[OPT_URL]) : NULL;
+    char *directory = get_current_dir_name(); /* a command may leave it */
+    const char *authorities = value[OPT_CACERT];
+    if (authorities != NULL && *authorities != '/' && directory != NULL)
+        authorities = answer_format(&runner->arena, "%s/%s", directory, authorities);
+    runner_add_variable(runner, PROGRESS_URL_VARIABLE,
+                        value[OPT_PASS_TOKEN] ? value[OPT_URL] : bare_url);
+    runner_add_variable(runner, PROGRESS_TENANT_VARIABLE, value[OPT_TENANT]);
+    runner_add_variable(runner, PROGRESS_CACERT_VARIABLE, authorities);
+    if (value[OPT_PASS_TOKEN])
+        runner_add_variable(runner, "QUEENCTL_TOKEN",
+                            value[OPT_TOKEN] != NULL ? value[OPT_TOKEN] : getenv("QUEENCTL_TOKEN"));
+    curl_free(bare_url);
+    free(directory);
+}
+
 bool runner_configure(struct runner *runner, const struct options *options)
 {
+    runner_name_broker(runner, options);
     runner->parallel = options_number(options, OPT_CONCURRENCY, 1) > 1;
     if (options->value[OPT_HEADER] != NULL)
         return terminal_error("--header needs --post");
@@ -233,4 +267,5 @@ bool runner_configure(struct runner *runner, const struct options *options)
 void runner_close(struct runner *runner)
 {
     buf_free(&runner->inherited);
+    arena_free(&runner->arena);
 }

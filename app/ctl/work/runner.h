@@ -11,6 +11,7 @@ struct runner {
     char *const *argv;
     int stdout_fd;        /* where the command's standard output is copied to */
     struct buf inherited; /* a `char *` for each variable */
+    struct arena arena;   /* holds those that the worker adds */
     bool parallel;        /* several commands may run at once */
     struct codes codes;
 };

@@ -18,6 +18,10 @@ static void slot_handle_job(struct slots *slots, struct task *task)
     slots->running++;
     handler->run(handler, job);
     task->duration_ms = clock_mono_ms() - start_ms;
+    if (job->outcome == JOB_COMPLETED)
+        result_finish(&job->result);
+    else
+        result_free(&job->result);
     task->answered =
         job->outcome != JOB_UNAVAILABLE && job->outcome != JOB_UNSTARTED &&
         job->outcome != JOB_STOPPED &&

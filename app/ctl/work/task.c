@@ -29,6 +29,7 @@ void task_read_pop(struct tasks *tasks, struct source *source, struct json_value
         task->expiries = answer_int(message, "leaseExpiries");
         task->lease_id = answer_text(&task->job.arena, message, "leaseId");
         task->ordered = source_note_message(source, message, follows);
+        task->cancellable = slice_is(answer_get(message, "partition").raw, "\"Default\"");
         lease_confirm(task, clock_mono_ms());
         if (follows)
             previous->follower = task;
@@ -64,6 +65,10 @@ void task_write_ack(struct buf *body, const struct task *task)
     if (job->outcome == JOB_FAILED || job->outcome == JOB_DEAD || job->outcome == JOB_UNAVAILABLE) {
         BUF_PUT_LITERAL(body, ",\"error\":");
         json_write_string(body, buf_slice(&job->error));
+    }
+    if (job->result.text.n > 0) {
+        BUF_PUT_LITERAL(body, ",\"result\":");
+        buf_put_slice(body, buf_slice(&job->result.text));
     }
     if (job->delay_s > 0 && strcmp(statuses[job->outcome], "retry") == 0)
         buf_printf(body, ",\"delaySeconds\":%lld", (long long)job->delay_s);

@@ -19,6 +19,7 @@ struct task {
     struct source *source; /* NULL = no job, but a probe of the handler */
     const char *lease_id;  /* the jobs of one pop share it */
     bool ordered;          /* it holds up the later messages of its partition */
+    bool cancellable;      /* it has no named partition; `ordered` may rest on stale options */
     uint64_t id;           /* a hash of the message's id */
     int64_t expiries;      /* of its earlier leases */
     enum isolation isolation;

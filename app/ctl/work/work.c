@@ -64,11 +64,12 @@ static bool work_check_comments(const struct options *options, char *const *comm
 /* *command is what follows "--", or NULL. */
 static bool work_parse(int argc, char **argv, struct options *options, char ***command)
 {
-    static const struct syntax syntax = {
-        1, OPTIONS_ANY_NUMBER,
-        OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) | OPT(SECRET_FILE) | OPT(HEADER) |
-            OPT(DEAD_ON) | OPT(LATER_ON) | OPT(UNTIL_EMPTY) | OPT(GROUP) | OPT(YES),
-        0};
+    static const struct syntax syntax = {1, OPTIONS_ANY_NUMBER,
+                                         OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) |
+                                             OPT(SECRET_FILE) | OPT(HEADER) | OPT(DEAD_ON) |
+                                             OPT(LATER_ON) | OPT(UNTIL_EMPTY) | OPT(GROUP) |
+                                             OPT(YES) | OPT(KEEP_RESULT) | OPT(PASS_TOKEN),
+                                         0};
     int own = 1;
     while (own < argc && strcmp(argv[own], "--") != 0)
         own++;
@@ -82,6 +83,8 @@ static bool work_parse(int argc, char **argv, struct options *options, char ***c
         return terminal_error("--secret-file needs --post");
     if (*command != NULL && options->value[OPT_HEADER] != NULL)
         return terminal_error("--header needs --post");
+    if (*command == NULL && options->value[OPT_PASS_TOKEN] != NULL)
+        return terminal_error("--pass-token needs a command; give a URL's handler its own token");
     return *command == NULL || ***command != '\0' || terminal_error("the command is empty");
 }
 
@@ -147,6 +150,7 @@ static int work_consume(const struct options *options, struct handler *handler)
 {
     struct dispatch dispatch;
     handler->timeout_s = options_number(options, OPT_TIMEOUT, TIMEOUT_DEFAULT_S);
+    handler->keeps_result = options->value[OPT_KEEP_RESULT] != NULL;
     (void)signal(SIGPIPE, SIG_IGN);
     work_use_small_stacks();
     bool well = dispatch_open(&dispatch, options) &&

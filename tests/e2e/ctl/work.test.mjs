@@ -67,10 +67,11 @@ describe('queenctl work', { concurrency: 3 }, () => {
             await work(t, queue, ['--post', `${handler.url}?a=1`], { env }).done(2);
             const [{ method, url, body, headers }, second] = handler.calls;
             assert.deepEqual([method, url, String(body), headers['content-type']], ['POST', '/jobs?a=1', PAYLOAD, 'application/json']);
-            const { 'created-at': createdAt, ...attributes } = Object.fromEntries(Object.entries(headers)
+            const { 'created-at': createdAt, 'partition-id': partitionId, 'lease-id': leaseId, ...attributes } = Object.fromEntries(Object.entries(headers)
                 .filter(([name]) => name.startsWith('queen-job-')).map(([name, value]) => [name.slice('queen-job-'.length), decodeURIComponent(value)]));
-            assert.deepEqual(attributes, { id, 'transaction-id': AWKWARD_ID, queue, 'partition': 'é/1', 'group': 'g', 'attempt': '1', 'trace-id': traceId, 'header-x-y-z': 'a\nb', 'header-empty': '' });
+            assert.deepEqual(attributes, { id, 'transaction-id': AWKWARD_ID, queue, 'partition': 'é/1', 'offset': '0', 'group': 'g', 'attempt': '1', 'trace-id': traceId, 'header-x-y-z': 'a\nb', 'header-empty': '' });
             assert.ok(Date.parse(createdAt) > 0);
+            assert.match(`${partitionId} ${leaseId}`, /^[\da-f-]{36} [\da-f-]{36}$/);
             assert.deepEqual(['x-evil', 'authorization', 'webhook-signature'].filter((name) => name in headers), []);
             assert.deepEqual([String(second.body), JSON.parse(second.headers['queen-job-headers'])], ['null', { 'a.b': '1', 'a_b': '2' }]);
             assert.deepEqual([proxy.calls.length, await pending(queue)], [0, 0]);
