@@ -27,6 +27,7 @@ const PAGES = {
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },
+    'docs/recipes/job-patterns.md': { sh: 4, text: 4 },
     'docs/recipes/jobs.md': { sh: 3, text: 3, php: 1, ini: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
@@ -174,7 +175,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     /* The lines that a recipe may write to standard error. */
     const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
         jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
-    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'job-patterns', 'ordered-events', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -183,6 +184,14 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
                 await EFFECTS[name]?.();
             });
         }
+    });
+
+    it('the recipe job-patterns, and again with counted jobs that run twice', async (t) => {
+        const blocks = recipeOf('job-patterns'), counter = blocks.find(({ text }) => text.includes('then resize;'));
+        const notes = [/^Created the queue/, /^queenctl: (working on|joining|stopping)/, /^(completed|lost) /, /^Pushed 1,/, /^Messages to delete/, /^The options and groups/];
+        const text = counter.text.replaceAll('200', '10').replace('then resize;', 'then read -r a; resize <<<$a; resize <<<$a;');
+        const twice = { ...counter, text, output: counter.output.replace('200', '10') };
+        await assertOutputs(t, [...blocks, ...blocks.map((block) => (block === counter ? twice : block))], instance.url, notes);
     });
 
     it('the recipe sql-outbox, under a role with only the listed grants', async () => {
