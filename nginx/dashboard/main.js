@@ -58,6 +58,7 @@ function navigate() {
     const current = SECTIONS.find(({ pages }) => Object.hasOwn(pages, page));
     fill(byId('pages'), SECTIONS.filter(({ shown }) => shown?.(caller) ?? true)
         .map((section) => navLink(section.title, address(Object.keys(section.pages)[0]), section === current)));
+    byId('pages').querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // on a phone, the menu scrolls sideways
     replacePage(() => current?.pages[page](query) ?? heading('Page not found', link('Go to the overview', 'overview')));
 }
 

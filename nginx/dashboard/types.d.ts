@@ -59,11 +59,16 @@ declare namespace Api {
     interface JobStatus {
         consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
         runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
+        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean;
     }
+    interface Attempt { startedAt: string | null; endedAt: string | null; outcome: string; error: string | null }
     interface Job extends JobStatus, Pick<Message, 'transactionId' | 'partition' | 'data' | 'headers' | 'replayOf' | 'traceId' | 'producerSub'> {
         id: string | null; partitionId: string | null; offset: number | null; createdAt: string | null; groups?: JobStatus[];
+        history?: Attempt[]; result?: unknown; resultDropped?: boolean; resultError?: string; progress?: unknown; progressError?: string;
     }
-    interface Jobs { consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number>; jobs: Job[]; nextAfter: string | null }
+    interface Jobs {
+        consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number>; jobs: Job[]; nextAfter: string | null; hasPartitions?: boolean;
+    }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
     interface Hit {
         queue: string; partition: string; partitionId: string; transactionId: string | null; createdAt: string; data: unknown;

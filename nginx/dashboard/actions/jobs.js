@@ -6,24 +6,29 @@ import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { refresh } from '../ui/panel.js';
+import { notice } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @typedef {{queue: string, consumerGroup?: string}} Scope */
 /** @typedef {typeof CHANGES[number]} Change */
 
+/** `states` are those in which all jobs can be changed at once. */
 const CHANGES = [
     { label: 'Run now', verb: 'Run', done: 'Released', route: 'run', states: ['scheduled', 'retrying'], effect: 'The wait ends now.' },
     { label: 'Replay', verb: 'Replay', done: 'Replayed', route: 'run', states: ['dead'], effect: 'A replayed job gets all its retries again.' },
     { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
 ];
+const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its worker may go on until it notices.';
 
-/** What the user may do with a job in this state. @param {string} state */
-export const changesFor = (state) => CHANGES.filter(({ states }) => mayWrite() && states.includes(state));
+/** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'>} job */
+export function changesFor({ state, canCancel }) {
+    return CHANGES.filter(({ route, states }) => mayWrite() && (route === 'cancel' && canCancel !== undefined ? canCancel : states.includes(state)));
+}
 
 /** @param {Change} change @param {Scope} scope @param {number} amount @param {string[]} states */
 function question({ verb, route, effect }, { consumerGroup }, amount, states) {
     const confirm = `${verb} ${count(amount, 'job')}`;
-    const body = el('p', '', effect,
+    const body = el('p', '', states.includes('running') ? RUNNING_EFFECT : effect,
         consumerGroup && states.some((state) => state !== 'scheduled') && ` This applies to the group ${groupName(consumerGroup)}.`,
         states.includes('scheduled') && ' A scheduled job changes for all groups.');
     return { title: `${confirm}?`, body, confirm, dismiss: 'Back', danger: route === 'cancel' };
@@ -34,7 +39,7 @@ function changeEach(change, scope, jobs, changed) {
     const { queue, consumerGroup } = scope, asked = question(change, scope, jobs.length, jobs.map(({ state }) => state));
     ask({
         ...asked,
-        body: [el('pre', '', jobs.map(({ transactionId }) => transactionId).join('\n')), asked.body],
+        body: [el('pre', '', jobs.map(({ transactionId, state }) => (state === 'running' ? `${transactionId} (running)` : transactionId)).join('\n')), asked.body],
         async run(_, progress) {
             /** @type {{job: Api.Job, reason: string}[]} */
             const failures = [];
@@ -44,7 +49,9 @@ function changeEach(change, scope, jobs, changed) {
                 try {
                     // Without a group, the broker refuses a job that has become due for several of them meanwhile.
                     const group = job.state === 'scheduled' ? {} : { consumerGroup };
-                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...group, ...placeOf(job) });
+                    // A job that has started since the user saw it is refused too.
+                    const running = job.state === 'running' ? { running: true } : {};
+                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...group, ...running, ...placeOf(job) });
                     changed?.(job);
                     done++;
                 } catch (error) {
@@ -67,8 +74,11 @@ function changeEach(change, scope, jobs, changed) {
 async function changeAll(change, scope, state) {
     const target = path`jobs/${scope.queue}`, request = { action: change.route, state, consumerGroup: scope.consumerGroup };
     const plan = await post(target, { ...request, dryRun: true });
+    const asked = question(change, scope, plan.count, [state]);
+    const obstacle = state === 'dead' ? 'a dead letter without a payload cannot be replayed' : 'a message that waits in an ordered partition cannot be cancelled';
     ask({
-        ...question(change, scope, plan.count, [state]),
+        ...asked,
+        body: [asked.body, plan.skipped > 0 && notice('warn', `This leaves out ${count(plan.skipped, 'job')}, because ${obstacle}.`)],
         title: `${change.verb} all ${state} jobs?`,
         async run() {
             const result = await post(target, { ...request, cutoff: plan.cutoff });
@@ -79,16 +89,16 @@ async function changeAll(change, scope, state) {
 
 /** @param {Scope} scope @param {Api.Job} job @param {(job: Api.Job) => unknown} [changed] */
 export function jobButtons(scope, job, changed) {
-    return job.transactionId ? changesFor(job.state).map((change) => action(change.label, () => changeEach(change, scope, [job], changed))) : [];
+    return job.transactionId ? changesFor(job).map((change) => action(change.label, () => changeEach(change, scope, [job], changed))) : [];
 }
 
-/** Each button acts on the jobs whose state allows it. @param {Scope} scope @param {Api.Job[]} jobs @param {(job: Api.Job) => unknown} changed */
+/** Each button acts on the jobs that allow it. @param {Scope} scope @param {Api.Job[]} jobs @param {(job: Api.Job) => unknown} changed */
 export function selectionButtons(scope, jobs, changed) {
     return CHANGES.map((change) => {
-        const fitting = jobs.filter(({ state }) => change.states.includes(state));
+        const fitting = jobs.filter((job) => changesFor(job).includes(change));
         return fitting.length > 0 && action(`${change.verb} ${number(fitting.length)} selected`, () => changeEach(change, scope, fitting, changed));
     });
 }
 
 /** @param {Scope} scope @param {string} state */
-export const stateButtons = (scope, state) => changesFor(state).map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));
+export const stateButtons = (scope, state) => changesFor({ state }).map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));

@@ -32,6 +32,14 @@ export function duration(seconds) {
     return hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
+/** Finer than duration(), because most jobs are short. @param {Figure} ms */
+export function runTime(ms) {
+    if (ms == null) return NONE;
+    if (ms < 1000) return `${Math.max(ms, 0)} ms`;
+    if (ms < 60_000) return `${number(ms / 1000)} s`;
+    return ms < 3_600_000 ? `${duration(ms / 1000)} ${duration(ms / 1000 % 60)}` : duration(ms / 1000);
+}
+
 /** Local time as YYYY-MM-DD hh:mm:ss, which is the Swedish format. @param {string | number} time */
 export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
 

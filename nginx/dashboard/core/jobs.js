@@ -19,6 +19,9 @@ export async function getInGroup(target, query) {
     }
 }
 
+/** @param {Api.Job} job */
+export const isInPartition = ({ partition }) => partition !== 'Default';
+
 /** Tells a job from others with the same id. @param {Api.Job} job */
 export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?? undefined });
 

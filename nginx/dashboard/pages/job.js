@@ -1,14 +1,17 @@
-// One job: its state in each group, its errors and its payload.
+// One job: its state in each group, its history, its errors and its payload.
 import { jobButtons } from '../actions/jobs.js';
+import { loadQueue } from '../actions/queue.js';
+import { address } from '../core/address.js';
 import { path } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
-import { errorCause, getInGroup } from '../core/jobs.js';
+import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
-import { jobBadge, jobTiming } from '../ui/job_parts.js';
+import { jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
 import { panel } from '../ui/panel.js';
-import { buttons, card, facts, heading, link, time } from '../ui/parts.js';
+import { buttons, card, facts, heading, link, navLink, time } from '../ui/parts.js';
 import { codeBlock, payload } from '../ui/payload.js';
 import { table } from '../ui/table.js';
+import { historyCard, progressCard, resultCard } from './job_history.js';
 
 /** @param {Api.JobStatus} status */
 function errorCard({ consumerGroup, lastError }) {
@@ -17,19 +20,31 @@ function errorCard({ consumerGroup, lastError }) {
     return card(`Last error in ${groupName(consumerGroup ?? null)}`, el('div', 'stack', el('p', 'alarming', cause), cause !== lastError && codeBlock(lastError)));
 }
 
-/** @param {string} queue @param {Api.Job} job */
-function details(queue, job) {
+/** The broker sends the history, result and progress of one group at a time. @param {string} queue @param {Api.Job} job */
+function groupTabs(queue, job) {
+    const { groups = [], transactionId } = job;
+    return groups.length > 1 && el('nav', { className: 'tabs', ariaLabel: 'Group' }, groups.map(({ consumerGroup = null }) =>
+        navLink(`In ${groupName(consumerGroup)}`, address('job', { queue, transactionId, consumerGroup, ...placeOf(job) }), consumerGroup === job.consumerGroup)));
+}
+
+/** @param {string} queue @param {Api.Job} job @param {Api.Queue} found */
+function details(queue, job, { options }) {
     const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...status })) : [job];
     return el('div', 'stack job',
         card('State', table(rows, [
             ['Group', ({ consumerGroup }) => (consumerGroup ? link(groupName(consumerGroup), 'queue', { queue, consumerGroup }) : 'No worker yet')],
-            ['State', jobBadge],
+            ['State', (row) => [jobBadge(row), row.reason && el('p', 'muted', reasonText(row.reason))]],
             ['Attempts', (row) => number(row.attempts), 'figure'],
             ['When', jobTiming],
             ['', (row) => buttons(jobButtons({ queue, consumerGroup: row.consumerGroup ?? undefined }, row)), 'actions'],
         ])),
+        groupTabs(queue, job),
+        progressCard(job),
+        resultCard(job),
+        historyCard(queue, job, options.jobHistory === true),
         el('div', 'columns', card('Payload', payload(job, 'data')), card('Details', facts({
             'Pushed': time(job.createdAt),
+            'Partition': isInPartition(job) && link(job.partition, 'queue', { queue, tab: 'jobs', consumerGroup: job.consumerGroup, partition: job.partition }),
             'Message id': job.id && job.partitionId ? link(job.id, 'message', { partitionId: job.partitionId, transactionId: job.transactionId }) : job.id,
             'Replay of': job.replayOf?.transactionId,
             'Trace id': job.traceId,
@@ -44,6 +59,7 @@ export function jobPage({ queue, transactionId, consumerGroup, partition, offset
     if (!queue || !transactionId) return heading('Job', 'The address must name a queue and a job.');
     return [
         heading(transactionId, ['Job of ', link(queue, 'queue', { queue, consumerGroup })]),
-        panel(() => getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, partition, offset }), (job) => details(queue, job), { live: true }),
+        panel(() => Promise.all([getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, partition, offset }), loadQueue(queue)]),
+            ([job, found]) => details(queue, job, found), { live: true }),
     ];
 }

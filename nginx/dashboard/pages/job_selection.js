@@ -6,10 +6,10 @@ import { button, buttons } from '../ui/parts.js';
 /** @param {Api.Job} job */
 const keyOf = ({ transactionId, partitionId, offset }) => JSON.stringify([transactionId, partitionId, offset]);
 
-/** @param {import('../actions/jobs.js').Scope} scope @param {string} state the list's, or '' for all
+/** @param {import('../actions/jobs.js').Scope} scope @param {string} state the one whose jobs may all be changed at once, or ''
  * @param {Api.Job[]} rows the jobs on the page @param {Map<string, Api.Job>} selected kept by the caller between updates */
 export function jobSelection(scope, state, rows, selected) {
-    const open = rows.filter((job) => job.transactionId && changesFor(job.state).length > 0);
+    const open = rows.filter((job) => job.transactionId && changesFor(job).length > 0);
     const boxes = new Map(open.map((job) => [job, checkbox(`Select ${job.transactionId}`, [job])]));
     const all = checkbox('Select page', open), actions = buttons();
 

@@ -1,27 +1,28 @@
 // The Jobs tab of a queue: a count and a list for each state, as one group sees them.
 import { jobButtons } from '../actions/jobs.js';
-import { address } from '../core/address.js';
+import { address, updateAddress } from '../core/address.js';
 import { ApiError, path } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
-import { getInGroup, placeOf } from '../core/jobs.js';
+import { getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { errorPreview, jobBadge, jobLink, jobTiming } from '../ui/job_parts.js';
-import { listing } from '../ui/listing.js';
+import { exactFilter, listing } from '../ui/listing.js';
 import { buttons, choice, empty, field, formValues, link, notice } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 import { jobSelection } from './job_selection.js';
 
-/** @import {Scope} from '../actions/jobs.js' */
+/** @typedef {import('../actions/jobs.js').Scope & {partition?: string}} Scope */
 
 const STATES = { '': 'All', scheduled: 'Scheduled', ready: 'Ready', running: 'Running', retrying: 'Retrying', dead: 'Dead', cancelled: 'Cancelled', completed: 'Completed' };
 
-/** @param {Scope} scope @param {string} current @param {Api.Jobs['counts']} counts */
+/** The counts are those of the whole queue, so a partition's list shows none.
+ * @param {Scope} scope @param {string} current @param {Api.Jobs['counts']} counts */
 function stateLinks(scope, current, counts) {
     const total = Object.values(counts).reduce((sum, amount) => sum + amount);
     return el('nav', { className: 'job-states', ariaLabel: 'States' }, Object.entries(STATES).map(([state, title]) =>
         el('a', { href: address('queue', { ...scope, tab: 'jobs', state }), ariaCurrent: state === current ? 'page' : null },
-            title, ' ', el('strong', state === 'dead' && counts.dead > 0 ? 'alarming' : '', number(counts[state] ?? total)))));
+            title, !scope.partition && [' ', el('strong', state === 'dead' && counts.dead > 0 ? 'alarming' : '', number(counts[state] ?? total))])));
 }
 
 /** The form stays outside the list, so that an update does not disturb typing. @param {Scope} scope @param {string} state */
@@ -44,12 +45,15 @@ function controls(scope, state) {
     return { form, showGroups };
 }
 
-/** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected */
-function jobTable(scope, state, rows, selected) {
-    const { bar, boxes, deselect } = jobSelection(scope, state, rows, selected);
+/** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected @param {boolean} partitioned */
+function jobTable(scope, state, rows, selected, partitioned) {
+    // Changing all jobs in a state would reach beyond the partition that is shown.
+    const { bar, boxes, deselect } = jobSelection(scope, scope.partition ? '' : state, rows, selected);
     return [bar, table(rows, [
         ['Job', (job) => el('div', boxes.size > 0 ? 'job-tick' : '', boxes.get(job),
             job.transactionId ? jobLink(job.transactionId, { ...scope, ...placeOf(job) }) : el('span', 'id muted', 'No readable id'))],
+        partitioned && ['Partition', ({ partition }) =>
+            el('a', { className: 'id', title: partition, href: address('queue', { ...scope, tab: 'jobs', state, partition }) }, partition)],
         ['State', jobBadge],
         ['Attempts', (job) => number(job.attempts), 'figure'],
         ['When', jobTiming],
@@ -60,10 +64,15 @@ function jobTable(scope, state, rows, selected) {
 }
 
 /** @param {Record<string, string>} query */
-export function jobListing({ queue, consumerGroup, state = '' }) {
+export function jobListing({ queue, consumerGroup, state = '', partition = '' }) {
     /** @type {Scope} The first answer fixes the group, so a selection never moves to another. */
     const scope = { queue, consumerGroup };
     const { form, showGroups } = controls(scope, state), selected = new Map(), nothing = empty('');
+    const filter = Object.assign(exactFilter('Partition', 'partition', { partition }), { hidden: !partition });
+    filter.oninput = () => {
+        selected.clear();
+        updateAddress({ tab: 'jobs' }); // a partition without a tab opens the diagnosis
+    };
 
     /** @param {unknown} error */
     function explainSpread(error) {
@@ -74,18 +83,24 @@ export function jobListing({ queue, consumerGroup, state = '' }) {
     }
 
     const element = listing({
-        async load(_, { limit }, after) {
+        filters: filter,
+        async load(filters, { limit }, after) {
+            scope.partition = filters.partition;
             /** @type {Api.Jobs | undefined} */
-            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, state, limit, after }).catch(explainSpread);
+            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, ...filters, state, limit, after }).catch(explainSpread);
             if (!page) return { rows: [] };
             scope.consumerGroup = page.consumerGroup ?? undefined;
             form.hidden = false;
             showGroups(page.consumerGroups);
-            fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
+            // A partition that has only scheduled jobs does not exist yet.
+            if (page.hasPartitions || page.jobs.some(isInPartition)) filter.hidden = false;
+            if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
+            else fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
             const unread = page.consumerGroups.length === 0 && notice('info', 'No worker has read this queue yet. Start one with queenctl work.');
-            return { rows: page.jobs, total: page.counts[state], nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page.counts)] };
+            const total = scope.partition ? undefined : page.counts[state];
+            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page.counts)] };
         },
-        render: (rows) => jobTable(scope, state, rows, selected),
+        render: (rows) => jobTable(scope, state, rows, selected, !filter.hidden),
         nothing,
         live: true,
     });
