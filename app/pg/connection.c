@@ -63,6 +63,8 @@ static void connection_shut(struct connection *c)
     c->pg = NULL;
     c->state = CONN_DOWN;
     c->job = NULL;
+    free(c->prepared);
+    c->prepared = NULL;
     c->prepared_count = 0;
     c->bloated = false;
 }

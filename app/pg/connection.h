@@ -17,8 +17,6 @@ enum conn_state {
     CONN_EXECUTING, /* a job's statement runs */
 };
 
-enum { CONN_STATEMENTS = 64 };
-
 struct connection {
     struct pg_lane *lane; /* NULL for the probe of primary.h */
     LIST_ENTRY(connection) follower;
@@ -58,7 +56,7 @@ struct connection {
 
     struct pg_params params; /* scratch */
 
-    const struct pg_statement *prepared[CONN_STATEMENTS];
+    const struct pg_statement **prepared; /* owned; at most all of the program's statements */
     size_t prepared_count;
 };
 

@@ -219,8 +219,8 @@ static void statement_prepared(struct connection *c)
         statement_over(c);
         return;
     }
-    if (c->prepared_count == CONN_STATEMENTS)
-        die("more than %d statements on one lane", CONN_STATEMENTS);
+    c->prepared =
+        mem_realloc(c->prepared, (c->prepared_count + 1) * sizeof(const struct pg_statement *));
     c->prepared[c->prepared_count++] = c->job->statement;
     statement_forget(c);
     statement_execute(c);

@@ -105,6 +105,25 @@ static void every_type(void **state)
     pg_lane_free(lane);
 }
 
+static void many_statements(void **state)
+{
+    (void)state;
+    enum { COUNT = 300 };
+    static struct pg_statement statements[COUNT];
+    static char names[COUNT][16];
+    lane = lane_make(1, LONG_MS);
+    for (int round = 0; round < 2 * COUNT; round++) {
+        int i = round % COUNT;
+        (void)snprintf(names[i], sizeof names[i], "s%d", i);
+        statements[i] = (struct pg_statement){.name = names[i], .sql = "select 1::int8"};
+        struct probe p = probe_of(&statements[i]);
+        submit(&p);
+        run_jobs(1);
+        assert_string_equal(p.text, "");
+    }
+    pg_lane_free(lane);
+}
+
 static void server_errors(void **state)
 {
     (void)state;
@@ -337,11 +356,11 @@ static void plan_changed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_type),   cmocka_unit_test(server_errors),
-        cmocka_unit_test(deadlines),    cmocka_unit_test(freeing),
-        cmocka_unit_test(idle_owner),   cmocka_unit_test(notifications),
-        cmocka_unit_test(thousands),    cmocka_unit_test(large_parameters),
-        cmocka_unit_test(plan_changed),
+        cmocka_unit_test(many_statements),  cmocka_unit_test(every_type),
+        cmocka_unit_test(server_errors),    cmocka_unit_test(deadlines),
+        cmocka_unit_test(freeing),          cmocka_unit_test(idle_owner),
+        cmocka_unit_test(notifications),    cmocka_unit_test(thousands),
+        cmocka_unit_test(large_parameters), cmocka_unit_test(plan_changed),
     };
     return cmocka_run_group_tests_name("lane jobs", tests, setup, teardown);
 }
