@@ -18,10 +18,10 @@ static void export_print(struct arena *arena, struct json_value file)
                            depth > 0 && json_more(&open[depth - 1]) ? "," : "");
         } else if (value.type == JSON_OBJECT && depth < EXPANDED_LEVELS &&
                    !slice_is(value.raw, "{}")) {
-            terminal_print("%*s%.*s: {", INDENT * depth, "", SLICE_ARGS(key.raw));
+            terminal_print("%*s%s: {", INDENT * depth, "", answer_compact(arena, key));
             open[depth++] = json_iterate(value);
         } else {
-            terminal_print("%*s%.*s: %s%s", INDENT * depth, "", SLICE_ARGS(key.raw),
+            terminal_print("%*s%s: %s%s", INDENT * depth, "", answer_compact(arena, key),
                            answer_compact(arena, value), json_more(&open[depth - 1]) ? "," : "");
         }
     }
@@ -42,9 +42,11 @@ static bool export_fetch(struct client *client, const struct options *options, i
     size_t before = members->n;
     struct json_value key, value;
     for (struct json_iter it = json_iterate(answer_get(client->answer, "queues"));
-         json_next_member(&it, &key, &value);)
-        buf_printf(members, "%s%.*s:%.*s", members->n > 0 ? "," : "", SLICE_ARGS(key.raw),
-                   SLICE_ARGS(value.raw));
+         json_next_member(&it, &key, &value);) {
+        buf_printf(members, "%s%s:", members->n > 0 ? "," : "",
+                   answer_compact(&client->arena, key));
+        buf_put_slice(members, value.raw);
+    }
     return queue == NULL || members->n > before || client_not_found(client, "queue", queue);
 }
 

@@ -118,8 +118,10 @@ void schedule_definition_write(const struct schedule_definition *def, struct buf
         BUF_PUT_LITERAL(out, ",\"partition\":");
         json_write_string(out, def->partition);
     }
-    if (def->attributes.headers.n > 0)
-        buf_printf(out, ",\"headers\":%.*s", SLICE_ARGS(def->attributes.headers));
+    if (def->attributes.headers.n > 0) {
+        BUF_PUT_LITERAL(out, ",\"headers\":");
+        buf_put_slice(out, def->attributes.headers);
+    }
     BUF_PUT_LITERAL(out, ",\"payload\":");
     json_write_compact(out, def->json);
     buf_putc(out, '}');

@@ -109,6 +109,13 @@ describe('a queue file', { concurrency: 6 }, () => {
         assert.equal((await reader.exported('z')).z.options.leaseTime, 5);
     });
 
+    it('exports long names, headers and payloads whole', async () => {
+        const u = user(), name = '"'.repeat(400);
+        const file = { [name]: { options: {}, schedules: { [name]: { ...YEARLY, headers: { h: 'h'.repeat(2000) }, payload: 'p'.repeat(100000) } } } };
+        await u.apply(file);
+        assert.deepEqual(await u.exported(), file);
+    });
+
     it('takes the defaults of the client libraries literally', async () => {
         const u = user();
         await u.apply({ q: { options: { profile: 'jobs', leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0,
