@@ -121,3 +121,15 @@ class Jobs(Consuming):
         await self.consume(self.group("g").batch(40).partitions(40), send)
         self.assertEqual(await self.dead_letters(), [11])
         self.assertEqual(sorted(self.runs), [job for job in range(40) if job != 11])
+
+    @since_2
+    async def test_one_bad_job_without_retries_is_the_only_dead_letter_of_a_default_consumer(self):
+        async def handle(messages):
+            if 150 in data(messages):
+                raise ValueError("bad")
+            self.runs += data(messages)
+
+        await self.queue().config({"retryLimit": 0}).create()
+        await self.queue().push(items(range(200)))
+        await self.consume(self.group("g"), handle)
+        self.assertEqual((await self.dead_letters(), len(self.runs)), ([150], 199))

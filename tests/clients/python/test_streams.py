@@ -41,7 +41,7 @@ class Streams(Scenario):
         await until(lambda: runner.metrics()["messagesTotal"] >= len(pushed) or runner.metrics()["lastError"])
         await runner.stop()
         self.assertIsNone(runner.metrics()["lastError"])
-        await self.assert_drained(f"streams.{self.name}")
+        await self.assert_drained(options.get("consumer_group", f"streams.{self.name}"))
         return data(await self.stored(self.out))
 
     async def test_stateless_operators_feed_the_sink(self):
@@ -54,6 +54,11 @@ class Streams(Scenario):
         self.assertEqual(await self.process(stream, events((1, 1), (5, 2))), [])
         too_late = (2, 1000)
         self.assertEqual(await self.process(stream, events(too_late, (6, 4), (11, 8))), [{"count": 3, "sum": 7}])
+
+    async def test_a_group_of_any_name_keeps_state_on_a_job_queue(self):
+        await self.queue().config({"leaseScope": "message"}).create()
+        stream = self.source().window_tumbling(seconds=10, event_time=event_time, idle_flush_ms=0).aggregate({"sum": lambda event: event["n"]})
+        self.assertEqual(await self.process(stream, events((1, 1), (2, 2), (3, 4), (4, 8), (5, 16), (11, 32)), consumer_group="own"), [{"sum": 31}])
 
     async def test_a_sliding_window_counts_an_event_in_each_window(self):
         stream = self.source().window_sliding(size=20, slide=10, event_time=event_time, idle_flush_ms=0).reduce(add, 0)
