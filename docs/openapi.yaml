@@ -926,6 +926,7 @@ paths:
                         required: [type, queue]
                         allOf: [{$ref: '#/components/schemas/Delay'}]
                         properties:
+                          uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
                           deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
@@ -5545,6 +5546,7 @@ components:
       required: [queue, payload]
       allOf: [{$ref: '#/components/schemas/Delay'}]
       properties:
+        uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         queue: {$ref: '#/components/schemas/Name'}
@@ -5565,6 +5567,7 @@ components:
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
+        uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
     SinkItem:
@@ -5800,6 +5803,9 @@ components:
       enum: [purged, expired, replayed, dropped, skipped, null]
       description: Why a job has ended that nobody completed or cancelled.
     JobResult: {description: 'Any JSON up to 64 KiB, for a job that is completed. A larger one is dropped with a warning.'}
+    UniqueKey:
+      type: string
+      description: While a job with this key has not started, the item is a duplicate, and its result has that job's ids. The header queen-unique-key does the same.
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:

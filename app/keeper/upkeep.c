@@ -144,6 +144,11 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                       .statement = {.name = "jobs_purge", .sql = "select queen.jobs_purge_v1($1)"},
                       .arguments = {10000},
                       .interval_ms = (uint64_t)s->retention_interval_ms});
+    upkeep_add(u, (struct upkeep_task){.what = "unique keys checked",
+                                       .statement = {.name = "job_keys_purge",
+                                                     .sql = "select queen.job_keys_purge_v1($1)"},
+                                       .arguments = {200},
+                                       .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",
                       .statement = {.name = "retention_expired",

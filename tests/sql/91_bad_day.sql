@@ -58,6 +58,15 @@ vacuum queen.log_jobs, queen.log_partitions;
 select pg_temp.is_flat('the look-up of the oldest finished job', $$select history ~ 'completed'
     from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
 
+create function pg_temp.claim(p_queue text, p_key int, p_id text) returns text language sql as $$
+    select convert_from((queen.job_key_claim_v1(p_queue, p_key::text::bytea, pg_temp.hash(p_id), p_id::bytea, gen_random_uuid(), now(), false)).txn, 'UTF8') $$;
+select count(pg_temp.claim(q, n, 'j' || n)), pg_temp.add(q, 1000, size)
+from (values ('few done', 100), ('many done', 400)) as v (q, size), generate_series(1000, 999 + size) as n group by q, size \g /dev/null
+select pg_temp.is_flat('the claim of a unique key', $$select pg_temp.claim($1 || ' done', 1050, 'other') = 'j1050'$$);
+update queen.job_keys set check_at = now(), claimed_at = claimed_at - interval '1 minute';
+select pg_temp.pop('few done', 'w', 10, 10), queen.job_keys_purge_v1(1000) \g /dev/null
+select is((select count(*) from queen.job_keys where check_at > now()) || ' of ' || count(*), '490 of 490', 'the keys of started jobs are deleted') from queen.job_keys;
+
 select pg_temp.configure('unread', '{"profile": "jobs"}'), pg_temp.add('unread', 0, 1) \g /dev/null
 update queen.log_partitions set last_offset = 101199 where queue_id = pg_temp.queue('unread');
 select throws_like($$select queen.job_step_v1('cancel', pg_temp.queue('unread'), null, 'ready', null, null, null)$$,

@@ -7,6 +7,7 @@
 #include "worker/admission/admission.h"
 #include "worker/push/push_binary.h"
 #include "worker/push/push_delay.h"
+#include "worker/push/push_key.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_types.h"
 #include "worker/push/push_whole.h"
@@ -140,15 +141,8 @@ static void push_store_delays(struct push_request *push)
 
 /* What can be refused goes first, so that a refusal is whole. With maxSize those are the ordinary
  * items, and otherwise the delayed ones, which cannot be spooled. */
-static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
+static void push_store_items(struct push_request *push)
 {
-    struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
-    if (gate->unspread)
-        push_arrange(push);
-    if (push_items_lack_key(push->w, push->r, push->items, push->count))
-        return;
-    push->maintenance = result == GATE_MAINTENANCE;
-    push->spools = result != GATE_OPEN;
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     if (push_room_limited(push->w, &demand) != NULL) {
         push->rest = push_store_delays;
@@ -158,6 +152,45 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
         if (!push_delays_store(push))
             push_store_groups(push);
     }
+}
+
+/* An item that has turned out to repeat an older message cannot stand for others of its key. */
+static bool push_recheck_keys(struct push_request *push)
+{
+    push->recheck = NULL;
+    if (!push_keys_release(push->items, push->count, PUSH_DUPLICATE))
+        return false;
+    push_arrange(push);
+    push_store_items(push);
+    return true;
+}
+
+static void push_keys_claimed(void *owner)
+{
+    struct push_request *push = owner;
+    push->recheck = push_recheck_keys;
+    push_arrange(push);
+    push_store_items(push);
+}
+
+static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
+{
+    struct push_request *push = TABLE_OWNER(gate, struct push_request, gate);
+    if (gate->unspread)
+        push_arrange(push);
+    if (push_items_lack_key(push->w, push->r, push->items, push->count))
+        return;
+    push->maintenance = result == GATE_MAINTENANCE;
+    push->spools = result != GATE_OPEN;
+    const struct push_keys keys = {.w = push->w,
+                                   .r = push->r,
+                                   .items = push->items,
+                                   .count = push->count,
+                                   .deadline_ms = push->deadline_ms,
+                                   .done = push_keys_claimed,
+                                   .owner = push};
+    if (push->spools || !push_keys_claim(&keys))
+        push_store_items(push);
 }
 
 /* A push waits this long for the drain, and then joins the spool. It must be well above the

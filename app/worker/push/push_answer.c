@@ -21,7 +21,7 @@ static void push_write_item(struct buf *out, size_t index, const struct push_ite
     BUF_PUT_LITERAL(out, ",\"message_id\":");
     json_write_uuid(out, &id->message.id);
     BUF_PUT_LITERAL(out, ",\"transaction_id\":");
-    json_write_string(out, item->message.transaction_id);
+    json_write_string(out, id->message.transaction_id);
     BUF_PUT_LITERAL(out, ",\"queueName\":");
     json_write_string(out, scope_plain_name(item->queue));
     BUF_PUT_LITERAL(out, ",\"status\":\"");
@@ -73,6 +73,8 @@ void push_answer(struct push_request *push)
         push->rest(push);
         return;
     }
+    if (push->recheck != NULL && push->recheck(push))
+        return;
     WORKER_COUNT(push->w, push_messages, tally[PUSH_QUEUED]);
     WORKER_COUNT(push->w, push_duplicates, tally[PUSH_DUPLICATE]);
     WORKER_COUNT(push->w, push_buffered, tally[PUSH_BUFFERED]);

@@ -6,6 +6,7 @@
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
 #include "worker/core/payload.h"
+#include "worker/push/push_key.h"
 
 /* What an item holds besides its payload and producer. A few bytes can unpack to very many items.
  */
@@ -70,6 +71,7 @@ static int item_fill(struct worker *w, struct request *r, const struct binary_me
     struct attributes attributes = payload_read_attributes(r, (struct json_value){0}, headers);
     item->message.payload =
         payload_seal(w, request_arena(r), item->queue, payload.raw, &attributes);
+    push_key_read(request_arena(r), (struct json_value){0}, headers, item);
     return push_item_identify(request_arena(r), item, err) ? 0 : 400;
 }
 

@@ -19,7 +19,7 @@ MUST_CHECK int push_delay_parse(const struct worker *w, struct arena *arena,
 /* Whether the item has a timer to store. */
 static inline bool push_item_is_delayed(const struct push_item *item)
 {
-    return item->timer != NULL && item->leader == NULL;
+    return item->status == PUSH_DELAYED && item->leader == NULL;
 }
 
 /* Appends the timers of such items, in their order, and counts them in ops->pushed. */

@@ -31,7 +31,7 @@ static struct push_item *push_seen_before(struct push_seen *seen, struct push_it
 
 void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_t count)
 {
-    if (count < 2)
+    if (count == 0 || (count == 1 && items->key == NULL))
         return;
     struct push_seen seen = {.mask = 3};
     while (seen.mask < 2 * count)
@@ -39,6 +39,11 @@ void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_
     seen.slots = arena_zarray(arena, seen.mask + 1, sizeof *seen.slots);
     for (size_t i = 0; i < count; i++)
         items[i].leader = push_seen_before(&seen, &items[i]);
+    for (struct push_item *item = items; item < items + count; item++) {
+        const struct push_key *key = (item->leader != NULL ? item->leader : item)->key;
+        if (key != NULL && key->holder != NULL)
+            item->leader = key->holder;
+    }
 }
 
 struct push_group_node {

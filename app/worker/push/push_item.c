@@ -6,6 +6,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
 #include "worker/push/push_delay.h"
+#include "worker/push/push_key.h"
 #include "worker/push/push_link.h"
 
 bool push_items_lack_key(struct worker *w, struct request *r, const struct push_item *items,
@@ -37,7 +38,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct json_value delay_seconds, deliver_at;
+    struct json_value delay_seconds, deliver_at, key;
     bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
         {"queue", &queue},
@@ -48,9 +49,10 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {"headers", &headers},
         {sink ? "messageId" : "delaySeconds", sink ? &id : &delay_seconds},
         {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
+        {sink ? "data" : "uniqueKey", sink ? &data : &key},
         {"data", &data},
         {"type", NULL}};
-    size_t count = origin == PUSH_ROUTE ? 8 : sink ? 9 : 10;
+    size_t count = origin == PUSH_TRANSACTION ? 11 : 9;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -93,6 +95,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
     }
     if (!push_item_identify(arena, item, err))
         return 400;
-    return sink ? 0
-                : push_delay_parse(w, arena, delay_seconds, deliver_at, payload.raw.n, item, err);
+    if (sink)
+        return 0;
+    push_key_read(arena, key, headers, item);
+    return push_delay_parse(w, arena, delay_seconds, deliver_at, payload.raw.n, item, err);
 }

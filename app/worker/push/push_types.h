@@ -22,6 +22,15 @@ struct push_request;
 struct push_link;
 struct timer_op;
 
+/* The uniqueKey of an item (push_key.h). */
+struct push_key {
+    struct slice text;
+    /* The job that makes the item a duplicate, or NULL: another item, or a stand-in for a stored
+     * job. */
+    struct push_item *holder;
+    struct slice digest; /* of the key, if that job is stored */
+};
+
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
     struct push_request *request; /* NULL in a transaction or stream cycle */
@@ -29,9 +38,11 @@ struct push_item {
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
     int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
-    struct push_item *leader; /* the request's first item of the same id and partition, or NULL */
+    struct push_item *leader; /* the request's first item of the same id and partition, the holder
+                                 of its key, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */
     struct timer_op *timer;   /* NULL unless it has a delay */
+    struct push_key *key;     /* NULL unless it has a uniqueKey */
 };
 
 struct push_request {
@@ -47,6 +58,8 @@ struct push_request {
     void (*again)(struct push_request *push); /* stores those items */
     void (*rest)(
         struct push_request *push); /* if not NULL, it runs before any answer but a refusal */
+    /* If not NULL, it runs before the answer, and returns true if it has more to store. */
+    bool (*recheck)(struct push_request *push);
     bool spools;                    /* its items go to the spool */
     bool counts_only;               /* the answer has no result for each item */
     bool maintenance;               /* all of it went to the spool */
@@ -101,7 +114,8 @@ static inline uint64_t push_item_mark(const struct push_item *item)
     return table_hash(item->partition, item->message.transaction_id);
 }
 
-/* Sets the leader of every item that repeats an earlier one's id and partition. */
+/* Sets the leader of every item that repeats an earlier one's id and partition, or whose key has a
+ * holder. */
 void push_items_mark_repeats(struct arena *arena, struct push_item *items, size_t count);
 
 /* The items of one request for one partition, in request order, without in-request repeats. */

@@ -422,8 +422,7 @@ void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *p
     PG_ARRAY(params, PG_TEXT, ops->count, op[i].queue);
     PG_ARRAY(params, PG_TEXT, ops->count, op[i].key);
     PG_ARRAY_IF(params, PG_TEXT, ops->count, !op[i].cancel, op[i].partition);
-    PG_ARRAY_IF(params, PG_INT8, ops->count, !op[i].cancel,
-                op[i].deliver_us > 0 ? -op[i].deliver_us : op[i].delay_us);
+    PG_ARRAY_IF(params, PG_INT8, ops->count, !op[i].cancel, timer_op_delay(&op[i]));
     PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel, op[i].txn);
     PG_ARRAY_IF(params, PG_UUID, ops->count, !op[i].cancel, &op[i].message_id);
     PG_ARRAY_IF(params, PG_BYTEA, ops->count, !op[i].cancel,

@@ -23,6 +23,12 @@ struct timer_op {
     struct audit *audit;  /* of a cancel; NULL until timer_ops_audit_open() */
 };
 
+/* Its element of p_delays_us. */
+static inline int64_t timer_op_delay(const struct timer_op *op)
+{
+    return op->deliver_us > 0 ? -op->deliver_us : op->delay_us;
+}
+
 struct timer_ops {
     size_t count;
     size_t pushed; /* so many at the end are delayed items, which have no result of their own */

@@ -12,6 +12,7 @@
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_binary.h"
 #include "worker/push/push_delay.h"
+#include "worker/push/push_key.h"
 
 #include <stdio.h>
 
@@ -240,6 +241,18 @@ static void run_later(struct transaction *t, enum batch_end end)
         limit_enter(t, end == BATCH_HELD);
 }
 
+/* A job that made a push a duplicate has started. */
+static void run_with_keyed_pushes(struct transaction *t)
+{
+    (void)push_keys_release(t->pushes, t->push_count, PUSH_QUEUED);
+    t->checks_keys = false;
+    t->timers.count -= t->timers.pushed;
+    t->timers.pushed = 0;
+    arrange_pushes(t);
+    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
+    run_without_duplicates(t);
+}
+
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -251,6 +264,10 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     batch_member_end(&t->limit.member, BATCH_DONE);
+    if (outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "QU001") == 0) {
+        run_with_keyed_pushes(t);
+        return;
+    }
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
@@ -300,6 +317,25 @@ enum batch_end transaction_limit_end(const struct transaction *t, const struct p
     return full ? BATCH_HELD : BATCH_DONE;
 }
 
+static void submit(struct transaction *t)
+{
+    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
+    transaction_member_init(t);
+    if (push_room_limited(t->w, &t->limit.demand) != NULL)
+        limit_enter(t, false);
+    else
+        batcher_add(&batcher, t->w, &t->limit.member);
+}
+
+static void keys_claimed(void *owner)
+{
+    struct transaction *t = owner;
+    for (size_t i = 0; i < t->push_count; i++)
+        t->checks_keys |= push_key_is_held(&t->pushes[i]);
+    arrange_pushes(t);
+    submit(t);
+}
+
 static void gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
@@ -308,14 +344,18 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
         return;
     if (gate->unspread)
         arrange_pushes(t);
-    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
-    transaction_member_init(t);
+    const struct push_keys keys = {.w = t->w,
+                                   .r = t->r,
+                                   .items = t->pushes,
+                                   .count = t->push_count,
+                                   .deadline_ms = t->pg.job.deadline_ms,
+                                   .leaves_repeats = true,
+                                   .done = keys_claimed,
+                                   .owner = t};
     if (result == GATE_TIMEOUT)
         failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
-    else if (push_room_limited(t->w, &t->limit.demand) != NULL)
-        limit_enter(t, false);
-    else
-        batcher_add(&batcher, t->w, &t->limit.member);
+    else if (t->push_count == 0 || !push_keys_claim(&keys))
+        submit(t);
 }
 
 /* A transaction with an ack or a lease is a step of consuming, which happens for each message. */

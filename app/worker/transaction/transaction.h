@@ -59,6 +59,7 @@ struct transaction {
     size_t entry_count;
     struct push_item *pushes;
     size_t push_count;
+    bool checks_keys;        /* some of them are duplicates by their uniqueKey */
     struct push_links links; /* of those pushes that are links */
     struct ack_item *acks;
     size_t ack_count;

@@ -1,6 +1,7 @@
 /* A transaction as one statement: the parameters of log_transaction_call_v2. */
 #include "shm/lease_index.h"
 #include "worker/ack/ack_errors.h"
+#include "worker/push/push_key.h"
 #include "worker/transaction/transaction.h"
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
@@ -18,8 +19,9 @@ const struct pg_statement transaction_statement = {
            " p_dead_payloads => $41, p_dead_errors => $42,"
            " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
-           " p_limit_acked_by => $48, p_errors => $49::jsonb)",
-    .param_count = 49,
+           " p_limit_acked_by => $48, p_errors => $49::jsonb)"
+           " where outcome is null or queen.job_keys_check_v1($50) is not false",
+    .param_count = 50,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -29,8 +31,8 @@ const struct pg_statement transaction_statement = {
               PG_TEXT_ARRAY,
               /* positions, partitions of the leases */
               PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
-              /* errors of the nacks */
-              PG_TEXT}};
+              /* errors of the nacks, unique keys */
+              PG_TEXT, PG_BYTEA_ARRAY}};
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -142,6 +144,20 @@ static void build_errors(const struct transaction *t, struct pg_params *params)
     buf_free(&json);
 }
 
+/* NULL in a retry, because the first try may have committed. */
+static void build_keys(const struct transaction *t, struct pg_params *params)
+{
+    if (!t->checks_keys || t->pg.unsettled) {
+        pg_param_null(params);
+        return;
+    }
+    pg_array_begin(params, PG_BYTEA);
+    for (size_t i = 0; i < t->push_count; i++)
+        if (push_key_is_held(&t->pushes[i]))
+            pg_array_bytes(params, t->pushes[i].key->digest);
+    pg_array_end(params);
+}
+
 static void make_segments(struct transaction *t)
 {
     struct arena *arena = request_arena(t->r);
@@ -180,4 +196,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     build_lease_partitions(t, params);
     build_limits(t, params);
     build_errors(t, params);
+    build_keys(t, params);
 }

@@ -23,7 +23,7 @@ static bool transaction_can_merge(const struct transaction *t)
         if (!c->all_completed || (t->names_leases && cursor_lease(t, c).n == 0))
             return false;
     }
-    return !t->kv.unmarked && t->links.count == 0 && t->positions.count == 0 &&
+    return !t->kv.unmarked && !t->checks_keys && t->links.count == 0 && t->positions.count == 0 &&
            !transaction_seeks_leases(t);
 }
 

@@ -339,9 +339,10 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         buf_put_slice(body, push->link != NULL ? SLICE_LITERAL(",\"type\":\"link\"")
                                                : SLICE_LITERAL(",\"type\":\"push\""));
         BUF_PUT_LITERAL(body, ",\"success\":true,\"transactionId\":");
-        json_write_string(body, push->message.transaction_id);
+        const struct store_message *stored = &(push->leader != NULL ? push->leader : push)->message;
+        json_write_string(body, stored->transaction_id);
         BUF_PUT_LITERAL(body, ",\"messageId\":");
-        json_write_uuid(body, push->leader != NULL ? &push->leader->message.id : &push->message.id);
+        json_write_uuid(body, &stored->id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(push->queue));
         if (push_is_repeat(push))

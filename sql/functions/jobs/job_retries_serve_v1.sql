@@ -46,7 +46,7 @@ begin
             select true as waits
             from (select greatest((locked.cursor).committed + 1, p.log_start) as head) as w, queen.log_head_v1(p.id, w.head) as h,
                  queen.claim_hold_v1(locked.cursor, c_now, q, p.last_offset - w.head + 1, h.created_at) as hold
-            where w.head <= p.last_offset and hold.reason is null) as n on true
+            where w.head <= p.last_offset and hold.reason is null and g.keeps_state is null) as n on true
         where (n.waits and queen.cursor_owes_turn_v1(locked.cursor)) is not true
           and (greatest((locked.cursor).attempt_offset, (locked.cursor).batch_end) > (locked.cursor).committed
                and p.last_offset >= greatest((locked.cursor).committed + 1, p.log_start)) is not true

@@ -72,14 +72,14 @@ begin
         if found then
             raise exception '%', v_error using errcode = 'QS002';
         end if;
-        -- Jobs run side by side, so no lease guards a state. The first cycle that stores one makes its group read them in order,
-        -- and the jobs that run beside it are delivered again.
+        -- Jobs run side by side, so no lease guards a state. The first cycle that stores one makes its group read them in order.
         if c_named_id <> p_partition_id and cardinality(p_types) > 0 then
             update queen.log_groups g set keeps_state = true
             where g.queue_id = (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k) and g.consumer_group = p_group
               and g.keeps_state is null
             returning g.id into v_ordered_id;
-            if not found and p_ok is not null then
+            if not found and p_ok is not null
+               and not exists (select from queen.log_cursor_v1(p_partition_id, p_group) as c where c.worker_id = p_lease) then
                 raise exception 'invalid or expired lease' using errcode = 'QS002';
             end if;
         end if;
@@ -131,7 +131,7 @@ begin
         end if;
 
         if v_ordered_id is not null then
-            perform queen.job_leases_expire_v1(c, v_ordered_id, false) from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]) as c;
+            perform queen.streams_jobs_order_v1(p_partition_id, p_group, v_ordered_id, p_lease);
         end if;
 
         perform 1 from queen.stream_queries q where q.id = p_query_id for key share;

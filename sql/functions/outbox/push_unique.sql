@@ -1,0 +1,21 @@
+-- push_unique: queen.push for a job with a uniqueKey (docs/recipes/unique-jobs.md). Its signature never changes either.
+create or replace function queen.push_unique(queue text, unique_key text, payload anycompatible,
+                                             transaction_id text default null, delay_seconds float8 default null,
+                                             deliver_at timestamptz default null)
+returns uuid
+language plpgsql
+security definer
+set search_path = pg_catalog, pg_temp
+as $$
+begin
+    return queen.push_unique_as(queen.tenant_default_v1()::uuid, queue, unique_key, payload, transaction_id, delay_seconds, deliver_at);
+end
+$$;
+-- Only if this file has created the function: otherwise the grants are the operator's.
+do $$
+begin
+    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push_unique(text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
+        revoke execute on function queen.push_unique(text, text, anycompatible, text, float8, timestamptz) from public;
+    end if;
+end
+$$;
