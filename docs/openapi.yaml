@@ -5919,6 +5919,10 @@ components:
         cron: {type: [string, 'null']}
         timezone: {type: [string, 'null']}
         everySeconds: {type: [integer, 'null']}
+        overlap: {type: string, enum: [skip], description: This and the next three fields are present only with skip.}
+        skipped: {type: integer}
+        lastSkippedAt: {type: [string, 'null'], format: date-time}
+        lastSkipReason: {type: [string, 'null']}
         partition: {type: string}
         payload: {}
         producerSub: {type: [string, 'null']}
@@ -5943,6 +5947,7 @@ components:
         cron: {type: string, maxLength: 512, description: 'Five fields, or a name such as @daily. See recipes/delays-and-schedules.md.'}
         timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
         everySeconds: {type: integer, minimum: 1, maximum: 315360000}
+        overlap: {type: string, enum: [allow, skip], description: 'With skip, no tick is pushed while the last one is an unfinished job in any group.'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', default: Default}
         headers: {$ref: '#/components/schemas/Headers'}

@@ -342,6 +342,20 @@ create type queen.job_lease as (
     done boolean  -- a claim has seen that none of them runs any more
 );
 
+-- The job that each uniqueKey last stored. The key is taken for as long as that job has not started.
+create table queen.job_keys (
+    digest bytea not null,
+    queue text not null,
+    hash bytea not null,
+    txn bytea not null,
+    message_id uuid not null,
+    claimed_at timestamptz not null,
+    due_at timestamptz not null,
+    check_at timestamptz not null,
+    primary key (digest)
+);
+create index job_keys_check on job_keys (check_at);
+
 
 -- == The work list ==
 
@@ -449,6 +463,7 @@ create table queen.outbox (
     pushed_at timestamptz not null default statement_timestamp(),
     pushed_by xid8 default pg_current_xact_id(),          -- the transaction that pushed the row
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
+    unique_key text,
     primary key (id)
 );
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
@@ -634,6 +649,11 @@ create table queen.schedules (
     updated_at timestamptz not null default clock_timestamp(),
     paused boolean not null default false,      -- no keeper finds it, because its retry_at is infinity
     cron_syntax smallint not null default 1,    -- the version of the grammar that cron needs; older keepers pass over it
+    skips_overlap boolean not null default false,
+    last_job_id uuid,                           -- of the last tick that was pushed
+    skipped bigint not null default 0,
+    skipped_at timestamptz,
+    skip_reason text,
     primary key (queue, key),
     check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0),
     check (not paused or not retry_at is distinct from 'infinity')

@@ -124,6 +124,7 @@ static const struct command commands[] = {
      "--items reads push items, arrays, pretty-printed JSON and the --json output of\n"
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
+     "--unique-key KEY stores no job while another with that key waits.\n"
      "--delay 10m or --at TIME makes each message wait as a timer.\n"
      "--wait prints each job's result as JSON, and fails if a job dies or is cancelled.\n"
      "It waits for --timeout SECONDS (1h), and needs --group if the queue has several.\n"
@@ -161,6 +162,7 @@ static const struct command commands[] = {
      "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete|pause|resume|run QUEUE KEY",
      "Manage recurring messages.\n"
      "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
+     "--overlap skip pushes no job while the last one is unfinished.\n"
      "It takes --partition and --headers JSON, and replaces the whole schedule.\n"
      "resume skips the missed ticks. run pushes the message now, once for each --transaction-id.\n"
      "delete takes --yes. delete, pause, resume and run take --dry-run.",

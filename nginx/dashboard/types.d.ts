@@ -81,6 +81,7 @@ declare namespace Api {
     }
     interface Schedule {
         queue: string; key: string; cron: string | null; timezone: string | null; everySeconds: number | null;
+        overlap?: 'skip'; skipped?: number; lastSkipReason?: string | null;
         partition: string; payload: unknown; headers: object | null; next: string[]; lastFiredAt: string | null;
         paused?: boolean; overdueSince: string | null; lastError: string | null; decryptionError?: string;
     }

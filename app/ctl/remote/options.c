@@ -58,6 +58,8 @@ static const struct {
     [OPT_CRON] = {.name = "cron"},
     [OPT_EVERY] = {"every", .min = 1, .max = INT32_MAX, .seconds = true},
     [OPT_TIMEZONE] = {.name = "timezone"},
+    [OPT_OVERLAP] = {.name = "overlap"},
+    [OPT_UNIQUE_KEY] = {.name = "unique-key"},
     [OPT_PAYLOAD] = {"payload", .json = true},
     [OPT_HEADERS] = {"headers", .json = true},
     [OPT_AFTER] = {"after", .parameter = "after"},

@@ -47,6 +47,8 @@ enum option_id {
     OPT_CRON,
     OPT_EVERY,
     OPT_TIMEZONE,
+    OPT_OVERLAP,
+    OPT_UNIQUE_KEY,
     OPT_PAYLOAD,
     OPT_HEADERS,
     OPT_AFTER,

@@ -164,6 +164,11 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
         buf_put_slice(&item, shape->transaction_id.raw);
     item_write_content(shape, &item);
     item_write_delay(options, shape, &item);
+    if (options->value[OPT_UNIQUE_KEY] != NULL &&
+        !(shape->kind == SHAPE_ITEM && answer_has(shape->value, "uniqueKey"))) {
+        BUF_PUT_LITERAL(&item, ",\"uniqueKey\":");
+        json_write_string(&item, slice_of(options->value[OPT_UNIQUE_KEY]));
+    }
     buf_putc(&item, '}');
     bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
     buf_free(&item);

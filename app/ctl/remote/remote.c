@@ -15,9 +15,10 @@
 #define CURSOR   (OPT(GROUP) | OPT(PARTITION))
 #define LETTERS  (CURSOR | OPT(REASON) | OPT(CAUSE) | OPT(FROM) | OPT(TO))
 #define CHANGE   (OPT(DRY_RUN) | OPT(YES))
-#define INPUT    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS))
+#define INPUT                                                                                      \
+    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS) | OPT(UNIQUE_KEY))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
-#define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
+#define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE) | OPT(OVERLAP))
 #define JOB      (CURSOR | OPT(OFFSET))
 #define JOBS     (CURSOR | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
 #define WAITING  (OPT(WAIT) | OPT(TIMEOUT) | OPT(GROUP))

@@ -56,6 +56,11 @@ static void schedule_print(struct client *client, const struct options *options)
     terminal_print("  last:     %s", answer_text(arena, schedule, "lastFiredAt"));
     if (answer_is_true(schedule, "paused"))
         terminal_print("  paused:   yes");
+    if (answer_has(schedule, "overlap"))
+        terminal_print("  overlap:  skip (%lld skipped)", answer_int(schedule, "skipped"));
+    if (answer_has(schedule, "lastSkipReason"))
+        terminal_print("  skipped:  %s, because %s", answer_text(arena, schedule, "lastSkippedAt"),
+                       answer_text(arena, schedule, "lastSkipReason"));
     if (answer_has(schedule, "overdueSince"))
         terminal_print("  overdue:  since %s", answer_text(arena, schedule, "overdueSince"));
     if (answer_has(schedule, "lastError"))
@@ -85,7 +90,10 @@ static void schedule_write(const struct options *options, struct buf *body)
     static const struct {
         enum option_id id;
         const char *member;
-    } texts[] = {{OPT_CRON, "cron"}, {OPT_TIMEZONE, "timezone"}, {OPT_PARTITION, "partition"}};
+    } texts[] = {{OPT_CRON, "cron"},
+                 {OPT_TIMEZONE, "timezone"},
+                 {OPT_PARTITION, "partition"},
+                 {OPT_OVERLAP, "overlap"}};
     buf_printf(body, "{\"payload\":%s", options->value[OPT_PAYLOAD]);
     if (options->value[OPT_HEADERS] != NULL)
         buf_printf(body, ",\"headers\":%s", options->value[OPT_HEADERS]);

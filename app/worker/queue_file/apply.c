@@ -34,11 +34,12 @@ PG_STATEMENT(look_statement, "apply_look",
 PG_STATEMENT(write_statement, "apply_write",
              "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"
              " coalesce(new_value, 'null') from (select *, (schedule).* from queen.queues_apply_v1("
-             "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14) with ordinality) as a"
+             "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+             " with ordinality) as a"
              " order by queue_name collate \"C\", ordinality",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
              PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY,
-             PG_INT4_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
+             PG_INT4_ARRAY, PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 struct apply_call {
@@ -80,6 +81,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_BYTEA, count, all[i].stored);
     PG_ARRAY(params, PG_TIMESTAMPTZ, count, all[i].def.first * SECOND_US - CLOCK_PG_EPOCH_US);
     PG_ARRAY(params, PG_INT4, count, all[i].def.syntax);
+    PG_ARRAY(params, PG_BOOL, count, all[i].def.skips_overlap);
     PG_ARRAY_IF(params, PG_TIMESTAMPTZ, count, all[i].matched_us != 0,
                 all[i].matched_us - CLOCK_PG_EPOCH_US);
     pg_param_bool(params, apply->override);

@@ -45,10 +45,11 @@ int schedule_definition_read(struct schedule_definition *def, const struct admin
                              struct json_value object, struct err *err)
 {
     struct request *r = call->r;
-    struct json_value cron, zone, every, payload, partition, headers;
+    struct json_value cron, zone, every, payload, partition, headers, overlap;
     const struct json_field fields[] = {{"cron", &cron},           {"timezone", &zone},
                                         {"everySeconds", &every},  {"payload", &payload},
-                                        {"partition", &partition}, {"headers", &headers}};
+                                        {"partition", &partition}, {"headers", &headers},
+                                        {"overlap", &overlap}};
     size_t limit = (size_t)call->w->settings.timers_max_payload_bytes;
     def->partition = SLICE_LITERAL("Default");
     if (!json_field_pick(object, JSON_FIELDS(fields), err) ||
@@ -63,6 +64,12 @@ int schedule_definition_read(struct schedule_definition *def, const struct admin
         (void)err_set(err, "payload has %zu bytes, the limit is %zu", payload.raw.n, limit);
         return 413;
     }
+    def->skips_overlap = json_present(overlap) && slice_is(overlap.raw, "\"skip\"");
+    if (json_present(overlap) && !def->skips_overlap && !slice_is(overlap.raw, "\"allow\""))
+        input_warn("overlap was ignored: it must be \"skip\" or \"allow\", found %.*s",
+                   INPUT_QUOTE(overlap.raw));
+    else if (def->skips_overlap && !slice_is(def->partition, "Default"))
+        input_warn(OVERLAP_ELSEWHERE);
     def->json = payload.raw;
     def->attributes = payload_read_attributes(r, (struct json_value){.type = JSON_ABSENT}, headers);
     return name_check("partition", def->partition, err);
@@ -95,6 +102,7 @@ bool schedule_definition_load(struct schedule_definition *def, const struct admi
         .zone = pg_get_bytes(r, row, SCHEDULE_ZONE),
         .every_s = pg_get_int4(r, row, SCHEDULE_EVERY),
         .partition = pg_get_bytes(r, row, SCHEDULE_PARTITION),
+        .skips_overlap = pg_get_bool(r, row, SCHEDULE_SKIPS_OVERLAP),
         .json = arena_copy(request_arena(call->r), buf_slice(&json)),
         .attributes.headers = payload.attributes.headers,
     };
@@ -122,6 +130,8 @@ void schedule_definition_write(const struct schedule_definition *def, struct buf
         BUF_PUT_LITERAL(out, ",\"headers\":");
         buf_put_slice(out, def->attributes.headers);
     }
+    if (def->skips_overlap)
+        BUF_PUT_LITERAL(out, ",\"overlap\":\"skip\"");
     BUF_PUT_LITERAL(out, ",\"payload\":");
     json_write_compact(out, def->json);
     buf_putc(out, '}');

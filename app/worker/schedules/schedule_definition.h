@@ -6,11 +6,14 @@
 #include "worker/core/payload.h"
 #include "worker/schedules/schedule_row.h"
 
+#define OVERLAP_ELSEWHERE "overlap has no effect: it applies only to jobs without a partition"
+
 struct schedule_definition {
     struct slice cron, zone; /* empty with every_s */
     int64_t every_s;         /* 0 with cron */
     int syntax;              /* of cron */
     struct slice partition, json;
+    bool skips_overlap;
     struct attributes attributes;
     time_t first; /* the first tick, if the timing is new */
 };

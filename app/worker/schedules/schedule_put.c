@@ -4,21 +4,24 @@
 #include "worker/schedules/schedules.h"
 
 #include "base/clock.h"
+#include "fcgi/request_input.h"
 #include "log/cipher.h"
+#include "log/spread.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/core/queue_list.h"
 #include "worker/schedules/schedule_condition.h"
 #include "worker/schedules/schedule_definition.h"
 
 PG_STATEMENT(write_statement, "schedule_put",
              "select " SCHEDULE_COLUMNS " from queen.schedule_put_v1($1, $2, nullif($3, ''),"
-             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11)",
+             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11, $12)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ,
-             PG_TEXT, PG_TEXT, PG_INT4);
+             PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL);
 
 struct put_call {
     struct admin_call admin;
@@ -55,6 +58,7 @@ static bool put_changes_nothing(const struct put_call *put, const PGresult *r)
     return slice_equal(pg_get_bytes(r, 0, SCHEDULE_CRON), put->def.cron) &&
            slice_equal(pg_get_bytes(r, 0, SCHEDULE_ZONE), put->def.zone) &&
            pg_get_int4(r, 0, SCHEDULE_EVERY) == put->def.every_s &&
+           pg_get_bool(r, 0, SCHEDULE_SKIPS_OVERLAP) == put->def.skips_overlap &&
            slice_equal(pg_get_bytes(r, 0, SCHEDULE_PARTITION), put->def.partition) &&
            put_keeps_message(put, pg_get_bytes(r, 0, SCHEDULE_PAYLOAD));
 }
@@ -88,6 +92,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     else
         schedule_condition_bind_as_seen(&put->admin, !put->created, params);
     pg_param_int4(params, put->def.syntax);
+    pg_param_bool(params, put->def.skips_overlap);
 }
 
 static int look_render(struct admin_call *call, const PGresult *r, struct buf *body);
@@ -128,6 +133,9 @@ static void put_start(struct admin_call *call)
                                &put->def.attributes);
     if (key_guard_refuses(call->w, call->r, call->text[0], put->stored))
         return;
+    if (put->def.skips_overlap &&
+        queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS)
+        request_warn(call->r, OVERLAP_ELSEWHERE);
     call->audit =
         AUDIT_WATCH(call, "schedule.put", {"queue", call->text[0]}, {"key", call->text[1]});
     admin_call_start(call);

@@ -140,6 +140,12 @@ void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *bo
     schedule_write_message(w, pg_get_bytes(r, row, SCHEDULE_PAYLOAD), body);
     if (paused)
         BUF_PUT_LITERAL(body, ",\"paused\":true");
+    if (pg_get_bool(r, row, SCHEDULE_SKIPS_OVERLAP)) {
+        buf_printf(body, ",\"overlap\":\"skip\",\"skipped\":%lld",
+                   (long long)pg_get_int8(r, row, SCHEDULE_SKIPPED));
+        listing_write_time(body, "lastSkippedAt", r, row, SCHEDULE_SKIPPED_AT);
+        listing_write_text(body, "lastSkipReason", r, row, SCHEDULE_SKIP_REASON);
+    }
     schedule_write_next(r, row, paused, body);
     listing_write_time(body, "lastFiredAt", r, row, SCHEDULE_LAST_TICK_AT);
     if (pg_get_bool(r, row, SCHEDULE_OVERDUE))

@@ -12,7 +12,9 @@
     "queue, key, coalesce(cron, ''), coalesce(timezone, ''), coalesce(every_seconds, 0),"          \
     " partition, payload, next_at, last_tick_at, "                                                 \
     " not paused and queen.schedule_is_overdue_v1(next_at), attempts,"                             \
-    " last_error, created_at, updated_at, paused, clock_timestamp()"
+    " last_error, created_at, updated_at, paused, skips_overlap, skipped, skipped_at, "            \
+    "skip_reason,"                                                                                 \
+    " clock_timestamp()"
 enum {
     SCHEDULE_QUEUE,
     SCHEDULE_KEY,
@@ -29,6 +31,10 @@ enum {
     SCHEDULE_CREATED_AT,
     SCHEDULE_UPDATED_AT,
     SCHEDULE_PAUSED,
+    SCHEDULE_SKIPS_OVERLAP,
+    SCHEDULE_SKIPPED,
+    SCHEDULE_SKIPPED_AT,
+    SCHEDULE_SKIP_REASON,
     SCHEDULE_NOW,
     SCHEDULE_MEETS_CONDITIONS, /* only from schedule_look */
 };

@@ -32,6 +32,7 @@ function scheduleFields(schedule) {
     return [
         ...timingFields(schedule),
         field('Partition', 'partition', { value: schedule.partition ?? '', placeholder: 'Default' }),
+        choice('While its last job is unfinished', 'overlap', { allow: 'Push the next', skip: 'Skip the next' }, schedule.overlap ?? 'allow'),
         textField('Payload', 'payload', jsonText(schedule, 'payload', 2), 5),
         textField('Headers', 'headers', schedule.headers ? jsonText(schedule, 'headers', 2) : '', 2, false),
     ];
@@ -39,10 +40,10 @@ function scheduleFields(schedule) {
 
 /** Payload and headers go as typed, so that their numbers are not rounded.
  * @param {string} route @param {Record<string, string>} values */
-async function save(route, { cron, timezone, everySeconds, partition, payload, headers }) {
+async function save(route, { cron, timezone, everySeconds, partition, overlap, payload, headers }) {
     const timing = cron ? { cron, timezone: timezone || undefined } : { everySeconds: Number(everySeconds) };
     const members = [
-        JSON.stringify({ ...timing, partition: partition || undefined }).slice(1, -1),
+        JSON.stringify({ ...timing, partition: partition || undefined, overlap: overlap === 'skip' ? overlap : undefined }).slice(1, -1),
         `"payload":${checkJson('The payload', payload)}`,
         headers.trim() && `"headers":${checkJson('The text of the headers', headers)}`,
     ];

@@ -57,7 +57,7 @@ class Streams(Scenario):
 
     async def test_a_group_of_any_name_keeps_state_on_a_job_queue(self):
         await self.queue().config({"leaseScope": "message"}).create()
-        stream = self.source().window_tumbling(seconds=10, event_time=event_time, idle_flush_ms=0).aggregate({"sum": lambda event: event["n"]})
+        stream = self.source().key_by(lambda _: "all").window_tumbling(seconds=10, event_time=event_time, idle_flush_ms=0).aggregate({"sum": lambda event: event["n"]})
         self.assertEqual(await self.process(stream, events((1, 1), (2, 2), (3, 4), (4, 8), (5, 16), (11, 32)), consumer_group="own"), [{"sum": 31}])
 
     async def test_a_sliding_window_counts_an_event_in_each_window(self):

@@ -1,4 +1,4 @@
-// uniqueKey: one waiting job is enough, and no change is missed.
+// uniqueKey and overlap: one waiting job is enough, and no change is missed.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -6,6 +6,8 @@ import { blocked, hold } from '../../lib/hold.mjs';
 import { lockJobLeaseSql } from '../../lib/internals/job_rows.mjs';
 import { ackOf, HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { fired, makeDue, NEVER, past, put, tryPut, untilSchedule } from '../../lib/schedules.mjs';
+import { finish } from '../ctl/program.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
 const c = useQueen({ workers: 2, env: { QUEEN_TENANCY_HEADER: 'true' } });
@@ -67,6 +69,12 @@ describe('a push with a uniqueKey', { concurrency: 4 }, () => {
         }
     });
 
+    it('can come from queenctl', async () => {
+        const queue = await jobQueue(c.queen, []);
+        await finish(c, ['push', queue, '--unique-key', 'k'], { input: '1\n2\n' });
+        assert.equal((await counts(queue)).ready, 1);
+    });
+
     it('from SQL shares its keys with HTTP', async () => {
         const queue = await jobQueue(c.queen, []);
         await push(item(queue, 'http'));
@@ -86,5 +94,51 @@ describe('a transaction with a uniqueKey', () => {
         await blocked(c.instance, 1).then(() => c.queen.take(queue, ['x'])).finally(release);
         assert.deepEqual((await answer).results.map((r) => r.transactionId), ['y', 'step']);
         await c.queen.take(queue, ['y']);
+    });
+});
+
+describe('a schedule with overlap "skip"', () => {
+    const SKIPS = { everySeconds: NEVER, payload: 1, overlap: 'skip' };
+
+    it('pushes no tick while its last one is unfinished in some group, and says why', async () => {
+        const queue = await jobQueue(c.queen, []);
+        let skips = 0;
+        async function assertSkips(reason) {
+            await makeDue(c.instance, queue, ++skips);
+            const schedule = await untilSchedule(c.queen, queue, 's', ({ skipped }) => skipped === skips);
+            assert.deepEqual([schedule.lastFiredAt, schedule.lastSkippedAt, schedule.lastSkipReason], [past(0), past(skips), `the last job is still ${reason}`]);
+        }
+        await put(c.queen, queue, 's', SKIPS);
+        await makeDue(c.instance, queue, 0);
+        await fired(c.queen, queue, 's', 0);
+        await assertSkips('ready, and no group reads the queue');
+        const [first] = (await c.queen.pop(queue)).json.messages, [second] = (await c.queen.pop(queue, A)).json.messages;
+        await c.queen.ack(ackOf(first, 'completed'));
+        await c.queen.post(`/api/v1/consumer-groups/a/queues/${queue}/pause`, {});
+        assert.equal((await put(c.queen, queue, 's', SKIPS)).changed, false);
+        await assertSkips('running in the group "a", and delivery is paused');
+        await c.queen.ack(ackOf(second, 'dlq'));
+        for (const tick of [10, 11]) {
+            await makeDue(c.instance, queue, tick);
+            await fired(c.queen, queue, 's', tick);
+            await put(c.queen, queue, 's', { ...SKIPS, overlap: 'allow' });
+        }
+        assert.equal((await c.queen.pop(queue, wide(9))).json.messages.length, 2);
+    });
+
+    it('is exported and applied', async () => {
+        const queue = await jobQueue(c.queen, []);
+        await put(c.queen, queue, 's', SKIPS);
+        const { out: input } = await finish(c, ['export', queue]);
+        await put(c.queen, queue, 's');
+        await finish(c, ['apply', '-'], { input });
+        assert.match((await finish(c, ['schedule', 'show', queue, 's'])).out, /overlap: +skip \(0 skipped\)/);
+    });
+
+    it('warns where it does not apply', async () => {
+        const queue = await jobQueue(c.queen, []);
+        for (const [name, more] of [[queue, { partition: 'named' }], [queue, { overlap: true }], [unique(), {}]]) {
+            assert.match((await tryPut(c.queen, name, 's', { ...SKIPS, ...more })).headers['queen-warning'], /overlap (has no effect|was ignored)/);
+        }
     });
 });

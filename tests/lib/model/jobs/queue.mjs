@@ -7,6 +7,7 @@ import { RetryCursor } from './retry_cursor.mjs';
 export class JobQueueModel extends QueueModel {
     scheduled = null; // the one delayed message: {log, id, body}
     keyed = null; // the newest job with the uniqueKey
+    ticked = null; // that of the schedule
 
     constructor(groups, options) {
         super(['Default', 'Default', 'named'], groups, options);

@@ -10,14 +10,14 @@ import * as consume from './steps_consume.mjs';
 import * as history from './steps_history.mjs';
 import * as operate from './steps_operate.mjs';
 import * as routes from './steps_routes.mjs';
-import { pushUnique } from './steps_unique.mjs';
+import * as unique from './steps_unique.mjs';
 
 export const JOB_WEIGHTS = {
-    push: 14, pushAgain: 2, pushUnique: 8, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
+    push: 14, pushAgain: 2, pushUnique: 8, tick: 2, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
     changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
     cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8, reportProgress: 6, showHistory: 12,
 };
-const STEPS = { ...consume, ...history, ...operate, ...routes, pushUnique };
+const STEPS = { ...consume, ...history, ...operate, ...routes, ...unique };
 const STEPS_IN_ROUND = 30;
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
 const ROUNDS_BETWEEN_KILLS = 5;
