@@ -78,12 +78,12 @@ describe('looking at jobs', { concurrency: 4 }, () => {
         const TIMES = ['runAt', 'startedAt', 'leaseExpiresAt', 'failedAt', 'cancelledAt'];
         assert.deepEqual(page.jobs.map((j) => [j.state, j.attempts, j.lastError, ...TIMES.filter((t) => TIME.test(j[t]))]), [
             ['running', 1, null, 'startedAt', 'leaseExpiresAt'], ['retrying', 1, 'boom', 'runAt', 'failedAt'], ['ready', 0, null],
-            ['scheduled', 0, null, 'runAt'], ['dead', 1, 'fatal', 'failedAt'], ['cancelled', 0, null, 'cancelledAt'], ['completed', null, null]]);
+            ['scheduled', 0, null, 'runAt'], ['dead', 1, 'fatal', 'failedAt'], ['cancelled', 0, null, 'cancelledAt'], ['completed', 1, null]]);
         for (const job of page.jobs) {
             assert.deepEqual([job.transactionId, job.data, job.partition], [job.state, { t: job.state }, 'Default']);
             assert.match(job.createdAt, TIME);
             assert.deepEqual(ok(await jobs.list({ state: job.state })).jobs, [job]);
-            const { queue, consumerGroup, groups, ...shown } = ok(await jobs.get(job.state));
+            const { queue, consumerGroup, groups, history, progress, result, resultDropped, ...shown } = ok(await jobs.get(job.state));
             assert.deepEqual([shown, groups.map((g) => [g.consumerGroup, g.state])], [job, [['a', job.state]]]);
         }
         assert.deepEqual([page.jobs[0].partitionId, page.jobs[0].offset], [running.partitionId, running.offset]);
