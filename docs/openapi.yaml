@@ -5727,7 +5727,7 @@ components:
         leaseTime: {type: integer, format: int32}
         retryLimit: {type: integer, format: int32}
         profile: {type: string, enum: [none, jobs]}
-        spread: {type: integer, minimum: 0, maximum: 4096, description: 'Without leaseScope, 0 makes a job queue serial. null only turns spreading off.'}
+        spread: {type: integer, minimum: 0, maximum: 4096} # Without leaseScope, 0 makes a job queue serial. null only turns spreading off.
         retryMode: {type: string, enum: [inOrder, later]}
         jobHistory: {type: boolean}
         leaseScope: {type: string, enum: [partition, message]}

@@ -25,6 +25,22 @@ const unmatched = (pattern, text) => `The input did not match the regular expres
 const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
+    ...[
+        ['jobs/routes', 'counts the deliveries of a job that crashed its consumers, or was set aside before its turn', "[ + 'aside' - 'crash' ]"],
+        ['jobs/rows', 'drains the job partition after leaseScope has changed', "[ [ 'j0' ], [ + 'o0', + 'o1' + ], + [ + 'j1' - 'j1' - ], - [ - 'o0', - 'o1' ] ]"],
+        ['jobs/retry_later', 'takes no ack of another message for that of a running retry', "[ + 'm2' - 'm0' ]"],
+        ['jobs/retry_later', 'never runs a retry beside another message of its partition', "[ + 'z' - 'x' ]"],
+    ].map(([file, test, error]) => ({
+        releases: FIFTH, file, test, error, corrects: 'Returning jobs, new jobs and ordered partitions did not take turns, so one kind starved another.',
+    })),
+    {
+        releases: FIFTH, file: 'jobs/reports', test: 'is counted by a seek as by its dry run, and a seek to the end leaves nothing',
+        error: 'dryRun true + actual - expected [ 0, + 1 - 2 ]', corrects: 'A seek back ran a cancelled job.',
+    },
+    {
+        releases: FIFTH, file: 'streams/streams', test: 'completes a job of a group with any name, and says which name allows state',
+        error: '{"success":true,[…]"state_ops_applied":1,[…]', corrects: 'On a job queue, only a group named streams.* could keep state.',
+    },
     {
         releases: FOURTH, file: 'ctl/work', test: 'postpones a job by Retry-After, in seconds or as a date, without using a retry',
         error: '{ + ever: 300, + hour: 300, - ever: 31536000, - hour: 3600, past: 1, soon: 1 }',
@@ -201,6 +217,14 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...[
+        ['jobs/routes', 'counts, lists and shows every state, with decrypted payloads', "[ [ ... [ 'completed', + 1, - null, null ] ]"],
+        ['jobs/profile', 'shows its values in the answers, and none restores the usual ones',
+            "{ completedRetentionSeconds: 604800, ... 'priority' ], + jobHistory: true, leaseScope: 'message', ... ttl: 3600, windowBuffer: 0 }"],
+        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'jobHistory', 'leaseScope', ... 'ttl', 'windowBuffer' ]"],
+        ['docs/queue_options', 'the schema in docs/openapi.yaml',
+            "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - jobHistory: { - type: 'boolean' }, ... type: 'integer' } }"],
+    ].map(([file, test, error]) => ({ releases: FIFTH, file, test, error, corrects: 'There was no option jobHistory, and a completed job had no attempts.' })),
     {
         releases: [...FOURTH, ...FIFTH], file: 'ctl/work', test: 'posts the payload unchanged, with ids and headers that cannot break the request, and past any proxy',
         error: "{ […] + 'lease-id': '…', + 'partition-id': '…', […] + offset: '0', […] }",
@@ -214,8 +238,8 @@ const ADDITIONS = [
         corrects: "There were no options leaseScope, profile, retryMode and spread. The test compares the list with its release's manual.",
     })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'leaseScope', 'leaseTime', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], - type: 'string' }, ... type: 'integer' } }"],
+        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'jobHistory', - 'leaseScope', 'leaseTime', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - jobHistory: { - type: 'boolean' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], - type: 'string' }, ... type: 'integer' } }"],
     ].map(([test, error]) => ({
         releases: FOURTH, file: 'docs/queue_options', test, error,
         corrects: "There was no option leaseScope. The test compares the list with its release's manual.",

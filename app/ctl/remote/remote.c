@@ -10,11 +10,11 @@
 
 #include <locale.h>
 
-#define PAGE     (OPT(LIMIT) | OPT(OFFSET))
-#define LISTING  (PAGE | OPT(SEARCH) | OPT(SORT))
-#define CURSOR   (OPT(GROUP) | OPT(PARTITION))
-#define LETTERS  (CURSOR | OPT(REASON) | OPT(CAUSE) | OPT(FROM) | OPT(TO))
-#define CHANGE   (OPT(DRY_RUN) | OPT(YES))
+#define PAGE    (OPT(LIMIT) | OPT(OFFSET))
+#define LISTING (PAGE | OPT(SEARCH) | OPT(SORT))
+#define CURSOR  (OPT(GROUP) | OPT(PARTITION))
+#define LETTERS (CURSOR | OPT(REASON) | OPT(CAUSE) | OPT(FROM) | OPT(TO))
+#define CHANGE  (OPT(DRY_RUN) | OPT(YES))
 #define INPUT                                                                                      \
     (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS) | OPT(UNIQUE_KEY))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))

@@ -25,7 +25,7 @@ enum { COPIES_CHANGED, COPIES_SCAN_ID, COPIES_SCAN_FROM, COPIES_SCAN_BELOW };
 
 struct job_action {
     struct job_find find;
-    bool cancel; /* else run */
+    bool cancel;  /* else run */
     bool running; /* cancel it even then */
     /* The job's place. */
     struct slice source;
@@ -37,7 +37,7 @@ struct job_action {
     struct slice partition; /* its name */
     int64_t cancelled;      /* copies of its id, itself included */
     int64_t copy_found;     /* the offset of one whose hash is purged, or -1 */
-    bool letter_missed; /* a replay has found no dead letter with a payload */
+    bool letter_missed;     /* a replay has found no dead letter with a payload */
 };
 
 static int action_answer(struct job_action *action, struct slice state, bool changed,

@@ -60,12 +60,12 @@ struct push_request {
         struct push_request *push); /* if not NULL, it runs before any answer but a refusal */
     /* If not NULL, it runs before the answer, and returns true if it has more to store. */
     bool (*recheck)(struct push_request *push);
-    bool spools;                    /* its items go to the spool */
-    bool counts_only;               /* the answer has no result for each item */
-    bool maintenance;               /* all of it went to the spool */
-    size_t unsettled;               /* items in a segment that is not settled yet */
-    uint64_t deadline_ms;           /* clock_mono_ms() */
-    char failure[256];              /* text of the first failure, "" = none */
+    bool spools;          /* its items go to the spool */
+    bool counts_only;     /* the answer has no result for each item */
+    bool maintenance;     /* all of it went to the spool */
+    size_t unsettled;     /* items in a segment that is not settled yet */
+    uint64_t deadline_ms; /* clock_mono_ms() */
+    char failure[256];    /* text of the first failure, "" = none */
 };
 
 /* Bounds the memory of one request: 500 bytes an item with what grew before it. */

@@ -57,8 +57,10 @@ class Streams(Scenario):
 
     async def test_a_group_of_any_name_keeps_state_on_a_job_queue(self):
         await self.queue().config({"leaseScope": "message"}).create()
-        stream = self.source().key_by(lambda _: "all").window_tumbling(seconds=10, event_time=event_time, idle_flush_ms=0).aggregate({"sum": lambda event: event["n"]})
-        self.assertEqual(await self.process(stream, events((1, 1), (2, 2), (3, 4), (4, 8), (5, 16), (11, 32)), consumer_group="own"), [{"sum": 31}])
+        stream = self.source().key_by(lambda _: "all").window_tumbling(seconds=10, event_time=event_time, idle_flush_ms=0)
+        output = await self.process(stream.aggregate({"sum": lambda event: event["n"]}),
+                                    events((1, 1), (2, 2), (3, 4), (4, 8), (5, 16), (11, 32)), consumer_group="own")
+        self.assertEqual(output, [{"sum": 31}])
 
     async def test_a_sliding_window_counts_an_event_in_each_window(self):
         stream = self.source().window_sliding(size=20, slide=10, event_time=event_time, idle_flush_ms=0).reduce(add, 0)

@@ -164,10 +164,13 @@ describe('retryMode later', { concurrency: 4 }, () => {
         await c.queen.nothing(queue);
         assert.equal((await c.queen.extend(retry.leaseId)).json.renewed, 1);
         await hastenJobs(c.queen, queue, 'running');
+        const next = await c.queen.take(queue, ['z'], { batch: 5 });
+        await c.queen.nothing(queue);
+        await next.complete();
         const again = await c.queen.take(queue, ['x'], { batch: 5 });
         assert.deepEqual([again.messages[0].deliveryAttempt, (await retry.ack([['x']]))[0].success], [3, false]);
         for (let repeat = 0; repeat < 2; repeat++) await again.complete();
-        await c.queen.take(queue, ['z']);
+        await c.queen.nothing(queue);
     });
 
     it('keeps one budget when retryMode changes', async () => {
