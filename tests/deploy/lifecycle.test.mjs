@@ -57,7 +57,9 @@ describe('life of an instance', () => {
     let instance;
     before(async () => { instance = await startInstance({ up: false, env: { RETENTION_INTERVAL: '7000' } }); });
     after(() => instance.stop());
-    const running = async () => await status(instance.url) === 200 || instance.up();
+    // After a restart of PostgreSQL, the workers become healthy one by one.
+    const running = () => until(async () => await status(instance.url) === 200
+        || instance.up().then(() => true, (error) => assert.match(error.message, /already running, but not healthy/)), 'the instance is healthy', 60000);
     const stopped = () => processes(instance.runDir).length === 0 || instance.down();
 
     it("the banner's commands show a message without creating a cursor", async () => {

@@ -174,7 +174,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
     };
     /* The lines that a recipe may write to standard error. */
-    const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
+    const NOTES = { 'unique-jobs': [/^Created the schedule/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
         jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
     const WITH_OWN_TEST = ['README', 'job-patterns', 'ordered-events', 'sql-outbox', 'testing'];
 
