@@ -5,7 +5,7 @@ import { configureAsReleased } from '../../lib/internals/released_jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
-    enforce: ['retryDelay', 'maxSize', 'priority'], retentionEnabled: true, completedRetentionSeconds: 604800, jobHistory: true };
+    enforce: ['retryDelay', 'maxSize', 'priority'], retentionEnabled: true, completedRetentionSeconds: 604800 };
 const CREATE = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0,
     completedRetentionSeconds: 0, encryptionEnabled: false };
 
@@ -18,7 +18,7 @@ describe('the profile jobs', { concurrency: true }, () => {
 
     it('shows its values in the answers, and none restores the usual ones', async () => {
         const queue = unique(), usual = await set(queue, {});
-        assert.deepEqual(await set(queue, { profile: 'jobs' }), { ...usual, ...JOBS });
+        assert.deepEqual(await set(queue, { profile: 'jobs' }), { ...usual, ...JOBS, jobHistory: true });
         assertHas(await stored(queue), JOBS);
         assert.deepEqual(await set(queue, { profile: 'none' }), { ...usual, profile: 'none' });
     });

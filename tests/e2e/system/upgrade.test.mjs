@@ -409,7 +409,7 @@ const FOURTH_RELEASE_DATA = {
         const { options } = await queen.configure('jobs', { profile: 'jobs' });
         await queen.push('jobs', IDS);
         return async () => {
-            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...options, jobHistory: false });
+            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...options, ...(options.leaseScope && { jobHistory: false }) });
             assertKept(await post('/api/v1/push', { items: items('jobs') }), IDS.map(() => ({ status: 'duplicate' })));
             assertKept((await queen.configure('jobs', { spread: null })).options, { ...options, spread: 0, leaseScope: 'message' });
             await queen.push('jobs', ['new']);
