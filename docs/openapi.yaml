@@ -1119,7 +1119,7 @@ paths:
       tags: [Queues]
       x-access: read
       parameters:
-        - {name: queue, in: query, description: Only this queue, schema: {type: string}}
+        - {name: queue, in: query, description: Only this queue, schema: {$ref: '#/components/schemas/Name'}}
       responses:
         '200':
           description: OK
