@@ -264,10 +264,6 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     batch_member_end(&t->limit.member, BATCH_DONE);
-    if (outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "QU001") == 0) {
-        run_with_keyed_pushes(t);
-        return;
-    }
     if (outcome->status != PG_DONE) {
         failed(t, outcome);
         return;
@@ -281,6 +277,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         need_dead_letters(t, detail);
     else if (slice_is(state, "QT006"))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
+    else if (slice_is(state, "QT008"))
+        run_with_keyed_pushes(t);
     else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
         run_without_duplicates(t);
     else

@@ -19,9 +19,9 @@ const struct pg_statement transaction_statement = {
            " p_dead_payloads => $41, p_dead_errors => $42,"
            " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
-           " p_limit_acked_by => $48, p_errors => $49::jsonb)"
-           " where outcome is null or queen.job_keys_check_v1($50) is not false",
-    .param_count = 50,
+           " p_limit_acked_by => $48, p_errors => $49::jsonb,"
+           " p_key_digests => $50, p_key_ids => $51)",
+    .param_count = 51,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -32,7 +32,7 @@ const struct pg_statement transaction_statement = {
               /* positions, partitions of the leases */
               PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
               /* errors of the nacks, unique keys */
-              PG_TEXT, PG_BYTEA_ARRAY}};
+              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY}};
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -144,18 +144,17 @@ static void build_errors(const struct transaction *t, struct pg_params *params)
     buf_free(&json);
 }
 
-/* NULL in a retry, because the first try may have committed. */
+/* The stored jobs that make pushes duplicates. */
 static void build_keys(const struct transaction *t, struct pg_params *params)
 {
-    if (!t->checks_keys || t->pg.unsettled) {
-        pg_param_null(params);
-        return;
-    }
-    pg_array_begin(params, PG_BYTEA);
-    for (size_t i = 0; i < t->push_count; i++)
+    const struct push_key **keys =
+        (const struct push_key **)arena_zarray(request_arena(t->r), t->push_count, sizeof *keys);
+    size_t count = 0;
+    for (size_t i = 0; t->checks_keys && i < t->push_count; i++)
         if (push_key_is_held(&t->pushes[i]))
-            pg_array_bytes(params, t->pushes[i].key->digest);
-    pg_array_end(params);
+            keys[count++] = t->pushes[i].key;
+    PG_ARRAY(params, PG_BYTEA, count, keys[i]->digest);
+    PG_ARRAY(params, PG_UUID, count, &keys[i]->holder->message.id);
 }
 
 static void make_segments(struct transaction *t)

@@ -25,7 +25,7 @@ create or replace function queen.log_transaction_call_v2(
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
-    p_limit_acked_by int[] default null, p_errors jsonb default null)
+    p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 as $$
@@ -52,9 +52,9 @@ begin
             p_ack_statuses, p_dead_acks, p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors,
             p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
             p_suspect_offsets, p_positions, p_lease_pids, p_restores, p_limit_queues, p_limit_counts,
-            p_limit_requests, p_limit_acked_by, p_errors)::text;
+            p_limit_requests, p_limit_acked_by, p_errors, p_key_digests, p_key_ids)::text;
     exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003' or sqlstate 'QT004'
-                   or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' then
+                   or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007' or sqlstate 'QT008' then
         get stacked diagnostics state = returned_sqlstate, error = message_text, detail = pg_exception_detail;
         if state = 'QT002' then
             perform queen.log_late_ack_v1(queen.scope_partition_v1(a.id), a.consumer_group,

@@ -17,7 +17,8 @@
 --             "all" has [push, index, off] of every such id. For a timer of the kind push, DETAIL is
 --             {"timer":place from 0,"status":duplicate or taken,"all":[]};
 --             QT005 when a transaction with positions, or without acks, has lost a lease;
---             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is empty
+--             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is empty;
+--             QT008 when job_keys_hold_v1 fails for p_key_*
 -- Algorithm:  the parts, in lock order; the record of the outcome is written with them.
 -- Tables:     those of the functions called; request_outcomes (insert)
 -- Locks, in order: kv ascending by (namespace, key), log_timers ascending by (queue, timer_key), those of
@@ -39,7 +40,7 @@ create or replace function queen.log_transaction_wire_v2(
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
-    p_limit_acked_by int[] default null, p_errors jsonb default null)
+    p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null)
 returns jsonb
 language plpgsql
 as $$
@@ -135,6 +136,10 @@ begin
         into v_timers
         from rows from (jsonb_array_elements(v_timers), unnest(p_timer_queues), unnest(p_timer_keys), unnest(p_timer_hashes), unnest(p_timer_blobs))
              with ordinality as t (result, queue, key, hash, blob, ord);
+    end if;
+
+    if cardinality(p_key_ids) > 0 and not queen.job_keys_hold_v1(p_key_digests, p_key_ids) then
+        raise exception 'the job of a uniqueKey has started meanwhile' using errcode = 'QT008';
     end if;
 
     v_outcome := jsonb_build_object('kv', coalesce(to_jsonb(v_kv), '[]'), 'timers', coalesce(v_timers, '[]'),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
-import { lockJobLeaseSql } from '../../lib/internals/job_rows.mjs';
+import { LOCK_OUTCOMES_SQL, lockJobLeaseSql } from '../../lib/internals/job_rows.mjs';
 import { ackOf, HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { fired, makeDue, NEVER, past, put, tryPut, untilSchedule } from '../../lib/schedules.mjs';
@@ -86,14 +86,31 @@ describe('a push with a uniqueKey', { concurrency: 4 }, () => {
 });
 
 describe('a transaction with a uniqueKey', () => {
-    it('stores its job if the waiting one starts before the commit', async () => {
-        const queue = await jobQueue(c.queen, []), [step] = (await c.queen.take(await jobQueue(c.queen, ['step']), ['step'])).messages;
+    for (const [name, meanwhile] of Object.entries({
+        'before the commit': () => {},
+        'and a later one takes its key': (queue) => push(item(queue, 'z', { delaySeconds: HOUR })),
+        'and the connection breaks': () => c.instance.psql("select pg_terminate_backend(pid, 9000) from pg_stat_activity where wait_event_type = 'Lock'"),
+    })) {
+        it(`stores its job if the waiting one starts ${name}`, async () => {
+            const queue = await jobQueue(c.queen, []), [step] = (await c.queen.take(await jobQueue(c.queen, ['step']), ['step'])).messages;
+            await push(item(queue, 'x'));
+            const release = await hold(c.instance, lockJobLeaseSql(step.leaseId));
+            const answer = transact([item(queue, 'y'), { type: 'ack', ...ackOf(step, 'completed') }]);
+            await blocked(c.instance, 1).then(() => c.queen.take(queue, ['x'])).then(() => meanwhile(queue)).finally(release);
+            assert.deepEqual((await answer).results.map((r) => r.transactionId), ['y', 'step']);
+            await c.queen.take(queue, ['y']);
+        });
+    }
+
+    it('stores its job, or holds back the waiting one, while it commits', async () => {
+        const queue = await jobQueue(c.queen, []);
+        await c.queen.nothing(queue);
         await push(item(queue, 'x'));
-        const release = await hold(c.instance, lockJobLeaseSql(step.leaseId));
-        const answer = transact([item(queue, 'y'), { type: 'ack', ...ackOf(step, 'completed') }]);
-        await blocked(c.instance, 1).then(() => c.queen.take(queue, ['x'])).finally(release);
-        assert.deepEqual((await answer).results.map((r) => r.transactionId), ['y', 'step']);
-        await c.queen.take(queue, ['y']);
+        const release = await hold(c.instance, LOCK_OUTCOMES_SQL);
+        const answer = transact([item(queue, 'y')]);
+        const early = await blocked(c.instance, 1).then(() => c.queen.pop(queue)).finally(release);
+        await answer;
+        await c.queen.take(queue, early.json?.messages?.length ? ['y'] : ['x'], wide(9));
     });
 });
 

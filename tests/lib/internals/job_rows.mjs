@@ -55,3 +55,6 @@ export const transactionIsBlocked = async (instance) =>
 /* The stored results and progress of all queues, and their errors, as one text. */
 export const storedJobNotes = (instance) => instance.psql(`select concat(encode(payload, 'escape'), error) from queen.job_attempts
     union all select encode(progress, 'escape') from queen.log_jobs`);
+
+/** Stops every transaction at its last step. */
+export const LOCK_OUTCOMES_SQL = 'lock table queen.request_outcomes in share mode';
