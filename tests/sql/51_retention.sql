@@ -91,5 +91,11 @@ select is(queen.log_partitions_cleanup_v1(10, 30), 1::bigint, 'now it goes');
 select is((select count(*) from queen.log_txns t where not exists (select from queen.log_partitions p where p.id = t.partition_id)),
           0::bigint, 'with its hash rows');
 select is(pg_temp.push('idle', 'p', '{x}'), 'queued 0', 'the name is born anew, from offset 0');
+select pg_temp.configure('history', '{"profile": "jobs"}'), pg_temp.push('history', '__QUEEN_JOBS__', '{a}'), pg_temp.pop('history', 'w') \gset
+select count(*) from queen.job_ack_v1(pg_temp.pid('history', '__QUEEN_JOBS__'), 'g', 'w', '{0}', null, '{completed}', null, null) \gset
+select queen.queue_clear_v2('history', '', '', null), queen.log_partitions_cleanup_v1(999, -1) \gset
+select isnt(pg_temp.pid('history', '__QUEEN_JOBS__'), null, 'a job partition outlasts its history, which new jobs would inherit');
+select is(array[queen.job_attempts_purge_v1(9), queen.log_partitions_cleanup_v1(999, -1)], '{1,1}', 'then it goes');
+
 select * from finish();
 rollback;

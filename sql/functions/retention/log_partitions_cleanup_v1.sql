@@ -2,7 +2,7 @@
 --
 -- Parameters: p_max_partitions; p_days  idle for so long
 -- Returns:    partitions deleted
--- Algorithm:  no segment, no dead letter, no row of log_jobs, no stream state, no live lease, and neither created, written
+-- Algorithm:  no segment, no dead letter, no row of log_jobs or job_attempts, no stream state, no live lease, and neither created, written
 --             nor consumed from within p_days. A later push creates the name anew, under another id and
 --             from offset 0.
 -- Tables:     log_txns, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
@@ -27,6 +27,8 @@ begin
                   and not exists (select 1 from queen.log_dlq d where d.partition_id = x.id)
                   and not exists (select 1 from queen.log_groups g join queen.log_jobs j on j.group_id = g.id
                                   where g.queue_id = x.queue_id and j.partition_id = x.id)
+                  and not (queen.job_partition_is_v1(x.id)
+                           and exists (select 1 from queen.log_groups g join queen.job_attempts a on a.group_id = g.id where g.queue_id = x.queue_id))
                   and not exists (select 1 from queen.stream_cycles y
                                   join queen.stream_state s
                                       on s.query_id = y.query_id and s.partition_id = y.partition_id
