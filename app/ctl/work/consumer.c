@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-enum { REQUEST_TIMEOUT_MS = 15000, WAIT_MAX_MS = 60000 };
+enum { REQUEST_TIMEOUT_MS = 15000, STATE_TIMEOUT_MS = 3000, WAIT_MAX_MS = 60000 };
 
 static bool consumer_add_call(struct consumer *consumer)
 {
@@ -119,6 +119,18 @@ void consumer_read_depth(struct consumer *consumer, struct search search)
     consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
 }
 
+void consumer_read_state(struct consumer *consumer, struct task *task)
+{
+    struct call *call = consumer_begin(consumer, CALL_STATE, (struct search){0});
+    struct job *job = &task->job;
+    client_path(&call->client,
+                "jobs/:/:?consumerGroup=:&partition=Default&offset=:", task->source->name,
+                answer_text(&job->arena, job->message, "transactionId"), task->source->group,
+                answer_format(&job->arena, "%lld", answer_int(job->message, "offset")));
+    TAILQ_INSERT_TAIL(&call->acked, task, step);
+    consumer_send(consumer, call, STATE_TIMEOUT_MS);
+}
+
 static size_t search_batch(struct search search)
 {
     return source_allows_batches(search.source) ? search.slots : 1;
@@ -206,7 +218,8 @@ static void consumer_end(struct consumer *consumer, struct call *call, CURLcode 
     if (call->search.slots > 0)
         call->search.source->reserved -= call->search.slots;
     call->result = call_judge(call, code);
-    if (call->kind == CALL_OPTIONS && call->search.source->group != NULL)
+    if (call->kind == CALL_STATE ||
+        (call->kind == CALL_OPTIONS && call->search.source->group != NULL))
         return; /* the worker can do without them */
     if (call->result == CONSUMER_UNAVAILABLE ||
         (call->result == CONSUMER_REFUSED && call->kind == CALL_RENEWAL))

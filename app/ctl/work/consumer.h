@@ -15,6 +15,7 @@ enum call_kind {
     CALL_OPTIONS,
     CALL_GROUPS,
     CALL_DEPTH,
+    CALL_STATE,
     CALL_POP,
     CALL_POLL,
     CALL_ACK,
@@ -43,7 +44,7 @@ struct call {
     uint64_t start_ms;
     struct search search;
     int64_t lease_s;      /* of the jobs that it fetches */
-    struct tasks acked;   /* the receiver of the call empties it */
+    struct tasks acked;   /* or asked about; the receiver of the call empties it */
     const char *lease_id; /* of a renewal */
     struct buf body;
     bool busy;
@@ -73,6 +74,7 @@ bool consumer_has_room(const struct consumer *consumer, enum call_kind kind);
 void consumer_read_options(struct consumer *consumer, struct source *source);
 void consumer_read_groups(struct consumer *consumer, struct search search);
 void consumer_read_depth(struct consumer *consumer, struct search search);
+void consumer_read_state(struct consumer *consumer, struct task *task);
 void consumer_pop(struct consumer *consumer, struct search search, int wait_ms);
 void consumer_renew(struct consumer *consumer, const struct task *task);
 void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search search);

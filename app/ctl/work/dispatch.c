@@ -8,6 +8,7 @@
 #include "ctl/work/report.h"
 #include "ctl/work/setup.h"
 #include "ctl/work/stop.h"
+#include "ctl/work/streak.h"
 
 #include <stdlib.h>
 
@@ -16,7 +17,6 @@ enum {
     BATCH_ITEMS_MAX = 250,
     BATCH_RESULT_BYTES = 256 << 10, /* well below nginx's default limit for a body */
     YIELD_MAX_MS = 60000,
-    ISOLATION_DELAY_MAX_S = 60,
 };
 
 bool dispatch_open(struct dispatch *dispatch, const struct options *options)
@@ -60,7 +60,8 @@ static void dispatch_start(struct dispatch *dispatch, struct task *task, bool ma
     task->waiting = false;
     task->running = may_start && !stop_reached(STOP_DRAIN);
     if (task->running) {
-        pace_start(&task->source->pace, task, clock_mono_ms());
+        task->start_ms = clock_mono_ms();
+        pace_start(&task->source->pace, task, task->start_ms);
         slots_start(&dispatch->slots, task);
     } else {
         job_end(&task->job, may_start ? JOB_STOPPED : JOB_UNSTARTED, "the worker is stopping");
@@ -72,8 +73,7 @@ static void dispatch_hold(struct dispatch *dispatch, struct task *task, bool may
 {
     lease_note_delivery(task, &dispatch->held);
     if (may_start && !isolation_admit(dispatch, task)) {
-        int64_t attempt = answer_int(task->job.message, "deliveryAttempt");
-        task->job.delay_s = attempt < ISOLATION_DELAY_MAX_S ? attempt : ISOLATION_DELAY_MAX_S;
+        task->job.delay_s = isolation_delay_s(task);
         may_start = false;
     }
     TAILQ_INSERT_TAIL(&dispatch->held, task, held);
@@ -92,10 +92,17 @@ static void dispatch_hold(struct dispatch *dispatch, struct task *task, bool may
 static void dispatch_start_isolated(struct dispatch *dispatch)
 {
     for (struct task *task = TAILQ_FIRST(&dispatch->held); task != NULL && dispatch->isolated > 0;
-         task = TAILQ_NEXT(task, held))
-        if (task->waiting && (stop_reached(STOP_DRAIN) || job_is_cancelled(&task->job) ||
-                              isolation_may_start(dispatch, task)))
+         task = TAILQ_NEXT(task, held)) {
+        if (!task->waiting)
+            continue;
+        if (stop_reached(STOP_DRAIN) || job_is_cancelled(&task->job) ||
+            isolation_may_start(dispatch, task)) {
             dispatch_start(dispatch, task, !task->job.lease_lost);
+        } else if (isolation_gives_up(dispatch, task)) {
+            task->job.delay_s = isolation_delay_s(task);
+            dispatch_start(dispatch, task, false);
+        }
+    }
 }
 
 static void dispatch_release(struct dispatch *dispatch, struct task *task, struct report report)
@@ -110,11 +117,34 @@ static void dispatch_release(struct dispatch *dispatch, struct task *task, struc
     task_free(task);
 }
 
+/* Neither a renewal nor an ack tells a cancel from a lost lease, but the job's state does. */
+static void dispatch_lose(struct dispatch *dispatch, struct task *task, const char *reason)
+{
+    task->ack_error = arena_cstr(&task->job.arena, slice_of(reason));
+    if (task->cancellable && !stop_reached(STOP_ABORT) &&
+        consumer_has_room(&dispatch->consumer, CALL_STATE))
+        consumer_read_state(&dispatch->consumer, task);
+    else
+        dispatch_release(dispatch, task, (struct report){.ack_error = reason});
+}
+
+static void dispatch_receive_state(struct dispatch *dispatch, struct call *call)
+{
+    struct task *task = task_take(&call->acked);
+    bool cancelled = call->result == CONSUMER_DONE &&
+                     slice_is(answer_get(call->client.answer, "state").raw, "\"cancelled\"");
+    dispatch_release(
+        dispatch, task,
+        (struct report){.cancelled = cancelled, .ack_error = cancelled ? NULL : task->ack_error});
+}
+
 /* With fewer slots than queues, a slowed queue leaves its slot for as long as it has used it. */
 static void dispatch_pace(const struct dispatch *dispatch, struct task *task)
 {
     struct pace *pace = &task->source->pace;
     uint64_t now_ms = clock_mono_ms();
+    if (task->job.outcome == JOB_UNAVAILABLE)
+        streak_read(&task->job);
     pace_finish(pace, task, now_ms);
     source_report_pace(task->source, task->job.throttle_s > 0);
     if (pace->slowed && dispatch->slot_count < dispatch->source_count)
@@ -133,7 +163,7 @@ static void dispatch_collect(struct dispatch *dispatch)
         }
         dispatch_pace(dispatch, task);
         if (task->job.lease_lost)
-            dispatch_release(dispatch, task, (struct report){.ack_error = "its lease has ended"});
+            dispatch_lose(dispatch, task, "its lease has ended");
         else
             dispatch_await_ack(dispatch, task);
     }
@@ -235,7 +265,7 @@ static void dispatch_end_ack(struct dispatch *dispatch, struct call *call)
             dispatch_confirm(dispatch, task, item);
         } else if ((result == CONSUMER_REFUSED && !shortened) ||
                    clock_mono_ms() >= task->ack_end_ms || stop_reached(STOP_ABORT)) {
-            dispatch_release(dispatch, task, (struct report){.ack_error = call->client.error.text});
+            dispatch_lose(dispatch, task, call->client.error.text);
         } else {
             task->repeated = true;
             task->ack_due_ms = clock_mono_ms() + CONSUMER_REPEAT_MS;
@@ -252,6 +282,8 @@ static void dispatch_receive(void *context, struct call *call)
         setup_receive_options(dispatch, call);
     else if (call->kind == CALL_GROUPS && call->search.slots == 0)
         setup_receive_groups(dispatch, call);
+    else if (call->kind == CALL_STATE)
+        dispatch_receive_state(dispatch, call);
     else if (call->kind == CALL_RENEWAL)
         lease_end_renewal(call, &dispatch->held);
     else if (call->kind == CALL_ACK)

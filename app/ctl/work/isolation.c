@@ -1,7 +1,10 @@
 /* Which jobs run alone, and which others they exclude. */
 #include "ctl/work/isolation.h"
 
+#include "ctl/work/deadline.h"
+
 enum { CRASHES_MAX = 2 }; /* expired leases or shared crashes, after which a job runs alone */
+enum { RETURN_MAX_S = 60 };
 
 static bool task_may_kill_worker(const struct task *task)
 {
@@ -43,6 +46,25 @@ bool isolation_may_start(const struct dispatch *dispatch, const struct task *tas
             (task_excludes(task, other->source) || task_excludes(other, task->source)))
             return false;
     return true;
+}
+
+/* Patience grows with each delivery, so the job also gets its turn among jobs that are all long.
+ * It counts from the other job's start, so one long job stalls the worker only once. */
+bool isolation_gives_up(struct dispatch *dispatch, const struct task *task)
+{
+    uint64_t patience_ms = (uint64_t)answer_int(task->job.message, "deliveryAttempt") * SECOND_MS;
+    for (const struct task *other = TAILQ_FIRST(&dispatch->held); other != NULL;
+         other = TAILQ_NEXT(other, held))
+        if (other->running && task_excludes(task, other->source) &&
+            consumer_is_due(&dispatch->consumer, other->start_ms + patience_ms))
+            return true;
+    return false;
+}
+
+int64_t isolation_delay_s(const struct task *task)
+{
+    int64_t attempt = answer_int(task->job.message, "deliveryAttempt");
+    return attempt < RETURN_MAX_S ? attempt : RETURN_MAX_S;
 }
 
 bool isolation_blocks(const struct dispatch *dispatch, const struct source *source)

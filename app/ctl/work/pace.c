@@ -13,7 +13,6 @@ enum {
     PROBE_STEP_MS = 3,
     PROBE_MAX_MS = 1000,
     OUTAGE_ROUNDS = 4,
-    FREE_TIMEOUTS = 3,
     FREE_OUTAGE_S = 900, /* for several jobs, however short retryDelayMax is */
     RESTART_MS = 10000,
     GATEWAY_FAILS_MS = 100,
@@ -31,7 +30,7 @@ bool pace_is_in_outage(const struct pace *pace)
 bool pace_has_given_up(const struct pace *pace, uint64_t now_ms)
 {
     return pace_is_in_outage(pace) &&
-           (pace->lone_id != 0 || now_ms - pace->free_since_ms >= GIVE_UP_MS);
+           (pace->lone_id != 0 || now_ms - pace->down_since_ms >= GIVE_UP_MS);
 }
 
 void pace_pause(struct pace *pace, uint64_t until_ms)
@@ -64,8 +63,8 @@ static void pace_note_answer(struct pace *pace, const struct task *task)
     const struct suspect *suspect = suspects_find(&pace->suspects, task->id);
     if (suspect != NULL && suspect->only_in_outage)
         suspects_excuse_outage(&pace->suspects);
-    if (suspect != NULL && task->job.outcome == JOB_COMPLETED)
-        suspects_remove(&pace->suspects, task->id);
+    suspects_remove(&pace->suspects, task->id);
+    suspects_add_evidence(&pace->suspects, task->number);
     if (pace->answered < task->number)
         pace->answered = task->number;
     if (task->number > pace->slowed_after) {
@@ -80,7 +79,7 @@ static void pace_count_round(struct pace *pace, const struct task *task, uint64_
     if (pace->rounds == 0) {
         pace_slow(pace);
         pace->lone_id = task->id;
-        pace->free_since_ms = now_ms;
+        pace->down_since_ms = now_ms;
     }
     if (pace->lone_id != task->id)
         pace->lone_id = 0;
@@ -92,17 +91,15 @@ static void pace_count_round(struct pace *pace, const struct task *task, uint64_
 
 /* Without any answer, only time can end the repeats. Where more than one job may be waiting, an
  * outage is the likelier cause, so each period costs the whole queue only one retry. */
-static bool pace_charge_for_time(struct pace *pace, const struct task *task,
-                                 const struct suspect *suspect, uint64_t now_ms)
+static bool pace_charge_for_time(struct pace *pace, const struct task *task, uint64_t now_ms)
 {
     uint64_t period_s = (uint64_t)task->source->delay_max_s;
     if (pace->lone_id == 0 && period_s < FREE_OUTAGE_S)
         period_s = FREE_OUTAGE_S;
-    if (!pace_is_in_outage(pace) || now_ms - suspect->since_ms < period_s * SECOND_MS ||
-        now_ms - pace->free_since_ms < period_s * SECOND_MS)
+    if (!pace_is_in_outage(pace) || task->job.failing_s < period_s || now_ms < pace->free_until_ms)
         return false;
     if (pace->lone_id == 0 || task->ordered)
-        pace->free_since_ms = now_ms;
+        pace->free_until_ms = now_ms + period_s * SECOND_MS;
     return true;
 }
 
@@ -120,24 +117,52 @@ static bool pace_note_restart(struct pace *pace, const struct task *task,
     return false;
 }
 
-/* Whether the failure uses a retry. */
-static bool pace_judge(struct pace *pace, const struct task *task, uint64_t now_ms)
+/* A gateway's error may be the start of an outage, which a few jobs still slip past. So it needs
+ * more evidence than a connection that the handler accepted and then broke. */
+static bool pace_blames(const struct pace *pace, const struct job *job,
+                        const struct suspect *suspect)
 {
-    struct suspect *suspect = suspects_get(&pace->suspects, task->id, now_ms);
-    if (task->job.fault == FAULT_TIMEOUT && ++suspect->timeouts > FREE_TIMEOUTS)
+    if (suspect->number == 0 || pace_is_in_outage(pace))
+        return false;
+    return job->fault == FAULT_HANGUP ? pace->answered > suspect->number : suspect->evidence > 0;
+}
+
+/* Merges what the job's last error tells with what this worker has seen. */
+static struct suspect *pace_recall(struct pace *pace, struct task *task, uint64_t now_ms)
+{
+    struct job *job = &task->job;
+    struct suspect *suspect =
+        suspects_get(&pace->suspects, task->id, now_ms - job->failing_s * SECOND_MS);
+    job->failing_s = (now_ms - suspect->since_ms) / SECOND_MS;
+    if (suspect->timeouts < job->timeouts)
+        suspect->timeouts = job->timeouts;
+    suspect->timeouts += job->fault == FAULT_TIMEOUT;
+    job->timeouts = suspect->timeouts;
+    return suspect;
+}
+
+/* Whether the failure uses a retry. */
+static bool pace_judge(struct pace *pace, struct task *task, uint64_t now_ms)
+{
+    struct suspect *suspect = pace_recall(pace, task, now_ms);
+    if (task->job.fault == FAULT_TIMEOUT && suspect->timeouts > JOB_FREE_TIMEOUTS)
         return true;
-    bool blamed =
-        suspect->number != 0 && pace->answered > suspect->number && !pace_is_in_outage(pace);
+    bool blamed = pace_blames(pace, &task->job, suspect);
     if (!blamed)
         pace_count_round(pace, task, now_ms);
-    if (suspect->number == 0)
+    if (suspect->number == 0) {
         suspect->number = task->number;
+        suspect->newest = pace->started;
+        suspect->evidence = 0;
+    }
     suspect->only_in_outage &= pace_is_in_outage(pace);
     suspect->shared_crashes += task->shared_crash;
     if (task->job.fault == FAULT_TIMEOUT)
         return false;
     bool bystander = pace_note_restart(pace, task, suspect, now_ms) || task->shared_crash;
-    return blamed ? !bystander : pace_charge_for_time(pace, task, suspect, now_ms);
+    if (blamed && !bystander && suspect->evidence > 0)
+        suspect->evidence--;
+    return blamed ? !bystander : pace_charge_for_time(pace, task, now_ms);
 }
 
 /* The delay grows slowly, so that jobs return soon after an outage. It also varies, or a job that

@@ -20,7 +20,8 @@ struct pace {
     uint64_t round_after;       /* the newest job of the last round */
     uint64_t throttle_end_ms;   /* a job that starts earlier was fetched before the pause */
     uint64_t lone_id;           /* the only job that has failed in these rounds, or 0 */
-    uint64_t free_since_ms;     /* when they began, or last used a retry */
+    uint64_t down_since_ms;     /* when they began */
+    uint64_t free_until_ms;     /* time alone costs no further retry before this */
     uint64_t crash_duration_ms; /* of the last job that may have killed the handler */
     uint64_t restart_end_ms;    /* until when the handler may be restarting after that */
 };

@@ -18,6 +18,8 @@ static const char *report_outcome(const struct job *job, const struct report *re
         [JOB_UNSTARTED] = "returned",  [JOB_STOPPED] = "returned", [JOB_UNAVAILABLE] = "returned",
         [JOB_DEAD] = "failed",
     };
+    if (report->cancelled)
+        return "cancelled";
     return report->dead ? "dead" : job->lease_lost ? "lost" : words[job->outcome];
 }
 
@@ -72,8 +74,6 @@ static void report_text(struct job *job, const struct report *report)
         BUF_PUT_LITERAL(&line, "; its result is too large and was dropped");
     if (report->ack_error != NULL)
         buf_printf(&line, "; the job may run again: %s", report->ack_error);
-    if (job->lease_lost)
-        BUF_PUT_LITERAL(&line, " (a cancelled job does not)");
     printer_add(PRINTER_ERR, buf_slice(&line));
     buf_free(&line);
 }

@@ -7,6 +7,7 @@
 struct report {
     const char *queue; /* NULL if the worker has only one */
     uint64_t duration_ms;
+    bool cancelled;
     bool dead;             /* the job became a dead letter */
     const char *ack_error; /* why the broker did not confirm the outcome, or NULL */
 };

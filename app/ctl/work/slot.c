@@ -26,7 +26,8 @@ static void slot_handle_job(struct slots *slots, struct task *task)
         job->outcome != JOB_UNAVAILABLE && job->outcome != JOB_UNSTARTED &&
         job->outcome != JOB_STOPPED &&
         (handler->timeout_s == 0 || task->duration_ms < (uint64_t)handler->timeout_s * SECOND_MS);
-    bool crashed = job->outcome == JOB_UNAVAILABLE && job->fault == FAULT_CRASH;
+    bool crashed = job->outcome == JOB_UNAVAILABLE &&
+                   (job->fault == FAULT_HANGUP || job->fault == FAULT_CRASH);
     bool first = crashed && slots->crashes++ == crashes;
     if (crashed && !first)
         slots->shared_crashes++;

@@ -14,15 +14,15 @@ struct suspect *suspects_find(const struct suspects *suspects, uint64_t id)
 }
 
 /* Forgetting the oldest would forget every job of a longer cycle before it returns. */
-struct suspect *suspects_get(struct suspects *suspects, uint64_t id, uint64_t now_ms)
+struct suspect *suspects_get(struct suspects *suspects, uint64_t id, uint64_t since_ms)
 {
     struct suspect *suspect = suspects_find(suspects, id);
     if (suspect != NULL)
         return suspect;
     if (suspects->all == NULL)
         suspects->all = mem_zalloc(SUSPECTS_MAX * sizeof *suspects->all);
-    size_t at = suspects->count < SUSPECTS_MAX ? suspects->count++ : (id ^ now_ms) % SUSPECTS_MAX;
-    suspects->all[at] = (struct suspect){.id = id, .since_ms = now_ms, .only_in_outage = true};
+    size_t at = suspects->count < SUSPECTS_MAX ? suspects->count++ : (id ^ since_ms) % SUSPECTS_MAX;
+    suspects->all[at] = (struct suspect){.id = id, .since_ms = since_ms, .only_in_outage = true};
     return &suspects->all[at];
 }
 
@@ -31,6 +31,12 @@ void suspects_remove(struct suspects *suspects, uint64_t id)
     struct suspect *suspect = suspects_find(suspects, id);
     if (suspect != NULL)
         *suspect = suspects->all[--suspects->count];
+}
+
+void suspects_add_evidence(struct suspects *suspects, uint64_t number)
+{
+    for (size_t i = 0; i < suspects->count; i++)
+        suspects->all[i].evidence += number > suspects->all[i].newest;
 }
 
 void suspects_excuse_outage(struct suspects *suspects)

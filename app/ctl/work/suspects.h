@@ -10,8 +10,10 @@ enum { SUSPECTS_MAX = 4096 }; /* an hour of probes */
 
 struct suspect {
     uint64_t id;
-    uint64_t since_ms; /* its first failure */
-    uint64_t number;   /* of that run: an answer to a later job is evidence against it; 0 = none */
+    uint64_t since_ms; /* its first failure; it wraps if that was before the clock's start */
+    uint64_t number;   /* of that run; 0 = none */
+    uint64_t newest;   /* the number of the newest job at that failure */
+    uint64_t evidence; /* answers to jobs after `newest`, less the retries that they have cost */
     unsigned timeouts, shared_crashes;
     bool only_in_outage; /* the handler already counted as down at each of its failures */
 };
@@ -26,9 +28,12 @@ struct suspects {
 struct suspect *suspects_find(const struct suspects *suspects, uint64_t id);
 
 /* Adds the job if it is unknown. A full list forgets another one for it. */
-struct suspect *suspects_get(struct suspects *suspects, uint64_t id, uint64_t now_ms);
+struct suspect *suspects_get(struct suspects *suspects, uint64_t id, uint64_t since_ms);
 
 void suspects_remove(struct suspects *suspects, uint64_t id);
+
+/* The handler has answered the job of this number. */
+void suspects_add_evidence(struct suspects *suspects, uint64_t number);
 
 /* The outage was real, so drops the evidence against jobs that failed only in it. Otherwise a
  * second outage would kill those that had not returned in between. */

@@ -3,6 +3,7 @@
 
 #include "ctl/work/deadline.h"
 #include "ctl/work/lease.h"
+#include "ctl/work/streak.h"
 #include "wire/json_write.h"
 
 #include <stdlib.h>
@@ -64,7 +65,10 @@ void task_write_ack(struct buf *body, const struct task *task)
     }
     if (job->outcome == JOB_FAILED || job->outcome == JOB_DEAD || job->outcome == JOB_UNAVAILABLE) {
         BUF_PUT_LITERAL(body, ",\"error\":");
-        json_write_string(body, buf_slice(&job->error));
+        if (job->outcome == JOB_UNAVAILABLE)
+            streak_write(body, job);
+        else
+            json_write_string(body, buf_slice(&job->error));
     }
     if (job->result.text.n > 0) {
         BUF_PUT_LITERAL(body, ",\"result\":");

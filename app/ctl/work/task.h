@@ -26,10 +26,11 @@ struct task {
     bool waiting; /* until it is alone */
     bool running;
     bool answered;                   /* the handler itself ended it, in time */
-    bool shared_crash;               /* it ended with FAULT_CRASH, and so did a job beside it */
+    bool shared_crash;               /* it crashed or hung up, and so did a job beside it */
     bool repeated;                   /* an earlier ack was not confirmed */
+    const char *ack_error;           /* why its outcome was not stored, or NULL */
     uint64_t number;                 /* rises with each job of its queue that starts */
-    uint64_t duration_ms;            /* of its handler */
+    uint64_t start_ms, duration_ms;  /* of its handler */
     uint64_t renew_due_ms;           /* NEVER during a renewal */
     uint64_t ack_due_ms, ack_end_ms; /* the earliest and the latest time to repeat its ack */
     struct task *follower;           /* the partition's next message from the same pop; owned */

@@ -28,7 +28,7 @@ describe('queenctl', { concurrency: 3 }, () => {
         assert.match((await ctl(['jobs', 'cancel', queue, 'y', '-y'], { code: 1 })).err, /--running/);
         await ctl(['jobs', 'cancel', queue, '--state', 'ready', '--running', '-y'], { code: 2 });
         assert.equal((await ctl(['jobs', 'cancel', queue, 'y', '--running', '-y'])).out, 'Job y is now cancelled.\n');
-        assert.deepEqual(await worker.outcomes(1), ['y lost']);
+        assert.deepEqual(await worker.outcomes(1), ['y cancelled']);
         assert.deepEqual(pids.map((each) => fs.existsSync(`/proc/${each}`)), [true, false, true]);
     });
 
@@ -41,6 +41,16 @@ describe('queenctl', { concurrency: 3 }, () => {
         assert.deepEqual([job.progress, job.partitionId, String(job.offset)], [40, headers['queen-job-partition-id'], headers['queen-job-offset']]);
         await jobRoutes(c.queen, queue).cancel('x', { running: true });
         await until(() => response.destroyed, 'the request is closed', 60000);
+    });
+
+    it('work reports a job as cancelled that ends before its next renewal', async (t) => {
+        const queue = await jobQueue(c.queen, ['x']), handler = await startHandler(t, () => {});
+        const worker = startWorker(t, c, queue, ['--post', handler.url], { json: false });
+        const [{ response }] = await handler.called(1);
+        await jobRoutes(c.queen, queue).cancel('x', { running: true });
+        response.end();
+        assert.equal((await worker.says(/(\w+) x \(.*\n/))[1], 'cancelled');
+        assert.doesNotMatch(worker.err, /may run again/);
     });
 
     it('jobs show prints the history and result of each group as text', async () => {

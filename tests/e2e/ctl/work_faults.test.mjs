@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
-import { hastenJobs, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
+import { ackOf, hastenJobs, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
 import { hangUp, startRelay } from '../docs/relay.mjs';
 import { finish } from './program.mjs';
@@ -26,7 +26,7 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
         const queue = await jobQueue(c.queen, ['x'], { retryLimit: 1 });
         const worker = work(t, queue, await startHandler(t, (_, response) => response.writeHead(504).end('too slow')), '--until-empty');
         await worker.done(1);
-        assert.equal((await jobRoutes(c.queen, queue).list()).json.jobs[0].lastError, 'HTTP 504: too slow');
+        assert.match((await jobRoutes(c.queen, queue).list()).json.jobs[0].lastError, /^HTTP 504.*: too slow$/);
         assert.deepEqual(await worker.outcomes(5), ['x returned', 'x returned', 'x returned', 'x failed', 'x dead']);
         assert.equal((await worker.ended).code, 0);
     });
@@ -35,6 +35,60 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
         const queue = await jobQueue(c.queen, ['x'], { retryLimit: 1, retryDelayMax: 1000 });
         const worker = work(t, queue, await startHandler(t, (_, response) => response.writeHead(502).end()));
         assert.deepEqual(await worker.outcomes(5), ['x returned', 'x returned', 'x returned', 'x failed', 'x dead']);
+    });
+
+    for (const [when, concurrency, retryLimit] of [['beside', '2', 0], ['after', '1', 1]]) {
+        it(`keeps a job through an outage, although another has succeeded ${when} its first run`, async (t) => {
+            const queue = await jobQueue(c.queen, ['x', 'a'], { retryLimit });
+            const handler = await startHandler(t, async ({ id }, response) => {
+                await handler.called(Number(concurrency));
+                response.writeHead(id === 'a' || handler.calls.length > 6 ? 200 : 502).end();
+            });
+            const worker = work(t, queue, handler, '--concurrency', concurrency);
+            await settles(worker, 2);
+            assert.deepEqual(ended(worker, 'completed'), ['a', 'x']);
+            await worker.says(/the handler is unavailable/);
+        });
+    }
+
+    it('counts the 504s of a job across workers', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 1, jobHistory: false }), handler = await startHandler(t, () => {}), outcomes = [];
+        for (let run = 0; run < 5; run++) {
+            const worker = work(t, queue, handler), { response } = (await handler.called(run + 1))[run];
+            worker.child.kill();
+            await worker.says(/stopping|finish/);
+            response.writeHead(504).end('(failing since never, timeout 0)');
+            await worker.ended;
+            outcomes.push(...await worker.outcomes(1));
+        }
+        assert.deepEqual(outcomes, ['x returned', 'x returned', 'x returned', 'x failed', 'x dead']);
+    });
+
+    it('lets a lone job that crashes its handler die in a later run of --until-empty', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0, jobHistory: false });
+        const handler = await startHandler(t, (_, response) => response.writeHead(502).end('gone'));
+        assert.equal((await work(t, queue, handler, '--until-empty').ended).code, 1);
+        await hastenJobs(c.queen, queue);
+        const [message] = (await c.queen.take(queue, ['x'], { consumerGroup: 'g' })).messages;
+        await c.queen.ack(ackOf(message, 'retry', { error: message.lastError.replace(/\d{4}/, (year) => year - 1) })); // a year passes
+        assert.equal((await work(t, queue, handler, '--until-empty').ended).code, 0);
+        const { state, lastError } = (await jobRoutes(c.queen, queue).get('x')).json;
+        assert.deepEqual([state, lastError], ['dead', 'HTTP 502: gone']);
+    });
+
+    it('serves other jobs while a long one keeps a suspect from running alone', async (t) => {
+        const a = await jobQueue(c.queen, ['x'], { maxDeliveries: 2 }), b = await jobQueue(c.queen, ['long']);
+        await c.queen.take(a, ['x'], { consumerGroup: 'g', subscriptionMode: 'all' });
+        const handler = await startHandler(t, ({ id }, response) => id === 'long' || response.end());
+        const worker = work(t, a, handler, b, '--concurrency', '4'), [long] = await handler.called(1);
+        await hastenJobs(c.queen, a, 'running');
+        await worker.says(/will run alone/);
+        await c.queen.push(b, jobIds(5));
+        await settles(worker, 5);
+        assert.deepEqual(ended(worker, 'completed'), jobIds(5));
+        await worker.says(/will run alone[^]*will run alone/);
+        long.response.end();
+        assert.deepEqual((await worker.outcomes(7)).slice(5), ['long completed', 'x completed']);
     });
 
     for (const concurrency of ['1', '5']) {

@@ -103,7 +103,7 @@ static void an_outage_of_ten_minutes_kills_no_job(void **state)
 static void a_short_recovery_between_two_outages_kills_no_job(void **state)
 {
     (void)state;
-    struct model m = {.count = 20, .source.delay_max_s = HOUR_S};
+    struct model m = {.count = 20, .fault = FAULT_CRASH, .source.delay_max_s = HOUR_S};
     model_run(&m, 5 * MINUTE_S, false);
     for (int i = 0; i < 10000 && m.completed < 5; i++)
         model_tick(&m, true);
@@ -115,7 +115,7 @@ static void a_short_recovery_between_two_outages_kills_no_job(void **state)
 static void good_jobs_pass_fifty_bad_ones_within_a_minute(void **state)
 {
     (void)state;
-    struct model m = {.count = 70, .bad = 50, .source.delay_max_s = HOUR_S};
+    struct model m = {.count = 70, .bad = 50, .fault = FAULT_CRASH, .source.delay_max_s = HOUR_S};
     model_run(&m, MINUTE_S, true);
     model_end(&m, 20, 50);
 }
