@@ -5790,6 +5790,7 @@ components:
         optional: {type: boolean, description: A queue reports the option only when it is set.}
         keptByReplace: {type: boolean}
         hasEffect: {type: boolean}
+        jobsDefault: {description: 'The default under the profile jobs, if that sets one.'}
         needsEnforce: {type: string, description: The option has no effect until enforce lists this word.}
         needsOption: {type: string, description: The option has no effect until this other option is true.}
         section: {type: string}

@@ -18,7 +18,7 @@ declare namespace Api {
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
         name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; default: unknown; section: string; description: string;
-        min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string;
+        min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string; jobsDefault?: Option['default'];
     }
     interface QueueRow extends Limits {
         id: string; name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null;

@@ -80,6 +80,32 @@ describe('dashboard on what jobs have done', () => {
         assert.deepEqual([await texts('.timeline .badge'), await card('Result')], [['completed'], 'false']);
     });
 
+    it('has a result card for a null result, but none before the job is completed', async () => {
+        const queue = await jobQueue(queen, ['x', 'waits']);
+        await finish(queue, 'completed', { result: null });
+        await open(queue);
+        assert.match(await card('Result'), /null/);
+        await open(queue, 'waits');
+        assert.equal(await card('Result'), '');
+    });
+
+    it("creates a queue from a form that shows its profile's defaults", async () => {
+        const input = (name) => ui.dialog.locator(`[aria-label="${name}"]`);
+        await ui.visit('queues');
+        await ui.press('Create a queue');
+        await ui.type('Name', 'made');
+        await input('retryDelay').fill('5');
+        for (const [profile, on, deliveries] of [['jobs', true, '3'], ['', false, '0'], ['jobs', true, '3']]) {
+            await input('profile').selectOption(profile);
+            assert.deepEqual([await input('jobHistory').isChecked(), await input('retentionEnabled').isChecked()], [on, on]);
+            assert.equal(await input('maxDeliveries').getAttribute('placeholder'), deliveries);
+        }
+        await input('jobHistory').uncheck();
+        await ui.confirm('Create a queue', 'Create', 'Created made');
+        const { profile, jobHistory, retryDelay, enforce } = (await queen.get('/api/v1/resources/queues/made')).json.options;
+        assert.deepEqual([profile, jobHistory, retryDelay, enforce.sort()], ['jobs', false, 5, ['maxSize', 'priority', 'retryDelay']]);
+    });
+
     it('says why a history or a result is missing', async () => {
         const queue = await jobQueue(queen, ['x'], { jobHistory: false });
         await finish(queue, 'completed', { result: 'r'.repeat(70_000) });

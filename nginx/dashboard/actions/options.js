@@ -5,7 +5,7 @@ import { count } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { ask, show, toast } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { optionFields } from '../ui/option_fields.js';
+import { newQueueFields, optionFields } from '../ui/option_fields.js';
 import { refresh } from '../ui/panel.js';
 import { field, notice } from '../ui/parts.js';
 import { loadQueue } from './queue.js';
@@ -53,7 +53,7 @@ function askToConfigure(queue, stored, { title, body, confirm, changes, result }
 }
 
 export async function createQueue() {
-    const { element, changes } = optionFields(await describeOptions(), {});
+    const { element, changes } = newQueueFields(await describeOptions());
     ask({
         title: 'Create a queue',
         body: [field('Name', 'queue', { required: true }), el('p', 'muted', 'An empty field takes the default.'), element],

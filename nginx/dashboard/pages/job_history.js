@@ -26,7 +26,8 @@ export function progressCard(job) {
 export function resultCard(job) {
     if (job.resultError) return sealedCard('Result', job.resultError);
     if (job.resultDropped) return card('Result', notice('warn', 'The result was larger than 64 KiB, so it was not kept.'));
-    return job.result != null && card('Result', payload(job, 'result'));
+    if (job.result != null) return card('Result', payload(job, 'result'));
+    return job.state === 'completed' && !isInPartition(job) && card('Result', el('p', 'muted', 'The result is null, or the worker sent none.'));
 }
 
 /** @param {string} error */

@@ -105,13 +105,33 @@ export function optionFields(described, stored, { names, proposed = {} } = {}) {
         const control = name in proposed ? CONTROLS[type](option, proposed[name]) : unchanged;
         return { option, ...control, note: off && dormantNote(option, stored[name]), before: JSON.stringify(unchanged.read()) };
     });
+    const edits = () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before).map(({ option, read }) => [option.name, read()]));
     const sections = [...new Set(options.map(({ section }) => section))];
     return {
         element: el('div', 'stack', sections.map((section) => el('fieldset', '',
             sections.length > 1 && el('legend', '', section),
             fields.filter(({ option }) => option.section === section).map(({ option, element, note }) => el('div', 'option',
                 el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option, note))), element))))),
-        changes: (current = stored) => withEnforce(described, current, Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before)
-            .map(({ option, read }) => [option.name, read()]))),
+        edits,
+        changes: (current = stored) => withEnforce(described, current, edits()),
     };
+}
+
+/** The fields of a new queue. Those that the user has not changed show the defaults of the chosen profile.
+ * @param {Api.Option[]} described */
+export function newQueueFields(described) {
+    const hostProfile = described.find(({ name }) => name === 'profile')?.default;
+    const ofJobs = described.map((option) => (option.name === 'profile' ? option : { ...option, default: option.jobsDefault ?? option.default }));
+    /** @param {Record<string, unknown>} proposed */
+    const build = (proposed) => optionFields((proposed.profile ?? hostProfile) === 'jobs' ? ofJobs : described, {}, { proposed });
+    let form = build({});
+    const element = el('div', '', form.element);
+    const profileSelect = () => /** @type {HTMLElement} */ (element.querySelector('[aria-label=profile]'));
+    element.onchange = ({ target }) => {
+        if (target !== profileSelect()) return;
+        form = build(form.edits());
+        element.replaceChildren(form.element);
+        profileSelect().focus();
+    };
+    return { element, changes: () => form.changes() };
 }

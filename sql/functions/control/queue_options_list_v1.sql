@@ -17,6 +17,7 @@ as $$
         json_strip_nulls(json_build_object(
             'min', o.low, 'max', o.high, 'unit', o.unit, 'pattern', o.pattern, 'choices', o.choices, 'fields', o.fields,
             'optional', o.default_value = 'null', 'keptByReplace', o.is_kept, 'hasEffect', not o.is_unused,
+            'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
             'needsEnforce', o.needs_enforce, 'needsOption', o.needs_option,
             'section', o.section, 'description', o.description))) order by o.place))::text
     from queen.queue_options_v1() as o, queen.host_default_v1(o.col) as setting;
