@@ -57,23 +57,24 @@ static const char *job_when(struct arena *arena, struct json_value job)
     return answer_format(arena, "%s %s ago", times[i].label, answer_seconds(arena, -seconds));
 }
 
-static void job_print_counts(struct arena *arena, struct json_value counts)
+static void job_print_counts(struct arena *arena, struct json_value counts, const char *title)
 {
     struct buf line = {0};
     struct json_value state, count;
     for (struct json_iter it = json_iterate(counts); json_next_member(&it, &state, &count);)
         buf_printf(&line, "%s%lld %s", line.n > 0 ? ", " : "", answer_int(count, ""),
                    answer_text(arena, state, ""));
-    terminal_note("Jobs: %.*s.", (int)line.n, line.p);
+    terminal_note("%s: %.*s.", title, (int)line.n, line.p);
     buf_free(&line);
 }
 
-void job_print_page(struct arena *arena, struct json_value page)
+void job_print_page(struct arena *arena, struct json_value page, bool one_partition)
 {
     struct buf text = {0};
     struct json_value job, rows;
     if (answer_get(page, "counts").type == JSON_OBJECT)
-        job_print_counts(arena, answer_get(page, "counts"));
+        job_print_counts(arena, answer_get(page, "counts"),
+                         one_partition ? "Jobs of all partitions" : "Jobs");
     buf_putc(&text, '[');
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");

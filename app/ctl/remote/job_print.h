@@ -5,7 +5,7 @@
 #include "wire/json.h"
 
 /* A listing: the counts by state on stderr, and a table of the jobs. */
-void job_print_page(struct arena *arena, struct json_value page);
+void job_print_page(struct arena *arena, struct json_value page, bool one_partition);
 
 /* What all groups share of one job. */
 void job_print_message(struct arena *arena, struct json_value job);

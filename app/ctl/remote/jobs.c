@@ -58,7 +58,7 @@ bool command_jobs_list(struct client *client, const struct options *options)
     if (options->value[OPT_JSON])
         answer_print(client->answer);
     else
-        job_print_page(&client->arena, client->answer);
+        job_print_page(&client->arena, client->answer, options->value[OPT_PARTITION] != NULL);
     if (answer_has(client->answer, "nextAfter"))
         terminal_note("There are more; continue with --after %s",
                       answer_text(&client->arena, client->answer, "nextAfter"));

@@ -109,6 +109,9 @@ static bool ended_job_report(struct arena *arena, struct json_value job, bool js
                               answer_text(arena, job, "resultError"));
     if (answer_is_true(job, "resultDropped"))
         terminal_note("queenctl: warning: job %s is completed, but its result was dropped", id);
+    if (strcmp(answer_text(arena, job, "partition"), "Default") != 0)
+        terminal_note(
+            "queenctl: note: job %s is completed; only jobs without a partition have a result", id);
     if (!json)
         answer_print(answer_get(job, "result"));
     return true;

@@ -69,6 +69,7 @@ describe('queenctl', { concurrency: 3 }, () => {
         assert.match((await ctl(['jobs', queue])).out, /^x +completed +1 +ended .* ago +\d+m?s /m);
         await c.queen.push(queue, ['y'], 'ada');
         assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).out, /^ID +PARTITION .*\ny +ada +ready .*\n$/);
+        assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).err, /^Jobs of all partitions: /);
     });
 
     it('jobs progress takes JSON or text, explains a refusal, and still lists a queue of that name', async (t) => {
@@ -145,6 +146,12 @@ describe('queenctl', { concurrency: 3 }, () => {
         await until(() => waiting.err.includes('Pushed 1'), 'it waits');
         waiting.child.kill();
         assert.equal((await waiting.ended).child.signalCode, 'SIGTERM');
+    });
+
+    it('push --wait says that a message of a partition has no result', async () => {
+        const queue = await jobQueue(c.queen, []);
+        const [{ err }] = await Promise.all([ctl(['push', queue, '--items', '--partition', 'p', '--wait'], { input: X }), end(queue, 'g', 'completed')]);
+        assert.match(err, /only jobs without a partition have a result/);
     });
 
     it('push --wait pushes nothing that it cannot follow', async () => {
