@@ -947,3 +947,123 @@ create table queen.schema_functions (
     revision int not null default 0,  -- of sql/revision; a release with a lower one leaves the functions alone
     primary key (name)
 );
+
+-- The lowest nack among the acks of a cursor (log_ack_resolve_v1).
+create type queen.ack_signal as (
+    status text,  -- NULL = there is none
+    "offset" bigint,
+    hashes jsonb,
+    named bigint  -- completed messages before it that the call is sure to name
+);
+
+-- A transaction's acks of one cursor or job.
+create type queen.cursor_acks as (
+    place int,         -- among those of the transaction, from 1
+    partition_id uuid,
+    consumer_group text,
+    worker text,       -- the lease id that the acks carry; '' = none
+    batch_end bigint,  -- with batch_count, a hint that they complete this batch; NULL = none
+    batch_count int,
+    hashes bytea,      -- 16 bytes for each ack
+    statuses text,     -- a letter for each: c(ompleted), f(ailed), r(etry), d(lq)
+    errors jsonb       -- as of log_ack_by_hash_v1, with the results of jobs in base64 under "results"
+);
+
+-- A message that a worker has read, so that a transaction can file it.
+create type queen.letter_snapshot as (
+    place int,      -- of its cursor_acks
+    "offset" bigint,
+    message_id uuid,
+    txn bytea,
+    payload bytea,  -- NULL = no longer readable
+    error text
+);
+
+-- What the pops of one call ask for. The arrays are by claim number (log_pop_multi_v1).
+create type queen.pop_requests as (
+    budgets int[],
+    max_partitions int[],
+    lease_seconds int[],
+    workers text[],
+    auto_ack boolean[],
+    hold_ms int[],
+    most_bytes int,
+    cut_bytes int,
+    chosen text[],
+    retry_widths int[]
+);
+
+-- A segment that a claim got, or why it got none (log_pop_multi_v1).
+create type queen.pop_result as (
+    claim int,
+    queue text,
+    partition_id uuid,
+    partition text,
+    batch_end bigint,
+    lease_seconds int,
+    attempt int,
+    base_offset bigint,
+    start_idx int,
+    take int,
+    created_at timestamptz,
+    blob bytea,
+    retry_after_ms int,
+    conflation boolean,
+    conflated int,
+    held boolean,
+    auto_partitions int,
+    auto_batch int,
+    blocked boolean,
+    last_error text
+);
+
+-- What became of a pushed segment (log_push_multi_v1).
+create type queen.push_result as (
+    ordinal int,
+    status int,
+    partition_id uuid,
+    base_offset bigint,
+    created_at timestamptz,
+    dup_index int[],
+    dup_offset bigint[],
+    accepted boolean,
+    told bytea,
+    unknown_at timestamptz,
+    behind boolean
+);
+
+-- A segment that a claim got from a chosen partition (log_pop_serve_v1).
+create type queen.served_segment as (
+    claim int,
+    rank bigint,
+    queue text,
+    partition_id uuid,
+    partition text,
+    batch_end bigint,
+    lease_seconds int,
+    attempt int,
+    base_offset bigint,
+    start_idx int,
+    take int,
+    created_at timestamptz,
+    blob bytea,
+    more boolean,
+    last_error text
+);
+
+-- Runs of items that a vouch leaves out, and where each may occur.
+create type queen.suspects as (
+    segments int[],
+    items int[],
+    counts int[],
+    offsets bigint[]
+);
+
+-- By segment, where a pusher has looked for duplicates itself (log_push_multi_v1).
+create type queen.vouch as (
+    upto bigint[],          -- p_verified
+    start bigint[],         -- p_verified_from
+    ids uuid[],             -- p_verified_ids
+    upto_at timestamptz[],  -- p_verified_at
+    unverified_at timestamptz[]
+);

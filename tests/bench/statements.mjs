@@ -58,7 +58,7 @@ const PAIRS = [
 /** @type {(steps?: string[]) => string} */
 const run = (steps = []) => steps.map((step) => `select count(*) into served from ${step}; assert served = n, 'a step has not served every request'; commit;`).join('\n');
 /** @type {(steps: string[]) => string} */
-const nameOf = (steps) => steps.map((step) => (step === oneJob ? 'job_pop_one_v1' : /queen\.(\w+)/.exec(step)?.[1])).join(' + ');
+const nameOf = (steps) => steps.map((step) => (step === oneJob ? 'job_pop_one_v2' : /queen\.(\w+)/.exec(step)?.[1])).join(' + ');
 
 /** A block that fills the table `times`. @param {Pair} pair @param {number} n @param {string} prefix of its queues */
 const block = ({ sides, first, before, after, size = 1, jobs = false }, n, prefix) => `do $$

@@ -7,7 +7,8 @@ select no_plan();
 delete from calls where what = 'depth'; -- of all queues
 insert into calls (what, sql) values
     ('push of jobs', $$select pg_temp.push('j', queen.job_partition_name_v1(), array[$2 || 'a', $2 || 'b']) like 'queued%'$$),
-    ('claim of one job', $$select take = 1 from queen.job_pop_one_v1('j', 'g', '{0}', '{w}', 1000000)$$),
+    ('claim of one job', $$select take = 1 from queen.log_pop_multi_v1('{j}', '{null}', '{g}', '{1}', '{1}', '{0}', '{w}', '{f}', '{all}', '{""}',
+        p_most_bytes => 1000000, p_one_job => true)$$),
     ('fused ack of a job', $$select ordinal = 1 from queen.log_jobs j,
         queen.job_complete_v1('{1}', array[j.partition_id], '{g}', '{w}', '{""}', array[j."offset"], array[pg_temp.hash($2 || 'a')])$$),
     ('claim of jobs', $$select pg_temp.pop('j', 'w') like 'Default:%'$$),

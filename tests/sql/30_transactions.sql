@@ -173,7 +173,7 @@ select is((select refusal from pg_temp.txn('k/p:a', p_kv => '[{"op":"putIfAbsent
           true, 'a lost required');
 select is(pg_temp.pid('k'), null, 'undoes the rest');
 select matches(pg_temp.raises($$select * from pg_temp.txn('k/p:a', p_kv => '[{"op":"getPrefix","ns":"n","prefix":"k"}]', p_kv_values => array[null::text])$$), '^22023 kv_get_prefix', 'a malformed rider is an error');
-select matches(pg_temp.raises($$select queen.log_transaction_acks_v1('{}', array[gen_random_uuid()], '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}')$$), '^QT000', 'misaligned arrays');
+select matches(pg_temp.raises($$select pg_temp.transaction_ack(array[gen_random_uuid()], '{}', '', '')$$), '^QT000', 'misaligned arrays');
 
 -- the purge
 update queen.request_outcomes set created_at = clock_timestamp() - interval '61 s' where request_id = '00000000-0000-0000-0000-000000000001';

@@ -97,7 +97,8 @@ select is((select count(*) from queen.log_dlq where partition_id = pg_temp.pid('
 -- Replay
 create function pg_temp.move(p_id uuid, p_queue text, p_partition text, p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false)
 returns text language sql as $$
-    select concat_ws(' ', m.result, m.off) from queen.dlq_move_v1(p_id, p_queue, p_partition, pg_temp.hash('dlq:' || p_id), '\x01', p_request, p_retry) as m $$;
+    select concat_ws(' ', m.result, m.off) from queen.dlq_move_v2(p_id, p_queue, p_partition, pg_temp.hash('dlq:' || p_id), '\x01', p_request, p_retry,
+        null, null, null, null, null, null, null, null, null, gen_random_uuid()) as m $$;
 create temp table letter as select id from queen.log_dlq where partition_id = pg_temp.pid('q') and "offset" = 4;
 select is(pg_temp.move(id, 'q', 'p', '00000000-0000-7000-8000-0000000000aa'), 'moved 5', 'moved to the end') from letter;
 select is((select count(*) from queen.log_dlq d join letter using (id)), 0::bigint, 'and the row is gone');
@@ -113,8 +114,8 @@ select is((select count(*) from queen.log_segments where partition_id = pg_temp.
 -- Reading dead letters, deletion, purge
 insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, error, failed_at)
 values (pg_temp.pid('w', 'a'), 'old', 0, 't\\0'::bytea, 'x', now() - interval '1 hour'), (pg_temp.pid('w', 'a'), 'new', 0, 't\\0'::bytea, 'x', now());
-select is(pg_temp.rows(format('select consumer_group from queen.dlq_read_v1(null, %L, %L)', pg_temp.pid('w', 'a'), 't\\0'::bytea)), '(new)', 'the newest of an address');
-select is((select count(*) from queen.dlq_read_v1(null, pg_temp.pid('w', 'a'), 't')), 0::bigint, 'no such address');
+select is(pg_temp.rows(format('select consumer_group from queen.dlq_read_v2(null, %L, %L)', pg_temp.pid('w', 'a'), 't\\0'::bytea)), '(new)', 'the newest of an address');
+select is((select count(*) from queen.dlq_read_v2(null, pg_temp.pid('w', 'a'), 't')), 0::bigint, 'no such address');
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't'), 0::bigint, 'nothing to delete');
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't\\0'::bytea), 2::bigint, 'every group''s is deleted');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", error) select pg_temp.pid('w', p), g, i, 'x' from generate_series(1, 3) i, unnest('{a,b}'::text[]) p, unnest('{g,h}'::text[]) g;

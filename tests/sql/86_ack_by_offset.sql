@@ -101,8 +101,7 @@ declare v_calls bigint;
 begin
     perform pg_temp.push(p_queue, 'p', '{a,b,c}'), pg_temp.pop(p_queue, 'w', 2);
     v_calls := coalesce(pg_stat_get_xact_function_calls('queen.log_passed_collect_v1'::regproc), 0);
-    assert queen.log_transaction_acks_v1('{}', array[pg_temp.pid(p_queue)], '{g}', '{w}', array[p_end], '{2}',
-                                         array[pg_temp.hash('a') || pg_temp.hash('b')], '{cc}', '{}', '{}', '{}', '{}', '{}', '{}')
+    assert pg_temp.transaction_ack(array[pg_temp.pid(p_queue)], array[p_end], pg_temp.hash('a') || pg_temp.hash('b'), 'cc')
            = jsonb_build_array(jsonb_build_object('queue', p_queue, 'released', true, 'dlq', '[]'::jsonb));
     return concat_ws(', ', case when pg_stat_get_xact_function_calls('queen.log_passed_collect_v1'::regproc) > v_calls then 'full' else 'short' end,
                      pg_temp.cursor(p_queue));

@@ -1,4 +1,4 @@
--- log_pop_deliver_v1 costs its callers nothing, because PostgreSQL inlines it.
+-- log_pop_deliver_v2 costs its callers nothing, because PostgreSQL inlines it.
 begin;
 \ir helpers.psql
 select plan(3);
@@ -8,7 +8,7 @@ select pg_temp.push('shop.q', 'p', '{a}') \g /dev/null
 select is(pg_temp.pop('shop.q', 'w'), 'p:a', 'a pop of a queue');
 select is((select take from queen.log_pop_discover_v1('shop', '', 'h', 10, 1, 0, 'w', false, 'all', '')), 1, 'a pop of a namespace');
 select is((select string_agg(funcname || ' ' || calls, ', ') from pg_stat_xact_user_functions
-           where funcname in ('log_pop_deliver_v1', 'log_pop_serve_v1')), 'log_pop_serve_v1 2', 'neither makes a call of it');
+           where funcname in ('log_pop_deliver_v2', 'log_pop_serve_v1')), 'log_pop_serve_v1 2', 'neither makes a call of it');
 
 select * from finish();
 rollback;

@@ -1,4 +1,4 @@
--- job_pop_one_v1 against its authority, job_pop_v1, and what pops and acks of jobs cost.
+-- job_pop_one_v2 against its authority, job_pop_v2, and what pops and acks of jobs cost.
 \ir sessions.psql
 select no_plan();
 
@@ -65,7 +65,7 @@ select queen.job_ack_v1(partition_id, 'g', 'w', array["offset"], array[hash], '{
 set local track_functions = 'all';
 select pg_temp.claim('plain', 'g', 3, true) \g /dev/null
 select is(pg_temp.rows($$select "offset", attempts from pg_temp.open('plain', 'g') order by 1$$), '(0,2) (1,1) (2,1)', 'a retry and two new jobs');
-select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^job_pop'), 'job_pop_one_v1', 'do not need the authority');
+select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^job_pop'), 'job_pop_one_v2', 'do not need the authority');
 rollback;
 
 select pg_temp.configure('sized', '{"profile": "jobs"}'), pg_temp.add('sized', 'a', 200) \g /dev/null

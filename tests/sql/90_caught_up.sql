@@ -56,7 +56,7 @@ select is(pg_temp.push_lease('j', :jobs, '{a}', 'pushed')::text, '(a,1000)', 'a 
 begin;
 set local track_functions = 'all';
 select is(pg_temp.search('j', 'short', true)::text, '(a,1000)', 'the short claim says the same');
-select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^job_pop'), 'job_pop_one_v1', 'by itself');
+select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^job_pop'), 'job_pop_one_v2', 'by itself');
 commit;
 select is(pg_temp.search('j', 'general')::text, '(a,1000)', 'and so does the general one');
 select is((select (count(*), count(distinct (j."offset", j.due_at - j.leased_at, j.attempts, j.renews, j.alone, j.hash, c.committed, c.total_consumed,

@@ -75,7 +75,7 @@ static void pop_claim_bind_sizes(const struct pop_claim *claim, struct pg_params
     pop_bind_chosen(params, claim->calls, claim->count);
 }
 
-/* Whether the calls are what job_pop_one_v1 serves. An old list of job queues only costs time. */
+/* Whether the calls are what job_pop_one_v2 serves. An old list of job queues only costs time. */
 static bool pop_claim_is_one_job(const struct pop_claim *claim)
 {
     const struct pop_call *first = claim->calls[0];

@@ -63,7 +63,7 @@ bool pop_row_is_job(const PGresult *r, int row);
 /* POP_RETRY_MS, or -1 for NULL. */
 int64_t pop_row_retry_ms(const PGresult *r, int row);
 
-/* The row's segment, which job_pop_one_v1 sends only with the first of its jobs. */
+/* The row's segment, which job_pop_one_v2 sends only with the first of its jobs. */
 struct slice pop_row_blob(const PGresult *r, int row);
 
 /* The hash of the row's queue, as the ready board and wake-ups use it. */

@@ -9,7 +9,7 @@ enum {
     FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
     FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
     TURN_PATIENCE_MS = 50,              /* for another worker; then PostgreSQL's locks decide */
-    CONTESTED_KNOWN_MAX = 16, /* messages; push_gaps_v1 would often decline a larger segment */
+    CONTESTED_KNOWN_MAX = 16, /* messages; push_gaps_v2 would often decline a larger segment */
 };
 
 static bool push_segment_is_known(struct worker *w, struct push_segment *s)

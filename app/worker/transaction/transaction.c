@@ -110,7 +110,7 @@ static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset
         cursor, ack_dead_letter_of(&c->partition_id, c->group, offset, c->acks, c->count)};
 }
 
-/* detail: what log_transaction_acks_v1 says with QT003. What was read before stays: the state may
+/* detail: what log_transaction_acks_v2 says with QT003. What was read before stays: the state may
  * have changed so that another message is the poison, for one cursor of several. */
 static void need_dead_letters(struct transaction *t, struct slice detail)
 {
@@ -122,14 +122,14 @@ static void need_dead_letters(struct transaction *t, struct slice detail)
     int64_t cursor, offset;
     t->dead_read = t->dead_count;
     if (!json_validate(detail, &list, &err))
-        die("log_transaction_acks_v1 asks for dead letters with something else than JSON: %s",
+        die("log_transaction_acks_v2 asks for dead letters with something else than JSON: %s",
             err.text);
     for (struct json_iter it = json_iterate(list); json_next(&it, &element);) {
         if (!json_pick(element, fields, 3, &err) || !json_int64(ack, &cursor) ||
             !json_int64(off, &offset) || cursor < 0 || (size_t)cursor >= t->cursor_count ||
             !json_string(hex, request_arena(t->r), &text, &err) || text.n != 2 * TXN_HASH_SIZE ||
             !hex_decode(text, hash.bytes))
-            die("log_transaction_acks_v1 asks for a dead letter that cannot be read");
+            die("log_transaction_acks_v2 asks for a dead letter that cannot be read");
         add_dead_letter(t, (size_t)cursor, offset, &hash);
     }
     read_dead_letters(t);

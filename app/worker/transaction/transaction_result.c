@@ -115,7 +115,7 @@ static void ack_text(const struct transaction *t, struct slice detail, struct sl
     int64_t place;
     if (!json_validate(detail, &whole, NULL) || !json_pick(whole, fields, 2, NULL) ||
         !json_int64(ack, &place) || place < 0 || (size_t)place >= t->cursor_count)
-        die("log_transaction_acks_v1 refuses an ack that it does not name");
+        die("log_transaction_acks_v2 refuses an ack that it does not name");
     (void)err_set(text, "operation %zu: %.*s", entry_of_ack(t, t->cursors[place], hash),
                   SLICE_ARGS(error));
 }
@@ -126,7 +126,7 @@ static struct json_iter duplicates_of(struct slice detail)
     struct json_value whole, all;
     if (!json_validate(detail, &whole, NULL) ||
         !json_pick(whole, &(struct json_field){"all", &all}, 1, NULL))
-        die("log_transaction_wire_v2 refuses with something else than JSON");
+        die("log_transaction_call_v2 refuses with something else than JSON");
     return json_iterate(all);
 }
 
@@ -140,9 +140,9 @@ static struct push_item *duplicate_next(const struct transaction *t, struct json
     struct json_iter numbers = json_iterate(element);
     for (size_t i = 0; i < 3; i++)
         if (!json_next(&numbers, &number) || !json_int64(number, &n[i]) || n[i] < 0)
-            die("log_transaction_wire_v2 names a duplicate that cannot be read");
+            die("log_transaction_call_v2 names a duplicate that cannot be read");
     if ((size_t)n[0] >= t->segment_count || (size_t)n[1] >= t->segments[n[0]].count)
-        die("log_transaction_wire_v2 names a duplicate that was not pushed");
+        die("log_transaction_call_v2 names a duplicate that was not pushed");
     struct push_item *item = push_segment_item(&t->segments[n[0]], (size_t)n[1]);
     item->offset = n[2];
     return item;
@@ -173,7 +173,7 @@ static void duplicate_text(const struct transaction *t, struct slice detail, str
 {
     const struct push_item *item = duplicate_push(t, detail);
     if (item == NULL)
-        die("log_transaction_wire_v2 refuses a duplicate that it does not name");
+        die("log_transaction_call_v2 refuses a duplicate that it does not name");
     struct slice id = item->message.transaction_id;
     char place[40] = "with a delay";
     if (item->offset != STORE_OFFSET_WAITING)
@@ -195,7 +195,7 @@ static bool delayed_refusal(const struct transaction *t, struct slice detail,
         !json_int64(timer, &place))
         return false;
     if (place < 0 || (size_t)place >= t->timers.count)
-        die("log_transaction_wire_v2 names a timer that was not sent");
+        die("log_transaction_call_v2 names a timer that was not sent");
     const struct timer_op *op = &t->timers.list[place];
     const struct push_item *item = t->pushes;
     while (item < t->pushes + t->push_count && !uuid_equal(&item->message.id, &op->message_id))
@@ -257,7 +257,7 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
     *news = (struct dedup_news){0};
     if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
         !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
-        die("log_transaction_wire_v2 does not say where a push went");
+        die("log_transaction_call_v2 does not say where a push went");
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
     return !t->pg.unsettled && json_present(accepted) && json_int64(created, &news->created_us) &&
@@ -296,7 +296,7 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
-            die("log_transaction_wire_v2 does not say what came of cursor %zu", at);
+            die("log_transaction_call_v2 does not say what came of cursor %zu", at);
         struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         for (size_t i = 0; i < c->count; i++)
             c->acks[i]->dlq = ack_tokens_have(&dead, &c->acks[i]->hash);
@@ -367,7 +367,7 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
         struct err err;
         if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
-            die("log_transaction_wire_v2 has no result of kv operation %zu", i);
+            die("log_transaction_call_v2 has no result of kv operation %zu", i);
         if (deletion < t->kv.deletion_count && t->kv.deletions[deletion].index == i)
             kv_audit_result(&t->kv.deletions[deletion++], text);
         write_rider_head(body, t->entry_count + i, i, "kv");
@@ -394,7 +394,7 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(status, arena, &word, &err) ||
             (json_present(deliver) && !json_int64(deliver, &deliver_us)))
-            die("log_transaction_wire_v2 has no result of timer operation %zu", i);
+            die("log_transaction_call_v2 has no result of timer operation %zu", i);
         if (json_present(txn) && json_string(txn, arena, &hex, &err)) {
             char *bytes = arena_alloc(arena, hex.n / 2 + 1);
             if (hex_decode(hex, (uint8_t *)bytes))
@@ -462,7 +462,7 @@ void transaction_committed(struct transaction *t, struct slice outcome)
         {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
     struct err err;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
-        die("log_transaction_wire_v2 answered something else than its JSON: %s", err.text);
+        die("log_transaction_call_v2 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);
     timer_ops_tell_keeper(t->w, &t->timers);
     struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};

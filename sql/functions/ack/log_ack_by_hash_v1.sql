@@ -124,6 +124,6 @@ begin
             return v_result || '{"leaseReleased":true}' || v_later;
         end if;
     end if;
-    return queen.ack_in_order_v1(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, v_signal, v_off, v_named, v_dead, v_now, v_result);
+    return queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
 end
 $$;

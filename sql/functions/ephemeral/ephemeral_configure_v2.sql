@@ -1,4 +1,4 @@
--- ephemeral_configure_v2: ephemeral_configure_v1, and what it changed.
+-- ephemeral_configure_v2: declares a queue. An option that is left out keeps its value; null restores the default.
 --
 -- Returns:    answer   of POST /api/v1/ephemeral/configure
 --             changed  how many effective options differ now
@@ -15,7 +15,8 @@ begin
     insert into queen.ephemeral_declarations as d (name, options) values (p_name, '{}')
     on conflict (name) do update set options = d.options where false;
     v_before := queen.ephemeral_options_v1(p_name);
-    answer := queen.ephemeral_configure_v1(p_name, p_options);
+    update queen.ephemeral_declarations d set options = jsonb_strip_nulls(d.options || p_options) where d.name = p_name;
+    answer := json_build_object('queue', queen.name_plain_v1(p_name), 'tier', 'declared', 'options', queen.ephemeral_options_v1(p_name));
     select count(*), string_agg(format('%s: %s -> %s', o.key, v_before ->> o.key, o.value), ', ' order by o.key)
     into changed, changes
     from jsonb_each_text(queen.ephemeral_options_v1(p_name)) as o

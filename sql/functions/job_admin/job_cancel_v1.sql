@@ -4,7 +4,7 @@
 --             p_offsets  distinct; p_state  only those in this state; NULL = in either
 --             p_running  also the running jobs of a job cursor. They lose their lease id, or a nack would pass as a repeat.
 -- Returns:    how many it has cancelled
--- Algorithm:  their rows become due at infinity. A job that a job cursor has not reached gets such a row, and job_deal_v1
+-- Algorithm:  their rows become due at infinity. A job that a job cursor has not reached gets such a row, and job_deal_v2
 --             passes it. An ordered cursor cannot pass a message, so only its retries can be cancelled.
 -- Tables:     log_jobs (insert, update), log_work (insert), those of job_position_v1 and job_cursor_settle_v1
 -- Locks, in order: the cursor FOR UPDATE, log_jobs ascending by offset. For group 0, the caller holds the queue.

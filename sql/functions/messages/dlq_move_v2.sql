@@ -1,11 +1,15 @@
--- dlq_move_v2: replays a dead letter with dlq_move_v1, unless an earlier copy of its message serves it.
+-- dlq_move_v2: replays a dead letter to the end of a partition and deletes it. An earlier copy of its message may serve it instead.
 --
--- Parameters: as for dlq_move_v1; p_message_id is that of the message in p_blob. p_partition '' asks for dlq_retry_v1.
--- Returns:    result and off as dlq_move_v1 does. letter_id and message_id are set if nothing was pushed,
---             and identify the earlier copy.
--- Algorithm:  copies are shared only within the dead letter's own partition. A receipt answers one call.
--- Tables:     log_dlq, dlq_receipts (delete); those of dlq_move_v1 and dlq_copies_add_v1
--- Locks, in order: those of dlq_move_v1 and dlq_copies_add_v1; without a push, the dead letter or its receipt
+-- Parameters: p_queue, p_partition  where to; created when missing. p_partition '' asks for dlq_retry_v1.
+--             p_hash, p_blob, p_message_id  of the message under its new transaction id, dlq:<p_id>
+--             p_request_id .. p_suspect_offsets  as of log_push_multi_v1
+-- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone (no such letter)
+--             off: of the message, or of the one that is there. letter_id and message_id identify an earlier copy.
+-- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone, the push is undone.
+--             A repeated call finds its message under its request id. Copies are shared only within the letter's own partition,
+--             and a receipt answers one call.
+-- Tables:     log_dlq, dlq_receipts (delete), log_txns (read); those of log_push_multi_v1 and dlq_copies_add_v1
+-- Locks, in order: those of log_push_multi_v1, the letter or its receipt, those of dlq_copies_add_v1
 create or replace function queen.dlq_move_v2(p_id uuid, p_queue text, p_partition text, p_hash bytea, p_blob bytea,
                                              p_request_id uuid, p_retry boolean,
                                              p_verified bigint[], p_verified_from bigint[], p_verified_ids uuid[],
@@ -22,8 +26,12 @@ declare
     v_target constant uuid := (select p.id from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p
                                where q.name = p_queue);
     v_origin bigint; -- NULL if the dead letter is not in the target partition
+    v_push queen.push_result;
 begin
-    if p_partition = '' then
+    -- A host of 0.4.0 may have read a target of onlyFailedGroup before the migration. Every group would receive the copy there.
+    if p_partition = '' or not queen.host_knows_jobs_v1()
+       and starts_with(p_partition, (select '__RETRY_' || queen.log_group_id_v1(d.queue_id, d.consumer_group) || '__'
+                                     from queen.log_dlq d where d.id = p_id)) then
         select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
     end if;
@@ -31,14 +39,32 @@ begin
     into v_origin, off
     from queen.log_dlq d where d.id = p_id and d.partition_id is not distinct from v_target;
     if queen.dlq_delete_v1(case when off is not null then array[p_id] end, 'replayed') = 0 then
-        select * into result, off
-        from queen.dlq_move_v1(p_id, p_queue, p_partition, p_hash, p_blob, p_request_id, p_retry,
-                               p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
-                               p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets);
-        if result = 'moved' and v_origin is not null then
-            perform queen.dlq_copies_add_v1(array[(v_target, off, v_origin, p_id, p_message_id)::queen.dlq_copies]);
-        end if;
-        if result <> 'gone' then
+        begin
+            if exists (select from queen.log_dlq d where d.id = p_id) then
+                select * into v_push
+                from queen.log_push_multi_v1(array[p_queue], array[p_partition], array[1], array[p_hash], coalesce(p_verified, '{-1}'),
+                                             array[p_blob], p_request_id, false, p_verified_from, p_verified_ids, p_verified_at,
+                                             p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets);
+            end if;
+            if v_push.status = 2 and exists (select from queen.log_dlq d where d.id = p_id) then -- or another replay has stored it
+                select 'duplicate', v_push.dup_offset[1] into result, off;
+                return;
+            elsif queen.dlq_delete_v1(case when v_push.status = 1 then array[p_id] end, 'replayed') = 0 then
+                raise sqlstate 'QD404';
+            end if;
+            off := v_push.base_offset;
+        exception when sqlstate 'QD404' then
+            perform queen.await_standby_v1();
+            select f.found into off
+            from queen.queues q
+            cross join lateral queen.log_partition_named_v1(q.id, p_partition) as p
+            cross join lateral queen.log_txn_find_v1(p.id, array[p_hash], p.txns_start, null, null) as f
+            join queen.log_txns t on t.partition_id = p.id and t.base_offset = f.found
+            where p_retry and q.name = p_queue and t.request_id = p_request_id;
+        end;
+        result := case when off is null then 'gone' else 'moved' end;
+        if off is not null then
+            perform queen.dlq_copies_add_v1(array[(v_target, off, v_origin, p_id, p_message_id)::queen.dlq_copies]) where v_origin is not null;
             return;
         end if;
         delete from queen.dlq_receipts r where r.id = p_id and r.partition_id = v_target

@@ -1,5 +1,6 @@
--- dlq_read_v2: the dead letter that dlq_read_v1 finds, with its message id, or else its receipt.
+-- dlq_read_v2: one dead letter for its replay, or else its receipt.
 --
+-- Parameters: p_id  NULL = the newest with p_partition_id and p_txn
 -- Returns:    one row, or none. A receipt has an empty payload, which dlq_move_v2 never stores.
 -- Tables:     log_dlq, dlq_receipts, log_catalog, queues (read)
 -- Locks:      none
@@ -10,14 +11,19 @@ language plpgsql
 set enable_seqscan = off
 as $$
 #variable_conflict use_column
+declare
+    c_id constant uuid := coalesce(p_id, (select a.id from queen.dlq_of_address_v1(p_partition_id, p_txn) as a
+                                          order by a.failed_at desc, a.id limit 1));
 begin
     return query
-    select l.id, (select d.message_id from queen.log_dlq d where d.id = l.id), l.transaction_id, l.payload,
-           l.queue, l.partition, l.consumer_group
-    from queen.dlq_read_v1(p_id, p_partition_id, p_txn) as l;
+    select d.id, d.message_id, d.transaction_id, d.payload, n.queue, n.partition, d.consumer_group
+    from queen.log_dlq d
+    cross join lateral queen.partition_names_v1(d.partition_id) as n
+    where d.id = c_id;
     if found then
         return;
     end if;
+    perform queen.await_standby_v1(); -- the answer tells a repeated replay that the first one succeeded
     return query
     select r.id, null::uuid, r.transaction_id, ''::bytea, n.queue, n.partition, r.consumer_group
     from queen.dlq_receipts r

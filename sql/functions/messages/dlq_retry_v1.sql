@@ -1,6 +1,6 @@
--- dlq_retry_v1: dlq_move_v1 with onlyFailedGroup.
+-- dlq_retry_v1: dlq_move_v2 with onlyFailedGroup.
 --
--- Returns:    as dlq_move_v1; off is that of the original
+-- Returns:    as dlq_move_v2; off is that of the original
 -- Algorithm:  a repeated call finds the row that carries its copy, unless the group has finished that since.
 -- Tables, Locks: those of dlq_retry_step_v1
 create or replace function queen.dlq_retry_v1(p_id uuid, p_queue text, p_hash bytea, p_blob bytea, p_retry boolean,

@@ -1,10 +1,10 @@
 -- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message of the log.
 --
--- Parameters: p_queues .. p_tell  as log_timers_dedup_v1; p_retry is not used
+-- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used
 --             p_timer_*, p_ids    as outbox_delay_v1
 -- Returns:    the rows of log_push_multi_v1, each with the result of outbox_delay_v1; none if no row was moved
--- Tables:     those of outbox_delay_v1 and log_timers_dedup_v1
--- Locks, in order: those of outbox_delay_v1, those of log_timers_dedup_v1
+-- Tables:     those of outbox_delay_v1 and log_push_multi_v1
+-- Locks, in order: those of outbox_delay_v1, queues_take_delays_v1 and log_push_multi_v1
 create or replace function queen.outbox_delay_v2(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
@@ -18,14 +18,19 @@ language plpgsql
 as $$
 declare
     c_wait_ms constant bigint := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
+    v_row queen.push_result;
 begin
-    if c_wait_ms is not null then
-        return query
-        select d.ordinal, d.status, d.partition_id, d.base_offset, d.created_at, d.dup_index, d.dup_offset, d.accepted,
-               d.told, d.unknown_at, d.behind, c_wait_ms
-        from queen.log_timers_dedup_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-                                       p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
-                                       p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell) as d;
+    if c_wait_ms is null then
+        return;
     end if;
+    perform queen.queues_take_delays_v1(p_queues);
+    for v_row in
+        select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
+                                              p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
+                                              p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+    loop
+        perform queen.timers_drop_logged_v1(p_queues[v_row.ordinal], p_partitions[v_row.ordinal], p_hashes[v_row.ordinal], v_row.dup_index);
+        return query select v_row.*, c_wait_ms;
+    end loop;
 end
 $$;

@@ -14,9 +14,7 @@ create or replace function queen.outbox_store_v1(
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
     p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
     p_suspect_offsets bigint[], p_tell int, p_ids bigint[], p_repeats bigint[], p_spread_to text[] default null)
-returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
-               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
-               behind boolean)
+returns setof queen.push_result
 language plpgsql
 set enable_seqscan = off
 as $$

@@ -9,9 +9,7 @@ create or replace function queen.log_pop_batch_v1(p_claims int[], p_partition_id
                                                 p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                 p_auto_ack boolean[], p_queues text[], p_most_bytes int default null,
                                                 p_chosen text[] default null)
-returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
-               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, more boolean, last_error text)
+returns setof queen.served_segment
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off

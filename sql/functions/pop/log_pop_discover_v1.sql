@@ -7,7 +7,7 @@
 --             policy there; when all of them conflate, the number of partitions is the only limit.
 --             If it loses the turn in the limited queues that it chose, it searches the unlimited ones.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: those of log_group_register_v1 and job_pop_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
+-- Locks, in order: those of log_group_register_v1 and job_pop_v2, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
@@ -16,10 +16,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_width int default null, p_most_bytes int default null,
                                                      p_cut_bytes int default null, p_chosen text default null,
                                                      p_retry_width int default 1)
-returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
-               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -31,6 +28,9 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    v_pops queen.pop_requests := (array[p_budget], array[p_max_partitions], array[p_lease_seconds], array[p_worker], array[p_auto_ack], null,
+                                  p_most_bytes, p_cut_bytes, nullif(array[p_chosen], '{null}'), array[p_retry_width]);
+    v_row queen.pop_result;
     v_ids uuid[];
     v_ranked boolean;
     v_restricted boolean;
@@ -66,13 +66,10 @@ begin
              unnest(v_ids, r.registered, r.conflation) as u (id, registered, conflation);
         v_job_id := case when v_has_jobs then queen.job_turn_v1(v_known, null, p_group) end;
         if v_job_id is not null then
-            return query
-            select j.claim, j.queue, j.partition_id, j.partition, j.batch_end, j.lease_seconds, j.attempt, j.base_offset, j.start_idx,
-                   j.take, j.created_at, j.blob, j.retry_after_ms, v_conflation, j.conflated, j.held, j.auto_partitions, j.auto_batch,
-                   j.blocked, j.last_error
-            from queen.job_pop_v1(v_job_id, null, p_group, true, '{1}', array[p_budget], array[p_max_partitions], array[p_lease_seconds],
-                                  array[p_worker], array[p_auto_ack], null, p_most_bytes, p_cut_bytes, array[p_chosen],
-                                  array[p_retry_width]) as j;
+            for v_row in select * from queen.job_pop_v2(v_job_id, null, p_group, true, '{1}', v_pops) loop
+                v_row.conflation := v_conflation;
+                return next v_row;
+            end loop;
             if found then
                 return;
             end if;
@@ -107,14 +104,12 @@ begin
             cross join lateral queen.log_partition_v1(u.id) as p;
         end if;
         if v_partitions is not null and v_newest is not null then
-            p_most_bytes := null; -- two calls serve the claim, and one must not lease while the other declines
+            v_pops.most_bytes := null; -- two calls serve the claim, and one must not lease while the other declines
         end if;
         return query
         with served as materialized (
-            select * from queen.log_pop_deliver_v1(array_fill(1, array[coalesce(cardinality(v_partitions), 0)]), v_partitions, v_caps,
-                                                   array_fill(1, array[coalesce(cardinality(v_newest), 0)]), v_newest, array[p_group],
-                                                   array[p_budget], array[p_lease_seconds], array[p_worker], array[p_auto_ack],
-                                                   p_most_bytes, p_cut_bytes, case when p_chosen is not null then array[p_chosen] end)
+            select * from queen.log_pop_deliver_v2(array_fill(1, array[coalesce(cardinality(v_partitions), 0)]), v_partitions, v_caps,
+                                                   array_fill(1, array[coalesce(cardinality(v_newest), 0)]), v_newest, array[p_group], v_pops)
         )
         select 1, s.queue, s.partition_id, s.partition, s.batch_end, s.lease_seconds, s.attempt,
                s.base_offset, s.start_idx, s.take, s.created_at, s.blob, case when s.more then 0 end, v_conflation, s.conflated,
@@ -126,14 +121,12 @@ begin
         v_served := found;
     end if;
     if not v_served then
-        return query
-        select 1, null::text, null::uuid, null::text, null::bigint, null::int, null::int, null::bigint,
-               null::int, null::int, null::timestamptz, null::bytea, r.ms, v_conflation, null::int, false, null::int, null::int, r.blocked,
-               null::text
+        select 1, r.ms, v_conflation, false, r.blocked into v_row.claim, v_row.retry_after_ms, v_row.conflation, v_row.held, v_row.blocked
         from (select 0 as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
               union all
               select x.ms, x.blocked from queen.log_pop_retry_v1(v_ids, null, p_group, v_restricted) as x
               where cardinality(v_known) is not distinct from cardinality(v_ids)) as r;
+        return next v_row;
     end if;
 end
 $$;

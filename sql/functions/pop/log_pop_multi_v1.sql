@@ -13,7 +13,7 @@
 --             p_widths    partitions at most, when the group conflates
 --             p_most_bytes, p_cut_bytes  for all claims: see log_pop_serve_v1
 --             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
---             p_one_job   the caller expects that job_pop_one_v1 can serve the claims
+--             p_one_job   the caller expects that job_pop_one_v2 can serve the claims
 --             p_retry_widths  jobs at most, if they come back (batchRetries); NULL = one
 -- Returns:    per served segment one row. A claim's rows follow each other, by partition in claim order and base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
@@ -27,9 +27,9 @@
 --             claims before any cursor is locked. Claims that want the same (queue, partition, group),
 --             a target, share one look for candidates. A handful of statements does it for all targets.
 --             What only few claims need (a conflating group, autopilot, minPopWaitTime, a pause or limit) costs the
---             others a comparison. Job partitions come first, because their claims may wait (job_pop_v1).
+--             others a comparison. Job partitions come first, because their claims may wait (job_pop_v2).
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, job_pop_v1 and log_pop_autopilot_v1, then
+-- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, job_pop_v2 and log_pop_autopilot_v1, then
 --             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
@@ -40,10 +40,7 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_widths int[] default null, p_most_bytes int default null,
                                                   p_cut_bytes int default null, p_chosen text[] default null,
                                                   p_one_job boolean default false, p_retry_widths int[] default null)
-returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint,
-               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, retry_after_ms int, conflation boolean, conflated int,
-               held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -55,10 +52,13 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    v_pops queen.pop_requests := (p_budgets, p_max_partitions, p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes,
+                                  p_chosen, p_retry_widths);
+    v_row queen.pop_result;
     v_ids uuid[];
     v_job_ids uuid[];               -- the job partitions of the queues
     v_jobs record;
-    v_served int;                   -- so many claims by job_pop_one_v1
+    v_served int;                   -- so many claims by job_pop_one_v2
     v_registered boolean[];         -- NULL = a job partition has served the claim
     v_conflation boolean[];
     v_waits int[];                  -- minPopWaitTime of the queues
@@ -80,8 +80,7 @@ declare
     v_newest_partitions uuid[];
 begin
     if p_one_job then
-        return query select * from queen.job_pop_one_v1(p_queues[1], p_groups[1], p_lease_seconds, p_workers, p_most_bytes,
-                                                        p_budgets, p_max_partitions, p_chosen, p_retry_widths[1]);
+        return query select * from queen.job_pop_one_v2(p_queues[1], p_groups[1], v_pops);
         get diagnostics v_served = row_count;
         if v_served = cardinality(p_queues) then
             return;
@@ -100,15 +99,12 @@ begin
             select * from queen.pop_job_cursors_v1(v_job_ids, p_partitions, p_groups, v_registered, v_conflation) as u
             order by u.id, u.name
         loop
-            for claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
-                blob, retry_after_ms, conflation, conflated, held, auto_partitions, auto_batch, blocked, last_error in
-                select * from queen.job_pop_v1(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, p_budgets, p_max_partitions,
-                                               p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen,
-                                               p_retry_widths)
+            for v_row in
+                select * from queen.job_pop_v2(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, v_pops)
             loop
-                return next;
-                v_registered[claim] := null;
-                v_ids[claim] := null;
+                return next v_row;
+                v_registered[v_row.claim] := null;
+                v_ids[v_row.claim] := null;
             end loop;
         end loop;
         if array_remove(v_registered, null) = '{}' then
@@ -152,10 +148,11 @@ begin
         from queen.pop_conflated_apart_v1(v_claims, v_partitions, v_caps, v_conflation);
     end if;
 
+    v_pops.budgets := v_budgets;
+    v_pops.chosen := p_chosen;
     return query
     with served as materialized (
-        select * from queen.log_pop_deliver_v1(v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions, p_groups,
-                                               v_budgets, p_lease_seconds, p_workers, p_auto_ack, p_most_bytes, p_cut_bytes, p_chosen)
+        select * from queen.log_pop_deliver_v2(v_claims, v_partitions, v_caps, v_newest_claims, v_newest_partitions, p_groups, v_pops)
     ), empty as materialized (
         select u.ord::int as claim, u.target
         from unnest(v_claim_targets) with ordinality as u (target, ord)

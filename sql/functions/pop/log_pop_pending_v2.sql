@@ -10,7 +10,7 @@
 --             claimable_at  since when it is claimable, or when it will be (claim_hold_v1); NULL when nothing
 --                           stored is behind the cursor, or when missing
 --             sure          messages that a claim at claimable_at gets at least. 0 for a job cursor, which only
---                           job_pop_v1 serves; any budget for a due retry, which is delivered alone
+--                           job_pop_v2 serves; any budget for a due retry, which is delivered alone
 --             missing       the group has no cursor row there
 --             behind        the cursor is not at the end
 --             finished      log_settle_v1 would remove it from the list

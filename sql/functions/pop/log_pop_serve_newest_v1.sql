@@ -6,7 +6,7 @@
 -- Algorithm:  the last message of the newest segment that delayedProcessing lets through, of as many
 --             partitions as an answer has room for. The lease (or,
 --             with autoAck, the commit) spans everything from committed + 1 up to it; a delivery from the
---             same start is the next attempt, also when a newer message has come. A due replay goes first (job_retries_serve_v1).
+--             same start is the next attempt, also when a newer message has come. A due replay goes first (job_retries_serve_v2).
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
 -- Locks:      the caller holds the log_consumers rows.
@@ -31,7 +31,7 @@ begin
         conflated := 0;
         for claim, rank, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
             blob, last_error in
-            select * from queen.job_retries_serve_v1(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
+            select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
                                                      null, p_most_bytes)
         loop
             return next;

@@ -21,7 +21,7 @@
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
 --             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
---             A due retry goes first (job_retries_serve_v1). A job cursor gives nothing here.
+--             A due retry goes first (job_retries_serve_v2). A job cursor gives nothing here.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
@@ -32,9 +32,7 @@ create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_id
                                                   p_auto_ack boolean[], p_queues text[] default null,
                                                   p_most_bytes int default null, p_cut_bytes int default null,
                                                   p_caps int[] default null, p_chosen text[] default null)
-returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
-               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, more boolean, last_error text)
+returns setof queen.served_segment
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -51,17 +49,16 @@ declare
     c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_budgets), 4));
     c_most constant int := coalesce(p_most_bytes, 2147483647);
     v_retried int[] := '{}';    -- claims
+    v_retry queen.served_segment;
 begin
     if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
         where c.jobs_floor < v_now limit 1) then
-        more := true;
-        for claim, rank, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
-            blob, last_error in
-            select * from queen.job_retries_serve_v1(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
-                                                     p_queues, p_most_bytes)
+        for v_retry in
+            select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, p_queues,
+                                                     (null, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, null, null, null))
         loop
-            return next;
-            v_retried := v_retried || claim;
+            return next v_retry;
+            v_retried := v_retried || v_retry.claim;
         end loop;
     end if;
     if v_retried @> p_claims then

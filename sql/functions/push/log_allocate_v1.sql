@@ -7,7 +7,7 @@
 --                              p_verified_from, p_verified, p_verified_at, p_unverified_at of
 --                              log_push_multi_v1, without suspects. NULL = it has looked for duplicates itself.
 --             p_tell           others write to these partitions too: so many hashes behind a vouch are checked here
---                              (push_gaps_v1), and returned as `told`
+--                              (push_gaps_v2), and returned as `told`
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
 --             vouched for, is not stored. Nor is one whose queue has maxSize in effect, or one that repeats a waiting
@@ -51,8 +51,8 @@ begin
         v_now := clock_timestamp();
         v_epoch := queen.log_epoch_v1();
         for v_gap in -- the window is left to the statement below
-            select * from queen.push_gaps_v1(p_partition_ids, null, null, p_hashes, p_tell, p_known_upto, p_known_from, p_partition_ids,
-                                             p_known_at, p_unknown_at)
+            select * from queen.push_gaps_v2(p_partition_ids, null, null, p_hashes, p_tell,
+                                             (p_known_upto, p_known_from, p_partition_ids, p_known_at, p_unknown_at))
         loop
             v_told[v_gap.ord] := v_gap.told;
             p_known_upto[v_gap.ord] := v_gap.last_offset;

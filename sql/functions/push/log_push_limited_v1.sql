@@ -12,15 +12,14 @@ create or replace function queen.log_push_limited_v1(
     p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
     p_suspect_offsets bigint[], p_tell int,
     p_limit_queues text[], p_limit_counts int[], p_limit_requests int[], p_limit_acked_by int[])
-returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
-               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
-               behind boolean)
+returns setof queen.push_result
 language plpgsql
 as $$
 #variable_conflict use_column
 declare
     v_recorded boolean; -- whether an earlier try stored them; NULL = none has committed
     v_stored boolean := false;
+    v_row queen.push_result;
 begin
     perform pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
     if p_retry then
@@ -30,22 +29,21 @@ begin
         v_stored := coalesce(v_recorded, queen.queue_room_take_v1(p_limit_queues, p_limit_counts, p_limit_requests, '{}',
                                                                   p_limit_acked_by));
         if v_stored then
-            for ordinal, status, partition_id, base_offset, created_at, dup_index, dup_offset, accepted, told,
-                unknown_at, behind in
+            for v_row in
                 select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
                                                       p_request_id, v_recorded is true, p_verified_from, p_verified_ids,
                                                       p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items,
                                                       p_suspect_counts, p_suspect_offsets, p_tell)
             loop
-                v_stored := v_stored and status = 1;
-                return next;
+                v_stored := v_stored and v_row.status = 1;
+                return next v_row;
             end loop;
         end if;
         if not v_stored then
             raise sqlstate 'QT001';
         end if;
     exception when sqlstate 'QT001' then -- rolls back; the rows that were returned stay
-        if status is not null or v_recorded is not null then
+        if v_row.status is not null or v_recorded is not null then
             perform queen.await_standby_v1();
         end if;
     end;

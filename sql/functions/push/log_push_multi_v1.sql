@@ -43,9 +43,7 @@ create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions
                                                    p_suspect_counts int[] default null,
                                                    p_suspect_offsets bigint[] default null,
                                                    p_tell int default 0, p_unlimited boolean default false)
-returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
-               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
-               behind boolean)
+returns setof queen.push_result
 language plpgsql
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -57,11 +55,12 @@ set jit = off
 as $$
 #variable_conflict use_column
 declare
+    c_vouch constant queen.vouch := (p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at);
     v_count constant int := coalesce(cardinality(p_queues), 0);
     v_ids uuid[];           -- by ordinal; NULL once the segment is decided
     v_all uuid[];           -- by ordinal, as are:
     v_windows int[];        -- s
-    v_complete boolean[];   -- this and the next: see push_lock_v1
+    v_complete boolean[];   -- this and the next: see push_lock_v2
     v_quiet boolean[];
     v_accepted boolean[];
     v_told bytea[];
@@ -75,8 +74,7 @@ declare
 begin
     perform queen.push_segments_check_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs);
     select * into v_all, v_windows, v_limited from queen.push_partitions_v1(p_queues, p_partitions, p_counts, p_unlimited);
-    select * into v_complete, v_quiet
-    from queen.push_lock_v1(v_all, v_windows, p_counts, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at);
+    select * into v_complete, v_quiet from queen.push_lock_v2(v_all, v_windows, p_counts, c_vouch);
     v_ids := v_all;
     v_accepted := v_complete;
 
@@ -100,14 +98,12 @@ begin
 
     if cardinality(p_suspect_offsets) > 0 then
         select * into v_segments, v_items, v_offsets
-        from queen.push_suspects_v1(v_ids, v_windows, v_complete, p_hashes, p_suspect_segments, p_suspect_items, p_suspect_counts,
-                                    p_suspect_offsets);
+        from queen.push_suspects_v2(v_ids, v_windows, v_complete, p_hashes, (p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets));
     end if;
 
     if p_tell > 0 and false = any (v_complete) then
         for v_row in
-            select * from queen.push_gaps_v1(v_ids, v_windows, v_complete, p_hashes, p_tell,
-                                             p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
+            select * from queen.push_gaps_v2(v_ids, v_windows, v_complete, p_hashes, p_tell, c_vouch)
         loop
             v_complete[v_row.ord] := true;
             v_accepted[v_row.ord] := true;

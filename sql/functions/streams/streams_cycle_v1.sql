@@ -42,7 +42,7 @@ as $$
 #variable_conflict use_column
 declare
     c_named_id constant uuid := p_partition_id;
-    v_push record;
+    v_push queen.push_result;
     v_ack record;
     v_cycle queen.stream_cycles;
     v_queue text;
@@ -98,20 +98,10 @@ begin
                                                         p_suspect_offsets, p_tell) as m
                 order by m.ordinal
             loop
-                ordinal := v_push.ordinal;
-                status := v_push.status;
-                base_offset := v_push.base_offset;
-                partition_id := v_push.partition_id;
-                dup_index := v_push.dup_index;
-                dup_offset := v_push.dup_offset;
-                created_at := v_push.created_at;
-                accepted := v_push.accepted;
-                told := v_push.told;
-                unknown_at := v_push.unknown_at;
-                behind := v_push.behind;
-                v_again := v_again or status <> 1;
-                v_bases := v_bases || base_offset;
-                v_sinks := v_sinks || partition_id;
+                v_again := v_again or v_push.status <> 1;
+                v_bases := v_bases || v_push.base_offset;
+                v_sinks := v_sinks || v_push.partition_id;
+                select v_push.* into ordinal, status, partition_id, base_offset, created_at, dup_index, dup_offset, accepted, told, unknown_at, behind;
                 return next;
             end loop;
             if v_again then

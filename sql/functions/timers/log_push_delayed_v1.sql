@@ -1,11 +1,11 @@
 -- log_push_delayed_v1: stores the delayed items of a push.
 --
--- Parameters: p_queues .. p_tell  as log_timers_dedup_v1; p_retry is not used, because a timer knows its own message
+-- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used, because a timer knows its own message
 --             p_timer_*           as log_timers_apply_v1
 -- Returns:    the rows of log_push_multi_v1, and then a row for each timer in input order: timer_status and txn as from
 --             log_timers_apply_v1, or the status logged if it repeats a message of the log
--- Tables:     those of log_timers_apply_v1 and log_timers_dedup_v1
--- Locks, in order: those of log_timers_apply_v1, those of log_timers_dedup_v1
+-- Tables:     those of log_timers_apply_v1 and log_push_multi_v1
+-- Locks, in order: those of log_timers_apply_v1, queues_take_delays_v1 and log_push_multi_v1
 create or replace function queen.log_push_delayed_v1(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
@@ -22,26 +22,24 @@ as $$
 declare
     v_statuses text[];
     v_txns bytea[];
-    v_dropped uuid[];
+    v_row queen.push_result;
     v_logged uuid[] := '{}';
 begin
     select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal) into v_statuses, v_txns
     from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
                                    p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null) as t;
-    for ordinal, status, partition_id, base_offset, created_at, dup_index, dup_offset, accepted, told, unknown_at, behind, v_dropped in
-        select * from queen.log_timers_dedup_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-                                                p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
-                                                p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+    perform queen.queues_take_delays_v1(p_queues);
+    for v_row in
+        select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
+                                              p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
+                                              p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
     loop
-        if v_dropped is not null then
-            v_logged := v_logged || v_dropped;
-        end if;
-        return next;
+        v_logged := v_logged
+            || queen.timers_drop_logged_v1(p_queues[v_row.ordinal], p_partitions[v_row.ordinal], p_hashes[v_row.ordinal], v_row.dup_index);
+        return query select v_row.*, null::text, null::bytea;
     end loop;
     return query
-        select null::int, null::int, null::uuid, null::bigint, null::timestamptz, null::int[], null::bigint[], null::boolean,
-               null::bytea, null::timestamptz, null::boolean,
-               case when u.id in (select unnest(v_logged)) then 'logged' else u.status end, u.txn
+        select (null::queen.push_result).*, case when u.id in (select unnest(v_logged)) then 'logged' else u.status end, u.txn
         from unnest(p_timer_ids, v_statuses, v_txns) with ordinality as u (id, status, txn, ord)
         order by u.ord;
 end

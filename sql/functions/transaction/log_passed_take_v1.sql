@@ -1,6 +1,6 @@
 -- log_passed_take_v1: accepts the completed acks of messages that an earlier ack under the same lease has passed.
 --
--- Parameters: p_hashes, p_statuses  one cursor's acks, packed as for log_transaction_acks_v1
+-- Parameters: p_hashes, p_statuses  one cursor's acks, packed as for log_transaction_acks_v2
 -- Returns:    the other acks
 -- Tables:     log_passed (update)
 -- Locks:      the log_passed row; the caller holds the cursor

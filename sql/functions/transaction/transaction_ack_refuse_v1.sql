@@ -1,7 +1,7 @@
 -- transaction_ack_refuse_v1: rolls a transaction back for one of its acks.
 --
 -- Parameters: p_place  of its cursor, from 1; p_outcome  in the words of job_ack_v1; p_hash  of its transaction id, in hex
--- Raises:     QT002, as of log_transaction_acks_v1
+-- Raises:     QT002, as of log_transaction_acks_v2
 create or replace function queen.transaction_ack_refuse_v1(p_place int, p_outcome text, p_hash jsonb default null)
 returns void
 language plpgsql

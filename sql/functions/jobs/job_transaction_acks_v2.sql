@@ -1,16 +1,14 @@
--- job_transaction_acks_v1: log_transaction_acks_v1 for the jobs among its acks.
+-- job_transaction_acks_v2: log_transaction_acks_v2 for the jobs among its acks.
 --
--- Parameters: as of log_transaction_acks_v1
+-- Parameters: as of log_transaction_acks_v2
 -- Returns:    a row for each job, by its place: released and dead as in that answer.
---             missing  in one row for each lease: the result of transaction_letters_v1
+--             missing  in one row for each lease: the result of transaction_letters_v2
 -- Raises:     QT002
 -- Algorithm:  an ack needs its own lease id, or else one that the request names. The jobs of one lease are one call of job_ack_v1.
--- Tables:     log_jobs, log_groups, log_catalog (read), those of job_ack_v1 and transaction_letters_v1
+-- Tables:     log_jobs, log_groups, log_catalog (read), those of job_ack_v1 and transaction_letters_v2
 -- Locks:      their rows FOR UPDATE ascending by key; the caller holds the cursors of the nacks
-create or replace function queen.job_transaction_acks_v1(p_leases text[], p_pids uuid[], p_groups text[], p_workers text[],
-                                                         p_hashes bytea[], p_statuses text[], p_errors jsonb, p_only_acks boolean,
-                                                         p_dead_acks int[], p_dead_offsets bigint[], p_dead_ids uuid[],
-                                                         p_dead_txns bytea[], p_dead_payloads bytea[], p_dead_errors text[])
+create or replace function queen.job_transaction_acks_v2(p_leases text[], p_acks queen.cursor_acks[], p_snapshots queen.letter_snapshot[],
+                                                         p_only_acks boolean)
 returns table (place int, released boolean, dead jsonb, missing jsonb)
 language plpgsql
 as $$
@@ -25,11 +23,9 @@ begin
             select u.*, case when u.worker <> '' or p_leases = '{}' then u.worker
                              when j.holder = any (p_leases) then j.holder
                              else coalesce(nullif(p_leases[1], ''), 'none') end as lease
-            from (select x.ord::int, queen.job_partition_v1(x.id) as id, x.name, x.worker, x.hashes, x.statuses, x.errors,
+            from (select x.ord, queen.job_partition_v1(x.id) as id, x.name, x.worker, x.hashes, x.statuses, x.errors,
                          g.id as group_id, queen.job_offset_v1(x.id) as off
-                  from rows from (unnest(p_pids), unnest(p_groups), unnest(p_workers), unnest(p_hashes), unnest(p_statuses),
-                                  jsonb_array_elements(p_errors))
-                       with ordinality as x (id, name, worker, hashes, statuses, errors, ord)
+                  from unnest(p_acks) as x (ord, id, name)
                   left join lateral queen.log_catalog_v1(queen.job_partition_v1(x.id)) as k on true
                   left join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = x.name
                   where queen.job_offset_v1(x.id) is not null
@@ -63,8 +59,7 @@ begin
             if v_found.refused is not null then
                 perform queen.transaction_ack_refuse_v1(v_found.refused[1]::int, v_found.refused[2], to_jsonb(v_found.refused[3]));
             elsif v_found.letters is not null then
-                missing := queen.transaction_letters_v1(null, v_lease.id, v_lease.name, v_lease.lease, v_found.letters, p_dead_acks,
-                                                        p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors);
+                missing := queen.transaction_letters_v2(null, v_lease.id, v_lease.name, v_lease.lease, v_found.letters, p_snapshots);
             end if;
         end if;
         for place, released, dead in

@@ -1,7 +1,6 @@
--- job_redeliver_v1: leases the oldest due rows of a cursor.
+-- job_redeliver_v2: leases the oldest due rows of a cursor.
 --
--- Parameters: p_claims   in the order of service; the arrays after it are by claim number, as of log_pop_serve_v1
---             p_widths   rows at most (batchRetries); NULL = one. p_room  rows at most for all claims; NULL = any number
+-- Parameters: p_claims   in the order of service; p_room  rows at most for all claims; NULL = any number
 -- Returns:    as log_pop_serve_v1. last_error is '' if there is none.
 -- Algorithm:  a row that still carries a lease has expired, which counts for maxDeliveries only if the lease held nothing else.
 --             So a row with an expiry shares no lease. Each row brings a whole segment, which the worker unpacks again, so
@@ -9,10 +8,8 @@
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1
 -- Locks:      log_jobs FOR UPDATE SKIP LOCKED; the caller holds the cursor
-create or replace function queen.job_redeliver_v1(p_queue queen.queues, p_cursor queen.log_consumers, p_group_id bigint,
-                                                  p_now timestamptz, p_claims int[], p_lease_seconds int[], p_workers text[],
-                                                  p_auto_ack boolean[], p_most_bytes int, p_widths int[] default null,
-                                                  p_room int default null)
+create or replace function queen.job_redeliver_v2(p_queue queen.queues, p_cursor queen.log_consumers, p_group_id bigint, p_now timestamptz,
+                                                  p_claims int[], p_pops queen.pop_requests, p_room int default null)
 returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int,
                created_at timestamptz, blob bytea, last_error text)
 language plpgsql
@@ -23,7 +20,7 @@ declare
     c_id constant uuid := p_cursor.partition_id;
     c_max constant int := nullif(coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
     c_cleared constant bigint := case when p_queue.cleared_before is not null then queen.log_cleared_upto_v1(c_id) end;
-    c_bytes constant int := least(p_most_bytes, 4 << 20);
+    c_bytes constant int := least(p_pops.most_bytes, 4 << 20);
     v_want int := 0;
     v_turn int := 0;            -- place in p_claims
     v_left int := 0;            -- rows that this claim still takes
@@ -35,7 +32,7 @@ declare
     v_gone tid[];
 begin
     foreach claim in array p_claims loop
-        v_want := v_want + coalesce(p_widths[claim], 1);
+        v_want := v_want + coalesce(p_pops.retry_widths[claim], 1);
     end loop;
     for v_row in
         select d.place, d."offset", d.attempts, d.expiries, d.suspect, d.expired, d.last_error,
@@ -61,26 +58,26 @@ begin
             v_turn := v_turn + 1;
             claim := p_claims[v_turn];
             exit when claim is null;
-            v_left := case when v_row.suspect then 1 else coalesce(p_widths[claim], 1) end;
+            v_left := case when v_row.suspect then 1 else coalesce(p_pops.retry_widths[claim], 1) end;
             v_bytes := 0;
             v_dealt[claim] := 0;
         end if;
         v_left := v_left - 1;
         v_bytes := v_bytes + v_row.answer;
         v_dealt[claim] := v_dealt[claim] + 1;
-        take := case when v_row.answer > p_most_bytes then -v_row.answer
-                     when v_row.expiries >= c_max and not p_auto_ack[claim] then 0 else 1 end;
+        take := case when v_row.answer > p_pops.most_bytes then -v_row.answer
+                     when v_row.expiries >= c_max and not p_pops.auto_ack[claim] then 0 else 1 end;
         if take >= 0 and (v_row.expired).leased_at is not null then
             perform queen.job_attempt_add_v1(p_queue, v_row.expired, 'expired');
         end if;
-        if take >= 0 and not p_auto_ack[claim] then
+        if take >= 0 and not p_pops.auto_ack[claim] then
             v_places := v_places || v_row.place;
             v_claims := v_claims || claim;
         elsif take > 0 and queen.log_auto_ack_check_v1(v_row.blob) then
             v_gone := v_gone || v_row.place;
         end if;
         "offset" := v_row."offset";
-        lease_seconds := queen.lease_seconds_v1(p_queue, p_lease_seconds[claim]);
+        lease_seconds := queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[claim]);
         attempt := v_row.attempts + 1;
         base_offset := v_row.base_offset;
         created_at := v_row.created_at;
@@ -93,8 +90,8 @@ begin
         delete from queen.log_jobs j where j.ctid = any (v_gone);
     end if;
     update queen.log_jobs j
-    set due_at = p_now + make_interval(secs => queen.lease_seconds_v1(p_queue, p_lease_seconds[u.claim])), leased_at = p_now,
-        worker_id = p_workers[u.claim], attempts = j.attempts + 1, expiries = queen.job_expiries_v1(row(j.*), p_now), renews = null,
+    set due_at = p_now + make_interval(secs => queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[u.claim])), leased_at = p_now,
+        worker_id = p_pops.workers[u.claim], attempts = j.attempts + 1, expiries = queen.job_expiries_v1(row(j.*), p_now), renews = null,
         alone = v_dealt[u.claim] = 1, progress = null
     from unnest(v_places, v_claims) as u (place, claim)
     where j.ctid = u.place;

@@ -1,21 +1,19 @@
--- job_deal_v1: hands out the next jobs of a job cursor in push order, and writes the cursor.
+-- job_deal_v2: hands out the next jobs of a job cursor in push order, and writes the cursor.
 --
 -- Parameters: p_cursor   with the released_at, passed_over and job_leases that are to be stored
 --             p_from     the first offset that is neither handed out nor gone; p_due_upto  as of claim_hold_v1
---             p_claims   in the order of service; the arrays after it are by claim number
---             p_widths   jobs at most; p_sized  the broker has chosen that, so acks renew the lease
+--             p_claims   in the order of service
+--             p_sized    by claim number: the broker has chosen its budget, so acks renew the lease
 --             p_room     jobs at most for all claims; NULL = any number
---             p_most_bytes, p_cut_bytes  as of log_pop_serve_v1. A claim is declined only if its first segment is too large.
+--             p_pops     with every budget chosen. A claim is declined only if its first segment is too large.
 -- Returns:    a row for each run of consecutive jobs in a segment, as log_pop_serve_v1
 -- Algorithm:  the cursor passes the jobs as with autoAck, and each gets a leased row. It also passes a job that has a row
 --             already, which is cancelled or replayed.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     log_jobs (insert), log_consumers (update), log_segments, log_txns (read)
 -- Locks:      the caller holds the cursor
-create or replace function queen.job_deal_v1(p_queue queen.queues, p_cursor queen.log_consumers, p_group_id bigint, p_now timestamptz,
-                                             p_from bigint, p_due_upto timestamptz, p_claims int[], p_widths int[], p_sized boolean[],
-                                             p_lease_seconds int[], p_workers text[], p_auto_ack boolean[], p_room int,
-                                             p_most_bytes int, p_cut_bytes int)
+create or replace function queen.job_deal_v2(p_queue queen.queues, p_cursor queen.log_consumers, p_group_id bigint, p_now timestamptz, p_from bigint,
+                                             p_due_upto timestamptz, p_claims int[], p_pops queen.pop_requests, p_sized boolean[], p_room int)
 returns table (claim int, "offset" bigint, lease_seconds int, base_offset bigint, take int, created_at timestamptz, blob bytea)
 language plpgsql
 set enable_sort = off
@@ -23,13 +21,13 @@ as $$
 #variable_conflict use_column
 declare
     c_id constant uuid := p_cursor.partition_id;
-    c_bytes constant bigint := least(p_most_bytes, p_cut_bytes, (256 << 20) / greatest(cardinality(p_widths), 4));
+    c_bytes constant bigint := least(p_pops.most_bytes, p_pops.cut_bytes, (256 << 20) / greatest(cardinality(p_pops.budgets), 4));
     c_change constant bigint := nextval('queen.log_cursor_changes');
     v_next bigint := p_from;
     v_want int := 0;            -- jobs that the claims still take
     v_turn int := 1;            -- place in p_claims
     v_bytes bigint := 0;        -- of that claim's answer
-    v_dealt int[] := array_fill(0, array[cardinality(p_widths)]); -- by claim number
+    v_dealt int[] := array_fill(0, array[cardinality(p_pops.budgets)]); -- by claim number
     v_total int := 0;
     v_segment record;
     v_held bigint;              -- the next offset that has a row
@@ -40,7 +38,7 @@ declare
     v_run_takes int[];
 begin
     foreach claim in array p_claims loop
-        v_want := v_want + p_widths[claim];
+        v_want := v_want + p_pops.budgets[claim];
     end loop;
     v_want := least(v_want, p_room);
 
@@ -64,7 +62,7 @@ begin
             while v_next <= least(v_segment.end_offset, v_segment.high, v_held - 1) loop
                 claim := p_claims[v_turn];
                 exit dealing when claim is null;
-                take := least(v_segment.end_offset + 1, v_segment.high + 1, v_held, v_next + p_widths[claim] - v_dealt[claim]) - v_next;
+                take := least(v_segment.end_offset + 1, v_segment.high + 1, v_held, v_next + p_pops.budgets[claim] - v_dealt[claim]) - v_next;
                 v_size := queen.log_answer_size_v1(v_segment.size, take);
                 if v_bytes > 0 and v_bytes + v_size > c_bytes then
                     v_turn := v_turn + 1;
@@ -72,15 +70,15 @@ begin
                     continue;
                 end if;
                 "offset" := v_next;
-                lease_seconds := queen.lease_seconds_v1(p_queue, p_lease_seconds[claim]);
+                lease_seconds := queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[claim]);
                 base_offset := v_segment.base_offset;
                 created_at := v_segment.created_at;
-                if v_size > p_most_bytes then
+                if v_size > p_pops.most_bytes then
                     take := -v_size;
                     blob := null;
                 else
                     blob := v_segment.blob;
-                    if not p_auto_ack[claim] or not queen.log_auto_ack_check_v1(blob) then
+                    if not p_pops.auto_ack[claim] or not queen.log_auto_ack_check_v1(blob) then
                         v_run_claims := v_run_claims || claim;
                         v_run_bases := v_run_bases || base_offset;
                         v_run_offsets := v_run_offsets || v_next;
@@ -98,7 +96,7 @@ begin
                     v_bytes := v_bytes + v_size;
                 end if;
                 return next;
-                if take < 0 or v_dealt[claim] = p_widths[claim] then
+                if take < 0 or v_dealt[claim] = p_pops.budgets[claim] then
                     v_turn := v_turn + 1;
                     v_bytes := 0;
                 end if;
@@ -115,10 +113,10 @@ begin
         from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes) as r (claim, base, first, take)
         cross join lateral (
             select queen.job_lease_end_at_v1(p_now, s.seconds, p_sized[r.claim]) as due_at,
-                   case when p_sized[r.claim] and v_dealt[r.claim] > 1 then s.seconds end as renews, p_workers[r.claim] as worker,
+                   case when p_sized[r.claim] and v_dealt[r.claim] > 1 then s.seconds end as renews, p_pops.workers[r.claim] as worker,
                    (select substr(t.hashes, 16 * (r.first - r.base)::int + 1, 16 * r.take) from queen.log_txns t
                     where t.partition_id = c_id and t.base_offset = r.base) as hashes
-            from (select queen.lease_seconds_v1(p_queue, p_lease_seconds[r.claim]) as seconds) as s
+            from (select queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[r.claim]) as seconds) as s
             offset 0) as l
         cross join lateral generate_series(0, r.take - 1) as n
     )

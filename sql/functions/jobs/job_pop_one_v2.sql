@@ -1,33 +1,28 @@
--- job_pop_one_v1: job_pop_v1 for claims of one queue and group that each lease one job.
+-- job_pop_one_v2: job_pop_v2 for claims of one queue and group that each lease one job.
 --
--- Parameters: p_lease_seconds, p_workers  one element per claim; p_most_bytes  as of log_pop_serve_v1
---             p_budgets, p_max_partitions, p_chosen  as of log_pop_multi_v1. Only a call's single claim may take more than one job,
---                        or leave its size to autopilot. It is served if at most one job is new, so that nothing is to be chosen.
---             p_retry_width  of that claim. If it takes several due rows, it is served only if there is none.
+-- Parameters: p_pops  without autoAck. Only a call's single claim may take more than one job, or leave its size to autopilot.
+--                     It is served if nothing is to be chosen: at most one job is new, and no row is due that it would take in a batch.
 -- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others. It reports no sizes.
 --             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
 -- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
 --             statements serve it. New jobs are dealt only if each is stored, small enough and without a row.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_catalog, log_work, log_partitions, log_segments, log_txns (read),
---             log_consumers (update), log_jobs (insert), those of job_redeliver_v1
--- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v1
-create or replace function queen.job_pop_one_v1(p_queue text, p_group text, p_lease_seconds int[], p_workers text[], p_most_bytes int,
-                                                p_budgets int[] default null, p_max_partitions int[] default null,
-                                                p_chosen text[] default null, p_retry_width int default 1)
-returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
-               base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
-               conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+--             log_consumers (update), log_jobs (insert), those of job_redeliver_v2
+-- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v2
+create or replace function queen.job_pop_one_v2(p_queue text, p_group text, p_pops queen.pop_requests)
+returns setof queen.pop_result
 language plpgsql
 set lock_timeout = '200ms'
 set enable_sort = off
 as $$
 #variable_conflict use_column
 declare
-    c_sized constant boolean := (p_budgets[1] = 0 or p_max_partitions[1] = 0 or p_chosen[1] is not null) is true;
+    c_sized constant boolean := (p_pops.budgets[1] = 0 or p_pops.max_partitions[1] = 0 or p_pops.chosen[1] is not null) is true;
     v_now timestamptz := clock_timestamp();
     v_queue queen.queues;
     v_cursor queen.log_consumers;
     v_seen record;
+    v_out queen.pop_result;
     v_served int := 0;
     v_first bigint;     -- the new jobs
     v_last bigint;
@@ -45,8 +40,8 @@ begin
         where x.partition_id = n.id and x.consumer_group = p_group
           and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
           and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, g.keeps_state)
-          and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_budgets[1], p_max_partitions[1]) > 1) is not true)
-          and (d.due and p_retry_width > 1) is not true
+          and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_pops.budgets[1], p_pops.max_partitions[1]) > 1) is not true)
+          and (d.due and p_pops.retry_widths[1] > 1) is not true
           and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
         order by x.generation desc limit 1 for update) as k
     where q.name = p_queue and k.epoch = c.epoch and k.committed + 1 >= p.log_start;
@@ -58,24 +53,26 @@ begin
     v_now := clock_timestamp();
 
     if v_seen.due and v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor) then
-        if v_cursor.committed + cardinality(p_workers) > v_seen.last_offset then
+        if v_cursor.committed + cardinality(p_pops.workers) > v_seen.last_offset then
             return; -- new jobs and due rows share the claims
         end if;
     elsif v_seen.due then
-        queue := p_queue;
-        partition := 'Default';
+        p_pops.retry_widths := null;
+        v_out.queue := p_queue;
+        v_out.partition := 'Default';
         select false, false, false, case when v_cursor.committed < v_seen.last_offset then 0 else w.ms end
-        into conflation, held, blocked, retry_after_ms
+        into v_out.conflation, v_out.held, v_out.blocked, v_out.retry_after_ms
         from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w;
-        for claim, batch_end, lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
-            select * from queen.job_redeliver_v1(v_queue, v_cursor, v_seen.group_id, v_now, array(select generate_subscripts(p_workers, 1)),
-                                                 p_lease_seconds, p_workers, array_fill(false, array[cardinality(p_workers)]), p_most_bytes)
+        for v_out.claim, v_out.batch_end, v_out.lease_seconds, v_out.attempt, v_out.base_offset, v_out.take, v_out.created_at,
+            v_out.blob, v_out.last_error in
+            select * from queen.job_redeliver_v2(v_queue, v_cursor, v_seen.group_id, v_now, array(select generate_subscripts(p_pops.workers, 1)),
+                                                 p_pops)
         loop
-            partition_id := queen.job_id_v1(v_cursor.partition_id, batch_end);
-            start_idx := batch_end - base_offset;
-            return next;
+            v_out.partition_id := queen.job_id_v1(v_cursor.partition_id, v_out.batch_end);
+            v_out.start_idx := v_out.batch_end - v_out.base_offset;
+            return next v_out;
             v_served := v_served + 1;
-            if take >= 0 then
+            if v_out.take >= 0 then
                 v_cursor.released_at := v_now;
                 v_cursor.passed_over := case when v_cursor.committed < v_seen.last_offset then v_cursor.committed end;
             end if;
@@ -83,18 +80,18 @@ begin
     end if;
 
     v_first := v_cursor.committed + 1;
-    v_last := least(v_cursor.committed + cardinality(p_workers) - v_served, v_seen.last_offset);
+    v_last := least(v_cursor.committed + cardinality(p_pops.workers) - v_served, v_seen.last_offset);
     return query
     with stored as materialized (
         select s.base_offset, s.created_at, s.blob, r.first, r.last,
-               (select substr(t.hashes, 16 * (r.first - s.base_offset)::int + 1, 16 * cardinality(p_workers)) from queen.log_txns t
+               (select substr(t.hashes, 16 * (r.first - s.base_offset)::int + 1, 16 * cardinality(p_pops.workers)) from queen.log_txns t
                 where t.partition_id = s.partition_id and t.base_offset = s.base_offset) as hashes
         from queen.log_segments s, lateral (select greatest(s.base_offset, v_first) as first, least(s.end_offset, v_last) as last) as r
         where s.partition_id = v_cursor.partition_id and v_first <= v_last and s.end_offset >= v_first and s.base_offset <= v_last
           and s.base_offset >= (select h.base_offset from queen.log_segments h
                                 where h.partition_id = v_cursor.partition_id and h.base_offset <= v_first
                                 order by h.base_offset desc limit 1)
-          and queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes
+          and queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_pops.most_bytes
     ), moved as (
         update queen.log_consumers c
         set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
@@ -114,13 +111,13 @@ begin
         returning w.jobs
     ), dealt as materialized (
         select n.claim, o, s.base_offset, s.created_at, case when o = s.first then s.blob end as blob,
-               substr(s.hashes, 16 * (o - s.first)::int + 1, 16) as hash, queen.lease_seconds_v1(v_queue, p_lease_seconds[n.claim]) as seconds
+               substr(s.hashes, 16 * (o - s.first)::int + 1, 16) as hash, queen.lease_seconds_v1(v_queue, p_pops.lease_seconds[n.claim]) as seconds
         from stored s, generate_series(s.first, s.last) as o, lateral (select (v_served + o - v_first + 1)::int as claim) as n
         where (select m.jobs > 0 from moved m)
     ), leased as (
         insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
         select v_seen.group_id, v_cursor.partition_id, d.o, queen.job_lease_end_at_v1(v_now, d.seconds, c_sized),
-               v_now, 1, p_workers[d.claim], d.hash
+               v_now, 1, p_pops.workers[d.claim], d.hash
         from dealt d
     )
     select d.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, d.o), 'Default', d.o, d.seconds, 1, d.base_offset,

@@ -1,19 +1,16 @@
--- job_claim_v1: locks a job cursor and serves its claims. Each gets either jobs that come back, or new ones.
+-- job_claim_v2: locks a job cursor and serves its claims. Each gets either jobs that come back, or new ones.
 --
 -- Parameters: p_seen     the cursor as the caller has read it
 --             p_start, p_last  the first and last stored offset
 --             p_oldest   when the next new job was pushed; NULL = none may be handed out yet
 --             p_due_upto as of claim_hold_v1; p_due  some row is due
---             p_claims   their numbers; the arrays after it are by claim number, as of log_pop_multi_v1
--- Returns:    as job_redeliver_v1 and job_deal_v1, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
+--             p_claims   their numbers
+-- Returns:    as job_redeliver_v2 and job_deal_v2, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
 -- Algorithm:  when it is the new jobs' turn, they get as many claims as they can use.
 -- Tables:     those of the functions called
--- Locks, in order: the cursor FOR UPDATE, those of group_usage_take_v1 and job_redeliver_v1
-create or replace function queen.job_claim_v1(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint,
-                                              p_last bigint, p_oldest timestamptz, p_due_upto timestamptz, p_due boolean,
-                                              p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
-                                              p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
-                                              p_cut_bytes int, p_chosen text[], p_retry_widths int[])
+-- Locks, in order: the cursor FOR UPDATE, those of group_usage_take_v1 and job_redeliver_v2
+create or replace function queen.job_claim_v2(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint, p_last bigint,
+                                              p_oldest timestamptz, p_due_upto timestamptz, p_due boolean, p_claims int[], p_pops queen.pop_requests)
 returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int, created_at timestamptz,
                blob bytea, last_error text, width int, hold_ms int)
 language plpgsql
@@ -27,8 +24,8 @@ declare
     v_usage queen.group_usage;
     v_room int;                             -- jobs that the limits allow; NULL = any number
     v_pace record;
-    v_widths int[] := p_max_partitions;
-    v_sized boolean[] := p_auto_ack;
+    v_widths int[] := p_pops.max_partitions;
+    v_sized boolean[] := p_pops.auto_ack;
     v_open int[] := p_claims;               -- those that have nothing yet
     v_ids uuid[] := '{}';                   -- of the jobs that count for a limit
     v_owed int := 0;                        -- claims that are kept for new jobs
@@ -60,8 +57,7 @@ begin
     if p_due and v_owed < cardinality(p_claims) then
         width := 1;
         for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
-            select * from queen.job_redeliver_v1(p_queue, v_cursor, p_group_id, v_now, p_claims[v_owed + 1 :], p_lease_seconds,
-                                                 p_workers, p_auto_ack, p_most_bytes, p_retry_widths, v_room - v_owed)
+            select * from queen.job_redeliver_v2(p_queue, v_cursor, p_group_id, v_now, p_claims[v_owed + 1 :], p_pops, v_room - v_owed)
         loop
             if take >= 0 then
                 v_cursor.released_at := v_now;
@@ -80,28 +76,29 @@ begin
         v_open := '{}';
     elsif p_queue.retry_limit = 0 then
         width := 1; -- a batch handler fails all its jobs at once, and none would get a try of its own
-    elsif 0 = any (p_max_partitions) and v_open <> '{}' then
+    elsif 0 = any (p_pops.max_partitions) and v_open <> '{}' then
         v_pace := queen.job_width_v1(v_cursor, p_group_id, v_now, p_last - p_start + 1, p_oldest, cardinality(v_open),
-                                     queen.lease_seconds_v1(p_queue, p_lease_seconds[v_open[1]]));
+                                     queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[v_open[1]]));
         width := v_pace.width;
         v_cursor.job_leases := v_pace.leases;
     end if;
     foreach claim in array v_open loop
-        v_sized[claim] := p_max_partitions[claim] = 0 or p_budgets[claim] = 0 or p_chosen[claim] is not null;
-        v_widths[claim] := least(coalesce(nullif(p_max_partitions[claim], 0), width), nullif(p_budgets[claim], 0), c_widest);
-        if v_full_ms > 0 and p_hold_ms[claim] > 0 and p_start + v_widths[claim] - 1 > p_last then
-            hold_ms := least(v_full_ms, p_hold_ms[claim]);
+        v_sized[claim] := p_pops.max_partitions[claim] = 0 or p_pops.budgets[claim] = 0 or p_pops.chosen[claim] is not null;
+        v_widths[claim] := least(coalesce(nullif(p_pops.max_partitions[claim], 0), width), nullif(p_pops.budgets[claim], 0), c_widest);
+        if v_full_ms > 0 and p_pops.hold_ms[claim] > 0 and p_start + v_widths[claim] - 1 > p_last then
+            hold_ms := least(v_full_ms, p_pops.hold_ms[claim]);
             return next;
             v_open := array_remove(v_open, claim);
         end if;
     end loop;
 
+    p_pops.budgets := v_widths;
     attempt := 1;
     last_error := null;
     hold_ms := null;
     for claim, "offset", lease_seconds, base_offset, take, created_at, blob in
-        select * from queen.job_deal_v1(p_queue, v_cursor, p_group_id, v_now, p_start, p_due_upto, v_open, v_widths, v_sized,
-                                        p_lease_seconds, p_workers, p_auto_ack, v_room - cardinality(v_ids), p_most_bytes, p_cut_bytes)
+        select * from queen.job_deal_v2(p_queue, v_cursor, p_group_id, v_now, p_start, p_due_upto, v_open, p_pops, v_sized,
+                                        v_room - cardinality(v_ids))
     loop
         width := v_widths[claim];
         return next;

@@ -1,12 +1,10 @@
--- transaction_letters_v1: files the dead letters that the acks of one lease and cursor have left as rows.
+-- transaction_letters_v2: files the dead letters that the acks of one lease and cursor have left as rows.
 --
 -- Parameters: p_place    of the cursor among the transaction's; p_letters  of job_dying_v1, where a job has a "place" of its own
---             p_dead_*   as of log_transaction_acks_v1
 -- Returns:    the letters whose snapshot was not given, for QT003. Unless there is none, nothing is filed.
 -- Tables, Locks: those of job_dead_letters_v1
-create or replace function queen.transaction_letters_v1(p_place int, p_partition_id uuid, p_group text, p_worker text, p_letters jsonb,
-                                                        p_dead_acks int[], p_dead_offsets bigint[], p_dead_ids uuid[],
-                                                        p_dead_txns bytea[], p_dead_payloads bytea[], p_dead_errors text[])
+create or replace function queen.transaction_letters_v2(p_place int, p_partition_id uuid, p_group text, p_worker text, p_letters jsonb,
+                                                        p_snapshots queen.letter_snapshot[])
 returns jsonb
 language plpgsql
 as $$
@@ -16,7 +14,7 @@ begin
     with matched as materialized (
         select coalesce(l.place, p_place) as place, l.off, l.hash, d.ack, d.id, d.txn, d.payload, d.error
         from jsonb_to_recordset(p_letters) as l (place int, off bigint, hash text)
-        full join unnest(p_dead_acks, p_dead_offsets, p_dead_ids, p_dead_txns, p_dead_payloads, p_dead_errors)
+        full join unnest(p_snapshots)
              as d (ack, off, id, txn, payload, error) on d.ack = coalesce(l.place, p_place) and d.off = l.off -- never a nested loop
         order by l.off
     )

@@ -1,13 +1,12 @@
--- push_lock_v1: locks the partitions of a push, and judges the caller's vouch for each.
+-- push_lock_v2: locks the partitions of a push, and judges the caller's vouch for each.
 --
 -- Parameters: as of log_push_multi_v1
 --             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
 -- Returns:    by segment: p_complete  nothing in the window is left to search; NULL = deduplication is off
 --             p_quiet  nothing is vouched for, and nothing was pushed within the window
 -- Locks:      log_partitions FOR NO KEY UPDATE ascending by id
-create or replace function queen.push_lock_v1(p_ids uuid[], p_windows int[], p_counts int[], p_verified bigint[], p_verified_from bigint[],
-                                              p_verified_ids uuid[], p_verified_at timestamptz[], p_unverified_at timestamptz[],
-                                              out p_complete boolean[], out p_quiet boolean[])
+create or replace function queen.push_lock_v2(p_ids uuid[], p_windows int[], p_counts int[], p_vouch queen.vouch, out p_complete boolean[],
+                                              out p_quiet boolean[])
 language plpgsql
 as $$
 declare
@@ -23,7 +22,7 @@ begin
                                          or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs)),
                                     false) end as complete,
                  u.upto < 0 and p.last_offset >= 0 and p.last_created_at < now() - make_interval(secs => u.secs) as quiet
-          from (select * from unnest(p_ids, p_windows, p_verified, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at)
+          from (select * from unnest(p_ids, p_windows, p_vouch.upto, p_vouch.start, p_vouch.ids, p_vouch.upto_at, p_vouch.unverified_at)
                               with ordinality as x (id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
                 order by x.id) as u
           cross join lateral (select x.id, x.last_offset, x.last_created_at, x.txns_start from queen.log_partitions x

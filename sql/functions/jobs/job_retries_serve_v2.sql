@@ -1,15 +1,13 @@
--- job_retries_serve_v1: gives each claim a due retry of one of its ordered partitions, if there is one. That uses up the claim.
+-- job_retries_serve_v2: gives each claim a due retry of one of its ordered partitions, if there is one. That uses up the claim.
 --
 -- Parameters and result: as log_pop_serve_v1
 -- Algorithm:  the retry is leased together with its cursor. It waits while an earlier delivery of the partition is unfinished,
 --             because the cursor keeps the counts of that, and when it is the turn of a new message.
--- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers (update), those of job_redeliver_v1
--- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v1: never waits.
-create or replace function queen.job_retries_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[], p_lease_seconds int[],
-                                                      p_workers text[], p_auto_ack boolean[], p_queues text[], p_most_bytes int)
-returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
-               lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
-               created_at timestamptz, blob bytea, last_error text)
+-- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers (update), those of job_redeliver_v2
+-- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v2: never waits.
+create or replace function queen.job_retries_serve_v2(p_claims int[], p_partition_ids uuid[], p_groups text[], p_queues text[],
+                                                      p_pops queen.pop_requests)
+returns setof queen.served_segment
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -18,6 +16,7 @@ declare
     v_served int[] := '{}';
     v_group text;
     v_seen record;
+    v_out queen.served_segment;
     v_cursor queen.log_consumers;
     v_change bigint;
     v_seconds int;
@@ -26,15 +25,16 @@ begin
     if not queen.host_knows_jobs_v1() then
         return;
     end if;
-    for claim, partition_id, v_group, rank in
+    v_out.more := true;
+    for v_out.claim, v_out.partition_id, v_group, v_out.rank in
         select u.* from unnest(p_claims, p_partition_ids, p_groups) with ordinality as u (claim, id, name, rank)
         cross join lateral queen.log_cursor_v1(u.id, u.name) as c
         where c.jobs_floor < c_now and not queen.job_cursor_is_v1(c.partition_id, c.consumer_group)
         order by u.rank
     loop
-        continue when claim = any (v_served);
+        continue when v_out.claim = any (v_served);
         select q, g.id as group_id, p.name, locked.cursor, n.waits into v_seen
-        from (select partition_id as id, claim as number) as u
+        from (select v_out.partition_id as id, v_out.claim as number) as u
         cross join lateral (
             select x as cursor from queen.log_consumers x, queen.claim_hold_v1(x, c_now) as hold
             where x.ctid = (select r.place from queen.log_cursor_row_v1(u.id, v_group) as r) and hold.reason is null
@@ -55,13 +55,13 @@ begin
         v_cursor := v_seen.cursor;
 
         select r."offset", r.lease_seconds, r.attempt, r.base_offset, r."offset" - r.base_offset, r.take, r.created_at, r.blob, r.last_error
-        into batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at, blob, last_error
-        from queen.job_redeliver_v1(v_seen.q, v_cursor, v_seen.group_id, c_now, array[claim], p_lease_seconds, p_workers,
-                                    p_auto_ack, p_most_bytes) as r;
-        if take >= 0 and not p_auto_ack[claim] then
+        into v_out.batch_end, v_out.lease_seconds, v_out.attempt, v_out.base_offset, v_out.start_idx, v_out.take, v_out.created_at,
+             v_out.blob, v_out.last_error
+        from queen.job_redeliver_v2(v_seen.q, v_cursor, v_seen.group_id, c_now, array[v_out.claim], p_pops) as r;
+        if v_out.take >= 0 and not p_pops.auto_ack[v_out.claim] then
             v_change := nextval('queen.log_cursor_changes');
-            v_seconds := lease_seconds;
-            v_worker := p_workers[claim];
+            v_seconds := v_out.lease_seconds;
+            v_worker := p_pops.workers[v_out.claim];
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
                  batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
@@ -71,15 +71,15 @@ begin
         else
             perform queen.job_cursor_settle_v1(v_cursor.partition_id, v_group, v_seen.group_id, c_now);
         end if;
-        continue when take is null;
-        if v_seen.waits and take >= 0 then
+        continue when v_out.take is null;
+        if v_seen.waits and v_out.take >= 0 then
             update queen.log_consumers c set passed_over = c.committed
             where c.ctid = (select r.place from queen.log_cursor_row_v1(v_cursor.partition_id, v_group) as r);
         end if;
-        queue := (v_seen.q).name;
-        partition := v_seen.name;
-        return next;
-        v_served := v_served || claim;
+        v_out.queue := (v_seen.q).name;
+        v_out.partition := v_seen.name;
+        return next v_out;
+        v_served := v_served || v_out.claim;
     end loop;
 end
 $$;

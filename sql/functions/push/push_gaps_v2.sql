@@ -1,23 +1,20 @@
--- push_gaps_v1: the segments whose vouch lacks only a few hashes, of which none is a duplicate.
+-- push_gaps_v2: the segments whose vouch lacks only a few hashes, of which none is a duplicate.
 --
 -- Parameters: as of log_push_multi_v1
 --             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
---             A segment whose id is NULL is decided already. p_complete is that of push_lock_v1.
+--             A segment whose id is NULL is decided already. p_complete is that of push_lock_v2.
 --             With p_windows and p_complete NULL, the caller judges what lies below each vouch.
 -- Returns:    the segment, those hashes, and the end of the log that they reach
 -- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This clears all such segments in one
 --             statement. Above 4,096 pairs of a pushed and an unseen hash, log_push_search_v1 is faster.
 -- Tables:     log_partitions, log_txns (read)
-create or replace function queen.push_gaps_v1(p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_tell int,
-                                              p_verified bigint[], p_verified_from bigint[], p_verified_ids uuid[],
-                                              p_verified_at timestamptz[], p_unverified_at timestamptz[])
+create or replace function queen.push_gaps_v2(p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_tell int, p_vouch queen.vouch)
 returns table (ord bigint, told bytea, last_offset bigint, last_created_at timestamptz)
 language sql
 stable
 as $$
     select u.ord, g.told, p.last_offset, p.last_created_at
-    from unnest(p_ids, p_complete, p_windows, p_hashes, p_verified, p_verified_from, p_verified_ids,
-                p_verified_at, p_unverified_at)
+    from unnest(p_ids, p_complete, p_windows, p_hashes, p_vouch.upto, p_vouch.start, p_vouch.ids, p_vouch.upto_at, p_vouch.unverified_at)
          with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
     cross join lateral queen.log_partition_v1(u.id) as p
     cross join lateral (

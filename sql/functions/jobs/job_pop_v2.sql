@@ -1,21 +1,17 @@
--- job_pop_v1: serves the claims of one group from a job partition, if it is that partition's turn.
+-- job_pop_v2: serves the claims of one group from a job partition, if it is that partition's turn.
 --
 -- Parameters: p_partition  the name that the claims ask for; NULL = any
 --             p_has_turn   job_turn_v1 has chosen the partition already
---             p_claims     their numbers; the arrays after it are by claim number, as of log_pop_multi_v1
+--             p_claims     their numbers
 -- Returns:    as log_pop_multi_v1. partition_id is the id of a run's first job. A claim without any row is left to the
 --             search of ordered partitions, which also mends a missing cursor and reports pauses and limits.
 -- Algorithm:  it looks without a lock first, so that an empty claim writes nothing. One cursor serves all consumers, so it
 --             waits for that. If the wait times out, the claims are told to come again at once.
--- Tables:     queues, log_groups, log_work, log_partitions (read), those of job_claim_v1 and job_turn_v1
--- Locks:      those of job_claim_v1, waiting at most 0.2 s. The caller may hold only job cursors with lower keys.
-create or replace function queen.job_pop_v1(p_partition_id uuid, p_partition text, p_group text, p_has_turn boolean,
-                                            p_claims int[], p_budgets int[], p_max_partitions int[], p_lease_seconds int[],
-                                            p_workers text[], p_auto_ack boolean[], p_hold_ms int[], p_most_bytes int,
-                                            p_cut_bytes int, p_chosen text[], p_retry_widths int[] default null)
-returns table (claim int, queue text, partition_id uuid, partition text, batch_end bigint, lease_seconds int, attempt int,
-               base_offset bigint, start_idx int, take int, created_at timestamptz, blob bytea, retry_after_ms int,
-               conflation boolean, conflated int, held boolean, auto_partitions int, auto_batch int, blocked boolean, last_error text)
+-- Tables:     queues, log_groups, log_work, log_partitions (read), those of job_claim_v2 and job_turn_v1
+-- Locks:      those of job_claim_v2, waiting at most 0.2 s. The caller may hold only job cursors with lower keys.
+create or replace function queen.job_pop_v2(p_partition_id uuid, p_partition text, p_group text, p_has_turn boolean, p_claims int[],
+                                            p_pops queen.pop_requests)
+returns setof queen.pop_result
 language plpgsql
 set lock_timeout = '200ms'
 as $$
@@ -25,6 +21,7 @@ declare
     v_now timestamptz := clock_timestamp();
     v_seen record;
     v_run record;
+    v_out queen.pop_result;
     v_open int[] := p_claims;       -- those without a row so far
     v_at timestamptz;
     v_again_ms int;
@@ -54,42 +51,40 @@ begin
             return;
         end if;
     end if;
-    queue := (v_seen.q).name;
-    partition := 'Default';
-    conflation := false;
-    held := false;
-    blocked := false;
+    v_out.queue := (v_seen.q).name;
+    v_out.partition := 'Default';
+    v_out.conflation := false;
+    v_out.held := false;
+    v_out.blocked := false;
 
     if v_seen.oldest is not null or v_seen.due then
         begin
             for v_run in
-                select * from queen.job_claim_v1(v_seen.q, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
-                                                 v_seen.oldest, v_seen.due_upto, v_seen.due, p_claims, p_budgets, p_max_partitions,
-                                                 p_lease_seconds, p_workers, p_auto_ack, p_hold_ms, p_most_bytes, p_cut_bytes, p_chosen,
-                                                 p_retry_widths)
+                select * from queen.job_claim_v2(v_seen.q, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
+                                                 v_seen.oldest, v_seen.due_upto, v_seen.due, p_claims, p_pops)
             loop
-                claim := v_run.claim;
-                held := v_run.hold_ms is not null;
-                partition_id := case when not held then queen.job_id_v1(p_partition_id, v_run."offset") end;
-                take := case when not held then v_run.take end;
-                batch_end := v_run."offset" + greatest(take, 1) - 1;
-                retry_after_ms := coalesce(v_run.hold_ms, 0);
-                if take > 0 and not v_seen.contested and (batch_end >= v_seen.last_offset or v_seen.oldest is null) then
+                v_out.claim := v_run.claim;
+                v_out.held := v_run.hold_ms is not null;
+                v_out.partition_id := case when not v_out.held then queen.job_id_v1(p_partition_id, v_run."offset") end;
+                v_out.take := case when not v_out.held then v_run.take end;
+                v_out.batch_end := v_run."offset" + greatest(v_out.take, 1) - 1;
+                v_out.retry_after_ms := coalesce(v_run.hold_ms, 0);
+                if v_out.take > 0 and not v_seen.contested and (v_out.batch_end >= v_seen.last_offset or v_seen.oldest is null) then
                     v_now := clock_timestamp();
                     v_at := coalesce(v_at, queen.job_claimable_at_v1(p_partition_id, p_group, v_now));
-                    retry_after_ms := greatest(ceil(1000 * extract(epoch from v_at - v_now)), 0);
+                    v_out.retry_after_ms := greatest(ceil(1000 * extract(epoch from v_at - v_now)), 0);
                 end if;
-                lease_seconds := v_run.lease_seconds;
-                attempt := v_run.attempt;
-                base_offset := v_run.base_offset;
-                start_idx := v_run."offset" - v_run.base_offset;
-                created_at := v_run.created_at;
-                blob := v_run.blob;
-                last_error := v_run.last_error;
-                auto_partitions := case when p_max_partitions[claim] = 0 then v_run.width end;
-                auto_batch := case when p_budgets[claim] = 0 then v_run.width end;
-                return next;
-                v_open := array_remove(v_open, claim);
+                v_out.lease_seconds := v_run.lease_seconds;
+                v_out.attempt := v_run.attempt;
+                v_out.base_offset := v_run.base_offset;
+                v_out.start_idx := v_run."offset" - v_run.base_offset;
+                v_out.created_at := v_run.created_at;
+                v_out.blob := v_run.blob;
+                v_out.last_error := v_run.last_error;
+                v_out.auto_partitions := case when p_pops.max_partitions[v_out.claim] = 0 then v_run.width end;
+                v_out.auto_batch := case when p_pops.budgets[v_out.claim] = 0 then v_run.width end;
+                return next v_out;
+                v_open := array_remove(v_open, v_out.claim);
             end loop;
         exception when lock_not_available then
             v_again_ms := 0;
@@ -104,13 +99,13 @@ begin
         v_at := queen.job_claimable_at_v1(p_partition_id, p_group, v_now);
         v_again_ms := case when v_at is not null then least(greatest(ceil(1000 * extract(epoch from v_at - v_now)), c_soon), 2147483647) end;
     end if;
-    partition_id := null;
-    take := null;
-    blob := null;
-    held := false;
-    retry_after_ms := v_again_ms;
-    foreach claim in array v_open loop
-        return next;
+    v_out.partition_id := null;
+    v_out.take := null;
+    v_out.blob := null;
+    v_out.held := false;
+    v_out.retry_after_ms := v_again_ms;
+    foreach v_out.claim in array v_open loop
+        return next v_out;
     end loop;
 end
 $$;

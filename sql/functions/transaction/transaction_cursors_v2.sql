@@ -1,13 +1,12 @@
--- transaction_cursors_v1: locks the cursors that a transaction acks.
+-- transaction_cursors_v2: locks the cursors that a transaction acks.
 --
--- Parameters: as of log_transaction_acks_v1; p_jobs  by place: whether it names a job
+-- Parameters: as of log_transaction_acks_v2; p_jobs  by place: whether it names a job
 -- Returns:    by place: p_cursors  as they were when they were locked; p_named  its holder, live or not, is one of p_leases
 --             p_repeats  this call may repeat the last one of a named lease
--- Raises:     QT002, as of log_transaction_acks_v1
+-- Raises:     QT002, as of log_transaction_acks_v2
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group), of a job only for a nack
-create or replace function queen.transaction_cursors_v1(p_leases text[], p_pids uuid[], p_groups text[], p_statuses text[],
-                                                        p_jobs boolean[], p_only_acks boolean, out p_cursors queen.log_consumers[],
-                                                        out p_named boolean[], out p_repeats boolean[])
+create or replace function queen.transaction_cursors_v2(p_leases text[], p_acks queen.cursor_acks[], p_jobs boolean[], p_only_acks boolean,
+                                                        out p_cursors queen.log_consumers[], out p_named boolean[], out p_repeats boolean[])
 language plpgsql
 as $$
 declare
@@ -19,7 +18,7 @@ begin
         select u.ord, row(c.*)::queen.log_consumers as cursor, (c.worker_id in (select unnest(p_leases))) is true as named,
                p_only_acks and c.released_worker in (select unnest(p_leases)) as repeats
         from (select queen.job_partition_v1(x.id) as pid, x.consumer_group, x.ord
-              from unnest(p_pids, p_groups, p_statuses) with ordinality as x (id, consumer_group, statuses, ord)
+              from unnest(p_acks) as x (ord, id)
               where not p_jobs[x.ord] or x.statuses ~ '[^c]'
               order by pid, x.consumer_group) as u
         cross join lateral (select * from queen.log_consumers x
