@@ -26,7 +26,6 @@ static const char released_sql[] =
     "select count(*) from queen.schema_functions where name = 'retry_schedule_v1.sql'";
 
 static const char candidates_sql[] =
-    "set local jit = off;"
     "declare candidates no scroll cursor for select k.id,"
     " (select s.blob from queen.log_segments s where s.partition_id = k.id"
     "  order by s.base_offset desc limit 1),"
@@ -121,7 +120,7 @@ static const char drop_sql[] =
     " join queen.log_groups g on g.id = r.group_id"
 
 static const char read_sql[] =
-    "set local jit = off; set local enable_seqscan = off; set local enable_bitmapscan = off;"
+    "set local enable_seqscan = off; set local enable_bitmapscan = off;"
     "select r.id, r.base_offset, r.first_offset, r.end_offset, coalesce("
     " (select t.blob from " TIMER_OF_R "),"
     " (select s.blob from queen.log_segments s"

@@ -56,7 +56,7 @@ bool sql_begin(PGconn *pg, struct err *err)
     return sql_run(pg,
                    "begin isolation level read committed; set local statement_timeout = 0;"
                    " set local idle_in_transaction_session_timeout = '15s';"
-                   " set local tcp_user_timeout = '15s';"
+                   " set local tcp_user_timeout = '15s'; set local jit = off;"
                    " select set_config('transaction_timeout', '0', true)" /* PostgreSQL 17 */
                    " where current_setting('transaction_timeout', true) is not null;"
                    " select set_config('synchronous_commit', 'on', true)"

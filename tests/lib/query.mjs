@@ -8,7 +8,7 @@ const AS_TEXT = { getTypeParser: () => String };
 /* server: {host, port, user, database}; the host may be the directory of a socket. */
 async function connect(server) {
     const { Client } = (await import('pg')).default;
-    const session = new Client({ ...server, ssl: false, types: AS_TEXT, application_name: 'psql' });
+    const session = new Client({ ...server, ssl: false, types: AS_TEXT, application_name: 'psql', options: '-c jit=off' });
     session.on('error', () => {}); // the statement fails with it
     await session.connect();
     return session;

@@ -6,6 +6,11 @@ select no_plan();
 
 delete from calls where what = 'depth'; -- of all queues
 insert into calls (what, sql) values
+    ('message to ack', $$select pg_temp.push('t', 'p', array[$2]) || pg_temp.pop('t', 'w') like 'queued%p:%'$$),
+    ('transaction with a position', $$select pg_temp.transaction_ack(array[pg_temp.pid('t')], '{null}', pg_temp.hash($2), 'c',
+        '[{"queue": "t", "partition": "p", "group": "other", "mode": "all", "offset": 0}]') -> 0 -> 'released'$$),
+    ('delayed push', $$select count(*) = 1 from queen.log_timers_apply_v1('{push}', '{t}', array[$2], '{p}', '{9000000000}', array[$2::bytea],
+        array[gen_random_uuid()], array[pg_temp.hash($2)], '{x}', null)$$),
     ('push of jobs', $$select pg_temp.push('j', queen.job_partition_name_v1(), array[$2 || 'a', $2 || 'b']) like 'queued%'$$),
     ('claim of one job', $$select take = 1 from queen.log_pop_multi_v1('{j}', '{null}', '{g}', '{1}', '{1}', '{0}', '{w}', '{f}', '{all}', '{""}',
         p_most_bytes => 1000000, p_one_job => true)$$),

@@ -28,10 +28,8 @@ create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group
                                                     p_restores boolean default false, p_errors jsonb default null)
 returns jsonb
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_row queen.log_consumers;

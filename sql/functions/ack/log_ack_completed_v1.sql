@@ -21,14 +21,9 @@ create or replace function queen.log_ack_completed_v1(p_pids uuid[], p_groups te
                                                       p_hashes bytea[], p_scopes text[])
 returns table (ordinal int, released boolean, queue text, drained_at bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 set lock_timeout = '200ms'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

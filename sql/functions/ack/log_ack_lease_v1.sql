@@ -15,13 +15,8 @@ create or replace function queen.log_ack_lease_v1(p_pids uuid[], p_groups text[]
                                                   p_most_bytes int)
 returns table (ordinal int, partition text, lease_seconds int, base_offset bigint, created_at timestamptz, blob bytea, more boolean)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

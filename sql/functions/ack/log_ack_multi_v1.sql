@@ -20,14 +20,9 @@ create or replace function queen.log_ack_multi_v1(p_pids uuid[], p_groups text[]
                                                   p_workers text[], p_counts int[], p_whole boolean default false)
 returns table (ordinal int, ok boolean, error text)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 set lock_timeout = '200ms'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

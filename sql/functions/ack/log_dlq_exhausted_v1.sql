@@ -9,9 +9,8 @@ create or replace function queen.log_dlq_exhausted_v1(p_partition_id uuid, p_gro
                                                       p_payload bytea, p_error text)
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_id constant uuid := queen.log_dlq_head_v1(p_partition_id, p_group, p_worker, p_off, p_message_id, p_txn,

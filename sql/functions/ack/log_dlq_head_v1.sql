@@ -16,9 +16,7 @@ create or replace function queen.log_dlq_head_v1(p_partition_id uuid, p_group te
                                                  p_payload bytea, p_error text)
 returns jsonb
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_row queen.log_consumers;

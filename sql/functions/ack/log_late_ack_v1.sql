@@ -9,8 +9,6 @@
 create or replace function queen.log_late_ack_v1(p_partition_id uuid, p_group text, p_workers text[])
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
     c_id constant uuid := queen.job_partition_v1(p_partition_id);

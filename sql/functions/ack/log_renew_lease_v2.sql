@@ -11,13 +11,8 @@
 create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int, p_partition_ids uuid[] default null)
 returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea, job_ids bytea)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -6,9 +6,7 @@
 create or replace function queen.lease_partitions_purge_v1(p_max_rows int)
 returns bigint
 language sql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with gone as (
         delete from queen.lease_partitions k

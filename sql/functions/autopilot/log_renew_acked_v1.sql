@@ -10,13 +10,6 @@
 create or replace function queen.log_renew_acked_v1(p_partition_ids uuid[], p_groups text[], p_workers text[])
 returns boolean
 language plpgsql strict
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_now constant timestamptz := clock_timestamp();

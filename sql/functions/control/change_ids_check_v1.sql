@@ -12,9 +12,7 @@ create or replace function queen.change_ids_check_v1(p_ids text, p_group text, p
                                                      p_partition_id uuid default null, p_ends_all boolean default false)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_queue_id uuid;

@@ -12,9 +12,6 @@ create or replace function queen.change_ids_misfit_v1(p_ids text, p_partition_id
                                                       p_fences boolean default false)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     v_cursor queen.log_consumers;

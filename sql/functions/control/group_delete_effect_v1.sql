@@ -7,11 +7,8 @@
 create or replace function queen.group_delete_effect_v1(p_group queen.log_groups, p_partition_ids uuid[], p_restart timestamptz,
                                                         out skipped bigint, out redelivered bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_conflates constant boolean := (select queen.group_conflates_v1(m) from queen.consumer_groups_metadata m

@@ -17,9 +17,7 @@ create or replace function queen.group_delete_v3(p_group text, p_queue text, p_m
                                                  p_small int default 5000, out cursors bigint, out subscriptions bigint,
                                                  out skipped bigint, out redelivered bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_queues uuid[];

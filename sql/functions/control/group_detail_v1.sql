@@ -9,9 +9,7 @@
 create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
 returns text
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with page as materialized (
         select g.queue_id, queen.name_plain_v1(q.name) as queue, k.id, k.name

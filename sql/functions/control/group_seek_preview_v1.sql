@@ -8,9 +8,7 @@ create or replace function queen.group_seek_preview_v1(p_group text, p_queue tex
                                                        p_moment timestamptz)
 returns text
 language sql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with moves as materialized (
         select m.skipped + coalesce(j.skipped, 0) as skipped, m.redelivered + coalesce(j.redelivered, 0) as redelivered,

@@ -19,11 +19,8 @@ create or replace function queen.group_seek_v2(p_group text, p_queue text, p_par
                                                p_to_end boolean, p_timestamp text, p_ids text default '',
                                                out cursors bigint, out skipped bigint, out redelivered bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_moment constant timestamptz := case when not p_to_end then queen.time_parameter_v1('timestamp', p_timestamp) end;

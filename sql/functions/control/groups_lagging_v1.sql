@@ -7,9 +7,7 @@
 create or replace function queen.groups_lagging_v1(p_min_seconds int, p_limit int, p_offset int)
 returns text
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select coalesce(json_agg(json_build_object(
                'consumer_group', t.consumer_group, 'queue_name', t.queue, 'partition_name', t.partition,

@@ -10,9 +10,8 @@
 create or replace function queen.lease_end_v1(p_group text, p_queue text, p_partition text, p_dry_run boolean, p_ids text default '',
                                               out ended boolean, out redelivered bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_group_id bigint;

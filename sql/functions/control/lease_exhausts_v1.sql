@@ -9,9 +9,7 @@
 create or replace function queen.lease_exhausts_v1(p_group text, p_queue text, p_partition text, p_ids text default '')
 returns table (outcome text, certain boolean)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select case when q.dead_letter_queue or q.dlq_after_max_retries then 'dead_letter' else 'dropped' end, e.certain
     from queen.queues q

@@ -13,10 +13,7 @@ create or replace function queen.partitions_list_v2(p_queue text, p_search text,
                                                     p_limit int, p_offset int, p_count boolean)
 returns text
 language plpgsql stable
-set plan_cache_mode = force_custom_plan
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 declare
     v_queues constant uuid[] := array(

@@ -18,12 +18,8 @@ create or replace function queen.queue_clear_v2(p_queue text, p_partition text, 
                                                 p_counts boolean default true, p_small int default 5000,
                                                 out cleared bigint, out next text, out skipped bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_queue uuid;

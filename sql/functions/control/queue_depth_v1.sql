@@ -10,9 +10,7 @@
 create or replace function queen.queue_depth_v1(p_queue text, p_group text, p_limit int, p_offset int)
 returns text
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.json_extend_v1(json_build_object(
         'queue', queen.name_plain_v1(q.name), 'group', nullif(p_group, ''), 'pending', s.pending, 'processing', s.processing,

@@ -10,12 +10,8 @@
 create or replace function queen.why_removals_v1(p_queue_id uuid, p_metadata boolean)
 returns table (consumer_group text, skipped bigint, redelivered bigint, exact boolean)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -7,10 +7,7 @@
 create or replace function queen.ephemeral_ack_v1(p_name text, p_group text, p_ids text[], p_completed boolean[])
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_retry_limit constant int := queen.ephemeral_options_v1(p_name) -> 'retryLimit';

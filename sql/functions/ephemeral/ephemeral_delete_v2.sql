@@ -6,8 +6,7 @@
 -- Locks, in order: the declaration's row, the queue's row
 create or replace function queen.ephemeral_delete_v2(p_name text, out answer text, out messages bigint)
 language plpgsql
-set enable_seqscan = off -- the session keeps the plans of the cascading deletes
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_declared boolean;

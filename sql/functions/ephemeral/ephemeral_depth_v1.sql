@@ -7,7 +7,6 @@
 create or replace function queen.ephemeral_depth_v1(p_name text, p_group text)
 returns text
 language sql stable
-set jit = off
 as $$
     with queue as (
         select (select q.id from queen.ephemeral_queues q where q.name = p_name) as id

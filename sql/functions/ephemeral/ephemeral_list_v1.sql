@@ -5,7 +5,6 @@
 create or replace function queen.ephemeral_list_v1(p_limit int, p_offset int)
 returns text
 language sql stable
-set jit = off
 as $$
     with visible as (
         select * from queen.ephemeral_names_v1() as n left join queen.ephemeral_queues q using (name)

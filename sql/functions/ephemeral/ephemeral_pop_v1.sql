@@ -11,10 +11,7 @@ create or replace function queen.ephemeral_pop_v1(p_name text, p_partition text,
                                                   p_auto_ack boolean, p_may_wait boolean, p_key_ids bytea[])
 returns table (id text, partition text, attempts int, payload bytea, wait_ms bigint, missing_key text)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

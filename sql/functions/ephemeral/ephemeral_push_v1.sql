@@ -7,10 +7,7 @@
 create or replace function queen.ephemeral_push_v1(p_name text, p_partition text, p_payloads bytea[], p_sizes int[])
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_options constant jsonb := queen.ephemeral_options_v1(p_name);

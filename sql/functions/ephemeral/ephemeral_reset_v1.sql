@@ -6,8 +6,7 @@
 create or replace function queen.ephemeral_reset_v1(p_name text)
 returns text
 language plpgsql
-set enable_seqscan = off -- the session keeps the plans of the cascading deletes
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_dropped bigint;

@@ -9,8 +9,7 @@
 create or replace function queen.ephemeral_sweep_v1(p_limit int, p_idle_s int)
 returns bigint
 language plpgsql
-set enable_seqscan = off -- the session keeps the plans of the cascading deletes
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_idle_before constant timestamptz := now() - make_interval(secs => nullif(p_idle_s, 0));

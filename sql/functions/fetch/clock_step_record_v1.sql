@@ -6,7 +6,6 @@
 create or replace function queen.clock_step_record_v1(p_reached timestamptz, p_fell_to timestamptz)
 returns void
 language plpgsql
-set jit = off
 as $$
 begin
     insert into queen.clock_steps (reached, fell_to)

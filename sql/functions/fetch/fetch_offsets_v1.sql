@@ -6,9 +6,7 @@
 create or replace function queen.fetch_offsets_v1(p_entries jsonb)
 returns text
 language sql stable
-set jit = off
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select format('{"entries":[%s]}', string_agg(
         format('{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s,"logStartOffset":%s%s}',

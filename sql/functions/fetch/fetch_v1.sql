@@ -11,10 +11,8 @@ create or replace function queen.fetch_v1(p_queues text[], p_partitions text[], 
                                           p_max_bytes bigint[], p_budget bigint, p_max_records int)
 returns table (base_offset bigint, created_at timestamptz, blob bytea, log_start bigint, high bigint, error text)
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     i int;

@@ -12,9 +12,7 @@
 create or replace function queen.partitions_changed_v1(p_entries jsonb)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_mark constant timestamptz := queen.safe_time_mark_raise_v1(); -- before the horizon, so that later writes see it

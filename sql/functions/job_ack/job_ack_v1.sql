@@ -14,13 +14,8 @@ create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p
                                             p_statuses text[], p_errors text[], p_delays_ms bigint[], p_results bytea[] default null)
 returns table (ordinal int, outcome text, queue text)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

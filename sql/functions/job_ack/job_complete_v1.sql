@@ -12,13 +12,8 @@ create or replace function queen.job_complete_v1(p_acks int[], p_partition_ids u
                                                  p_scopes text[], p_offsets bigint[], p_hashes bytea[])
 returns table (ordinal int, queue text)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -10,13 +10,8 @@ create or replace function queen.job_dead_letters_v1(p_partition_id uuid, p_grou
                                                      p_message_ids uuid[], p_txns bytea[], p_payloads bytea[], p_errors text[])
 returns table (off bigint, id uuid)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -5,12 +5,6 @@
 create or replace function queen.job_late_ack_v1(p_group_id bigint, p_partition_id uuid, p_offsets bigint[])
 returns void
 language plpgsql strict
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

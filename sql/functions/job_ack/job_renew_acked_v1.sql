@@ -7,13 +7,6 @@
 create or replace function queen.job_renew_acked_v1(p_workers text[])
 returns boolean
 language plpgsql strict
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

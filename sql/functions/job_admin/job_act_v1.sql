@@ -8,6 +8,8 @@ create or replace function queen.job_act_v1(p_action text, p_queue_id uuid, p_gr
                                             p_running boolean default false,
                                             out changed bigint, out fired bigint, out state text, out ordered boolean)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 begin
     select 0, 0 into changed, fired;

@@ -12,12 +12,6 @@ create or replace function queen.job_cancel_v1(p_group queen.log_groups, p_parti
                                                p_running boolean default false)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_places constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);

@@ -13,7 +13,6 @@ create or replace function queen.job_change_v1(p_action text, p_queue_id uuid, p
                                                p_ids uuid[], p_numbers bigint[], p_running boolean default false,
                                                out changed bigint, out fired bigint)
 language plpgsql
-set jit = off
 as $$
 declare
     c_groups constant text[] := array_fill(p_group, array[cardinality(p_ids)]);

@@ -9,13 +9,9 @@ create or replace function queen.job_copies_cancel_v1(p_queue_id uuid, p_group t
                                                       p_running boolean,
                                                       out changed bigint, out scan_id uuid, out scan_from bigint, out scan_below bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_jobs constant uuid := case when p_partition = 'Default' then queen.job_partition_of_v1(p_queue_id) end;

@@ -8,13 +8,9 @@
 create or replace function queen.job_counts_v1(p_queue_id uuid, p_group text, out scheduled bigint, out ready bigint, out running bigint,
                                                out retrying bigint, out completed bigint, out dead bigint, out cancelled bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);

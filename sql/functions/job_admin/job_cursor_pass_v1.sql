@@ -5,12 +5,6 @@
 create or replace function queen.job_cursor_pass_v1(p_group queen.log_groups, p_partition_id uuid, p_upto bigint)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_at record := queen.job_position_v1(p_group, p_partition_id, clock_timestamp());

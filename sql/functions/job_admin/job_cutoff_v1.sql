@@ -6,8 +6,7 @@
 create or replace function queen.job_cutoff_v1(p_queue_id uuid, p_state text)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);

@@ -8,12 +8,8 @@
 create or replace function queen.job_dead_v1(p_group queen.log_groups, p_now timestamptz)
 returns table (letters bigint, unreadable bigint, stored bigint, marked bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 #variable_conflict use_column
 begin

@@ -12,13 +12,7 @@
 create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
                                              p_offset bigint, out source text, out id uuid, out number bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -13,8 +13,8 @@ returns table (source text, id uuid, number bigint, status text, partition text,
                created_at timestamptz, blob bytea, index int, message_id uuid, txn bytea, payload bytea, groups text,
                history text, result bytea, progress bytea)
 language plpgsql stable
-set enable_seqscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_variable
 declare

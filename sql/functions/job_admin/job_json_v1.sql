@@ -5,7 +5,6 @@
 create or replace function queen.job_json_v1(p_group queen.log_groups, p_source text, p_id uuid, p_number bigint, p_now timestamptz)
 returns text
 language plpgsql stable
-set enable_seqscan = off
 as $$
 begin
     return (select row_to_json(j)::text

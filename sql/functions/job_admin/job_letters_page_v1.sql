@@ -7,11 +7,8 @@
 create or replace function queen.job_letters_page_v1(p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int, p_only uuid[])
 returns table (id uuid, number bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     c_at constant timestamptz := coalesce(queen.job_time_v1(p_number), 'infinity');

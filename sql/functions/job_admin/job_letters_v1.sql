@@ -11,12 +11,8 @@ create or replace function queen.job_letters_v1(p_queue_id uuid, p_group text, p
                                                 p_before bigint)
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea, partition_id uuid, "offset" bigint, before bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 #variable_conflict use_column
 declare

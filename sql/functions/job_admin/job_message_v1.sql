@@ -9,12 +9,6 @@ create or replace function queen.job_message_v1(p_group queen.log_groups, p_sour
 returns table (partition text, partition_id uuid, "offset" bigint, created_at timestamptz, segment text, blob bytea, index int,
                message_id uuid, txn bytea, payload bytea)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_variable
 begin

@@ -8,13 +8,7 @@ create or replace function queen.job_offsets_v1(p_group queen.log_groups, p_part
                                                 p_limit int, p_now timestamptz)
 returns bigint[]
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_widest constant int := 50000;

@@ -11,7 +11,8 @@ create or replace function queen.job_page_v1(p_queue_id uuid, p_group text, p_st
 returns table (source text, id uuid, number bigint, status text, partition text, partition_id uuid, "offset" bigint,
                created_at timestamptz, blob bytea, index int, message_id uuid, txn bytea, payload bytea, state text)
 language plpgsql stable
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_variable
 declare

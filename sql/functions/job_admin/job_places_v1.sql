@@ -11,12 +11,6 @@ create or replace function queen.job_places_v1(p_group queen.log_groups, p_state
                                                p_limit int, p_now timestamptz, p_partition text default '')
 returns table (source text, id uuid, number bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -6,12 +6,8 @@
 -- Locks:      none
 create or replace function queen.job_plan_v1(p_queue_id uuid, p_group text, p_state text, out jobs bigint, out skipped bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);

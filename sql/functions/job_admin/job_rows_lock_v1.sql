@@ -6,12 +6,6 @@
 create or replace function queen.job_rows_lock_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[])
 returns tid[]
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     perform from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group.consumer_group]);

@@ -14,12 +14,6 @@ create or replace function queen.job_status_v1(p_group queen.log_groups, p_sourc
                                                out partition_id uuid, out "offset" bigint, out reason text,
                                                out can_cancel boolean)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_at record;

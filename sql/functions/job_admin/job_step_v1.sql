@@ -10,7 +10,8 @@
 create or replace function queen.job_step_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_id uuid, p_number bigint,
                                              inout p_began bigint, out changed bigint, out fired bigint, out id uuid, out number bigint)
 language plpgsql
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_variable
 declare

@@ -8,12 +8,6 @@
 create or replace function queen.job_timers_change_v1(p_action text, p_queue_id uuid, p_ids uuid[], p_numbers bigint[],
                                                       out changed bigint, out fired bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_queue queen.queues;

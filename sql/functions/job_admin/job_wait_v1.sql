@@ -11,12 +11,8 @@ create or replace function queen.job_wait_v1(p_queue text, p_group text, p_txn b
                                              p_offset bigint, inout source text, inout id uuid, inout number bigint, inout p_from bigint,
                                              out ended boolean, out partition text)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_variable
 declare

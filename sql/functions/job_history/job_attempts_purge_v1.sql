@@ -7,12 +7,6 @@
 create or replace function queen.job_attempts_purge_v1(p_max_rows int)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_group_id bigint := 0;

@@ -5,12 +5,6 @@
 create or replace function queen.job_history_v1(p_group queen.log_groups, p_partition_id uuid, p_offset bigint, p_now timestamptz)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     return (

@@ -7,12 +7,8 @@
 create or replace function queen.job_progress_v1(p_queue text, p_group text, p_worker text, p_hash bytea, p_offset bigint, p_progress bytea)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_queue_id constant uuid := (select q.id from queen.queues q where q.name = p_queue and queen.scope_has_v1(q.name));

@@ -6,12 +6,6 @@
 create or replace function queen.job_key_state_v1(p_key queen.job_keys, p_due_at timestamptz)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_queue_id constant uuid := (select q.id from queen.queues q where q.name = p_key.queue);

@@ -9,8 +9,9 @@ create or replace function queen.job_keys_claim_v1(p_queues text[], p_keys bytea
                                                    p_delays_us bigint[])
 returns table (ordinal int, leader int, digest bytea, message_id uuid, txn bytea)
 language plpgsql
-set enable_seqscan = off
 set lock_timeout = '200ms'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_item record;

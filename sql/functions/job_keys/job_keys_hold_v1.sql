@@ -7,12 +7,6 @@
 create or replace function queen.job_keys_hold_v1(p_digests bytea[], p_message_ids uuid[])
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 set lock_timeout = '200ms'
 as $$
 declare

@@ -7,9 +7,8 @@
 create or replace function queen.job_keys_purge_v1(p_max_rows int)
 returns bigint
 language sql
-set enable_seqscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
     with checked as materialized (
         select (x.k).digest, (x.k).claimed_at > now() - interval '10 seconds' or queen.job_key_state_v1(x.k, 'infinity') = 'waiting' as stays

@@ -10,14 +10,9 @@ create or replace function queen.job_cursor_settle_v1(p_partition_id uuid, p_gro
                                                       p_offset bigint default null)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_cursor queen.log_consumers;

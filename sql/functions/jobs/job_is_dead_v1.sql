@@ -6,7 +6,7 @@
 create or replace function queen.job_is_dead_v1(p_partition_id uuid, p_group text, p_offset bigint)
 returns boolean
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 set enable_sort = off
 as $$
 begin

@@ -9,13 +9,6 @@ create or replace function queen.job_leases_expire_v1(p_cursor queen.log_consume
                                                       p_offset bigint default null, p_ids text default '')
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

@@ -10,12 +10,8 @@ create or replace function queen.job_position_v1(p_group queen.log_groups, p_par
                                                  out partition text, out first bigint, out last bigint, out committed bigint,
                                                  out leased bigint, out cursor queen.log_consumers)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_partition queen.log_partitions;

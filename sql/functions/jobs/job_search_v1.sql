@@ -5,10 +5,6 @@
 create or replace function queen.job_search_v1(p_partition_id uuid, p_hash bytea, p_from bigint, p_upto bigint)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_row record;

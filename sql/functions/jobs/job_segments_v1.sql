@@ -7,13 +7,8 @@
 create or replace function queen.job_segments_v1(p_ids uuid[], p_groups text[], p_offsets bigint[])
 returns table (ordinal int, base_offset bigint, blob bytea)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 begin

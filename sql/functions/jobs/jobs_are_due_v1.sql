@@ -5,14 +5,7 @@
 create or replace function queen.jobs_are_due_v1(p_group_id bigint, p_partition_id uuid, p_floor timestamptz, p_until timestamptz)
 returns boolean
 language plpgsql stable strict
-set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     return (select true from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor, p_until) limit 1) is true;

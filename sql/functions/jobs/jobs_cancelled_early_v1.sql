@@ -6,7 +6,6 @@
 create or replace function queen.jobs_cancelled_early_v1(p_partition_id uuid)
 returns boolean
 language plpgsql stable
-set enable_seqscan = off
 as $$
 begin
     return exists (select from queen.log_jobs j where j.group_id = 0 and j.partition_id = p_partition_id);

@@ -10,13 +10,8 @@ create or replace function queen.jobs_delete_v1(p_group_id bigint, p_partition_i
                                                 p_cancelled boolean default true)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_open bigint;

@@ -7,11 +7,8 @@ create or replace function queen.jobs_in_state_v1(p_group_id bigint, p_partition
 returns setof queen.log_jobs
 language plpgsql stable
 rows 10
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     return query

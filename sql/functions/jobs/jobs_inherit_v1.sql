@@ -5,12 +5,6 @@
 create or replace function queen.jobs_inherit_v1(p_group queen.log_groups, p_partition_id uuid)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at)

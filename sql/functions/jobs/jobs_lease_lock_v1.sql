@@ -5,13 +5,6 @@
 create or replace function queen.jobs_lease_lock_v1(p_worker text)
 returns setof queen.log_jobs
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     return query

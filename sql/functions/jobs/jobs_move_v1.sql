@@ -10,11 +10,8 @@ create or replace function queen.jobs_move_v1(p_partition queen.log_partitions, 
                                               p_to bigint, p_drops boolean, out skipped bigint, out redelivered bigint,
                                               out leases bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_from constant bigint := greatest(p_cursor.committed, p_partition.log_start - 1);

@@ -4,12 +4,6 @@
 -- Locks:      none
 create or replace function queen.message_delivery_v1(p_partition_id uuid, p_offset bigint, out delivered boolean, out leased boolean)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     select bool_or(coalesce(j.attempts > 0, p_offset <= greatest((c.cursor).batch_end, c.committed) and (c.cursor).last_change is not null

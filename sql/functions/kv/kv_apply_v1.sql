@@ -19,10 +19,7 @@ create or replace function queen.kv_apply_v1(p_ops jsonb, p_values text[], p_now
                                              p_in_transaction boolean)
 returns text[]
 language plpgsql
-set enable_seqscan = off
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_budget constant bigint := 4 * 1024 * 1024;

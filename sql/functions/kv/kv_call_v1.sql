@@ -8,6 +8,8 @@
 create or replace function queen.kv_call_v1(p_ops jsonb, p_values text[])
 returns table (index int, result text)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -11,12 +11,7 @@
 create or replace function queen.kv_put_many_v1(p_ops jsonb, p_values text[], p_now timestamptz, p_prefix text)
 returns text[]
 language plpgsql
-set enable_seqscan = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_before constant bigint := nextval('queen.kv_version_seq');

@@ -7,7 +7,7 @@
 create or replace function queen.kv_sweep_v1(p_limit int)
 returns int
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_rows int;

@@ -8,9 +8,6 @@
 create or replace function queen.lock_apply_v1(p_op jsonb)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     c_plain_ns constant text := 'queen-locks';

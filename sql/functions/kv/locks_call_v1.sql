@@ -7,10 +7,9 @@
 create or replace function queen.locks_call_v1(p_ops jsonb)
 returns text
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_results text[] := '{}';

@@ -6,9 +6,7 @@
 create or replace function queen.job_letters_at_v1(p_group text, p_partition_id uuid, p_from bigint, p_upto bigint)
 returns table (id uuid, "offset" bigint, failed_at timestamptz)
 language plpgsql stable strict
-set enable_seqscan = off
 set enable_sort = off
-set jit = off
 as $$
 begin
     return query

@@ -6,10 +6,7 @@ create or replace function queen.group_room_v1(p_queue queen.queues, p_group tex
                                                out reason text, out ends_at timestamptz, out limited_until timestamptz,
                                                out places int, out messages int)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_usage queen.group_usage;

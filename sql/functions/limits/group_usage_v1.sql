@@ -5,9 +5,6 @@
 create or replace function queen.group_usage_v1(p_queue_id uuid, p_group text)
 returns queen.group_usage
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 begin
     return coalesce((select u from queen.group_usage u

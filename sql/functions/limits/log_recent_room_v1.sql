@@ -6,11 +6,8 @@
 create or replace function queen.log_recent_room_v1(p_since timestamptz)
 returns table (queue text, consumer_group text)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
     select q.name, null from queen.queues q where q.reopened_at >= p_since
     union all

@@ -21,14 +21,9 @@ create or replace function queen.job_figures_v1(p_partition_id uuid, p_group_ids
                                                 out next_at timestamptz, out active_at timestamptz)
 language plpgsql stable
 set work_mem = '32MB'
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -10,11 +10,8 @@
 -- Locks:      none
 create or replace function queen.job_outcomes_v1(p_group queen.log_groups, p_partition_id uuid, out failed bigint, out completed bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_least constant int := 20;

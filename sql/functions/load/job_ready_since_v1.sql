@@ -8,11 +8,8 @@
 create or replace function queen.job_ready_since_v1(p_queue_id uuid, p_group text)
 returns timestamptz
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

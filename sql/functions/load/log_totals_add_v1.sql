@@ -7,13 +7,8 @@ create or replace function queen.log_totals_add_v1(p_before queen.log_catalog[],
                                                    p_activity queen.log_totals[])
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 begin
     with changes as materialized (

@@ -5,7 +5,6 @@
 create or replace function queen.queue_idle_oldest_v1(p_queue_id uuid)
 returns timestamptz
 language plpgsql stable
-set enable_seqscan = off
 set enable_sort = off
 as $$
 begin

@@ -8,10 +8,7 @@ create or replace function queen.queue_load_v1(p_queue_ids uuid[])
 returns table (queue_id uuid, partitions bigint, total bigint, pending bigint, processing bigint,
                completed bigint, dead bigint, consumed bigint, pushed bigint, open bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 begin

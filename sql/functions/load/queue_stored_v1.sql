@@ -5,9 +5,7 @@
 -- Locks:      none
 create or replace function queen.queue_stored_v1(p_queue_id uuid, out partitions bigint, out messages bigint)
 language plpgsql stable
-set enable_seqscan = on
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = on set plan_cache_mode = force_custom_plan
 as $$
 begin
     if exists (select from queen.log_listed_v1(p_queue_id, 0) offset 10000) then

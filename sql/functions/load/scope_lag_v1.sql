@@ -4,9 +4,7 @@
 create or replace function queen.scope_lag_v1()
 returns jsonb
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select jsonb_object_agg(t.measure, t.summary)
     from (select m.measure, jsonb_build_object(

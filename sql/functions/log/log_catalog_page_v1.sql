@@ -7,9 +7,8 @@
 create or replace function queen.log_catalog_page_v1(p_queue_id uuid, p_from text, p_limit bigint, p_offset bigint default 0)
 returns table (id uuid, name text)
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
 as $$
 begin
     return query

@@ -6,9 +6,7 @@
 create or replace function queen.log_cleared_upto_v1(p_partition_id uuid)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
     return (select nullif(queen.log_cursor_start_v1(row(p.*), 'infinity', q.cleared_before), p.log_start - 1)

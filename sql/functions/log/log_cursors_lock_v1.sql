@@ -6,9 +6,7 @@
 create or replace function queen.log_cursors_lock_v1(p_partition_ids uuid[], p_groups text[])
 returns setof queen.log_consumers
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     return query

@@ -13,9 +13,7 @@
 create or replace function queen.log_offset_at_v1(p_partition_id uuid, p_at timestamptz, p_epoch bigint default null)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_last bigint;

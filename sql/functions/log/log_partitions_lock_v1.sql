@@ -7,9 +7,7 @@
 create or replace function queen.log_partitions_lock_v1(p_ids uuid[], p_wait boolean)
 returns uuid[]
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     if p_wait then

@@ -9,10 +9,8 @@
 create or replace function queen.log_segments_between_v1(p_partition_id uuid, p_from bigint[], p_to bigint[])
 returns table (base_offset bigint, blob bytea)
 language plpgsql stable
-set enable_seqscan = off
-set enable_hashjoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 begin

@@ -14,10 +14,8 @@ create or replace function queen.log_txn_find_v1(p_partition_id uuid, p_hashes b
                                                  p_to bigint, p_since timestamptz)
 returns table (hash bytea, found bigint)
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = on
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

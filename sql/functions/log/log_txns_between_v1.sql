@@ -6,9 +6,6 @@
 create or replace function queen.log_txns_between_v1(p_partition_id uuid, p_from bigint, p_to bigint)
 returns table (place bigint, hash bytea)
 language plpgsql stable
-set enable_seqscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -9,11 +9,6 @@
 create or replace function queen.dlq_copies_add_v1(p_copies queen.dlq_copies[])
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set jit = off
 as $$
 declare
     v_served uuid[];

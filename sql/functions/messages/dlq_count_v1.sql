@@ -9,11 +9,8 @@ create or replace function queen.dlq_count_v1(p_queue text, p_group text, p_part
                                               p_from timestamptz, p_to timestamptz, p_reason text, p_cause text default '')
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     v_queues uuid[];

@@ -6,9 +6,6 @@
 create or replace function queen.dlq_group_awaits_v1(p_partition_id uuid, p_group text, p_offset bigint)
 returns boolean
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
     select exists (
         select from queen.log_partition_v1(p_partition_id) as p

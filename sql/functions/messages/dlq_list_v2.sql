@@ -14,11 +14,8 @@ returns table (id uuid, transaction_id bytea, partition_id uuid, queue text, par
                consumer_group text, error text, retry_count int, payload bytea, message_id uuid,
                created_at timestamptz, failed_at timestamptz)
 language plpgsql stable
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     c_limit constant bigint := greatest(p_limit, 0);

@@ -18,9 +18,8 @@ create or replace function queen.dlq_move_v2(p_id uuid, p_queue text, p_partitio
                                              p_suspect_offsets bigint[], p_message_id uuid,
                                              out result text, out off bigint, out letter_id uuid, out message_id uuid)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_target constant uuid := (select p.id from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p

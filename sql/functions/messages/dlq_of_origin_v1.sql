@@ -7,7 +7,6 @@
 create or replace function queen.dlq_of_origin_v1(p_partition_id uuid, p_origin bigint)
 returns uuid[]
 language sql stable
-set enable_seqscan = off
 as $$
     select array_agg(d.id)
     from (select p_origin as "offset"

@@ -6,7 +6,6 @@
 create or replace function queen.dlq_origin_v1(p_partition_id uuid, p_offset bigint)
 returns bigint
 language sql stable
-set enable_seqscan = off
 as $$
     select coalesce((select c.origin from queen.dlq_copies c
                      where c.partition_id = p_partition_id and c."offset" = p_offset), p_offset);

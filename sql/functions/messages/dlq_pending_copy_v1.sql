@@ -8,9 +8,7 @@
 create or replace function queen.dlq_pending_copy_v1(p_partition_id uuid, p_group text, p_offset bigint)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_origin constant bigint := queen.dlq_origin_v1(p_partition_id, p_offset);

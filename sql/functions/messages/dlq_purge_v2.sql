@@ -10,11 +10,8 @@ create or replace function queen.dlq_purge_v2(p_queue text, p_group text, p_part
                                               p_cause text default '')
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     v_deleted bigint;

@@ -8,7 +8,7 @@ create or replace function queen.dlq_read_v2(p_id uuid, p_partition_id uuid, p_t
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea,
                queue text, partition text, consumer_group text)
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 #variable_conflict use_column
 declare
@@ -26,10 +26,11 @@ begin
     perform queen.await_standby_v1(); -- the answer tells a repeated replay that the first one succeeded
     return query
     select r.id, null::uuid, r.transaction_id, ''::bytea, n.queue, n.partition, r.consumer_group
-    from queen.dlq_receipts r
+    from (select * from queen.dlq_receipts x where x.id = p_id
+          union all
+          select * from queen.dlq_receipts x
+          where x.partition_id = queen.job_partition_v1(p_partition_id) and md5(x.transaction_id) = md5(p_txn) and x.transaction_id = p_txn) as r
     cross join lateral queen.partition_names_v1(r.partition_id) as n
-    where r.id = p_id
-       or r.partition_id = queen.job_partition_v1(p_partition_id) and md5(r.transaction_id) = md5(p_txn) and r.transaction_id = p_txn
     order by r.id desc limit 1;
 end
 $$;

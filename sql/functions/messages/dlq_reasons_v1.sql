@@ -12,11 +12,8 @@ create or replace function queen.dlq_reasons_v1(p_queue text, p_group text, p_pa
                                                 p_cause text default '', p_by_cause boolean default false)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 begin
     return (

@@ -22,11 +22,8 @@ create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, 
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
                partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea)
 language plpgsql
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 #variable_conflict use_column
 declare

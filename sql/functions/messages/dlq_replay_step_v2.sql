@@ -11,9 +11,8 @@ create or replace function queen.dlq_replay_step_v2(p_ids uuid[], p_message_ids 
                                                     p_counts int[], p_hashes bytea[], p_blobs bytea[])
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_partitions bigint;

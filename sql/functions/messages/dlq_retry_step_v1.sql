@@ -10,13 +10,8 @@ create or replace function queen.dlq_retry_step_v1(p_ids uuid[], p_message_ids u
                                                    p_counts int[], p_hashes bytea[], p_blobs bytea[])
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_ids uuid[];

@@ -8,7 +8,7 @@
 create or replace function queen.dlq_retry_target_v1(p_id uuid)
 returns table (queue text, group_id bigint, partition text, origin text)
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_letter record;

@@ -23,9 +23,8 @@ create or replace function queen.message_dead_letter_v3(p_id uuid, p_partition_i
                                                         p_error text, p_group text, p_end_lease boolean, p_ids text default '',
                                                         out refusal text, out redelivered bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_named constant boolean := p_group <> '__QUEUE_MODE__';

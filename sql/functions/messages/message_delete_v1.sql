@@ -7,7 +7,7 @@
 create or replace function queen.message_delete_v1(p_partition_id uuid, p_txn bytea)
 returns bigint
 language sql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.await_standby_v1();
     select queen.dlq_delete_v1(array(

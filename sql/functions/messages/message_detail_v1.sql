@@ -15,9 +15,7 @@ returns table (partition text, queue text, namespace text, task text, priority i
                total_groups int, lease_expires_at timestamptz, queue_mode boolean, error text, retry_count int,
                config text, consumer_groups text, last_errors text, facts text)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,

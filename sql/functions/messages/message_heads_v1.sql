@@ -10,9 +10,7 @@
 create or replace function queen.message_heads_v1(p_partition_id uuid, p_group text, p_above bigint, p_limit int)
 returns table (base_offset bigint, blob bytea, first bigint)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with cursors as (
         select c.committed + 1 as first from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p) as c

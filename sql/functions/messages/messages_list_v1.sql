@@ -17,10 +17,8 @@ returns table (partition_id uuid, partition text, queue text, namespace text, ta
                base_offset bigint, "offset" bigint, created_at timestamptz, status text, consumed_by int, total_groups int,
                lease_expires_at timestamptz, blob bytea, facts text)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 set enable_sort = off
-set jit = off
 as $$
 #variable_conflict use_column
 declare

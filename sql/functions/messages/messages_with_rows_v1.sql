@@ -7,11 +7,8 @@
 create or replace function queen.messages_with_rows_v1(p_partition_id uuid, p_status text, p_low bigint, p_high bigint, p_limit bigint)
 returns bigint[]
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_state constant text := case p_status when 'processing' then 'running' when 'pending' then 'ready' else p_status end;

@@ -11,7 +11,7 @@ create or replace function queen.traces_by_name_v1(p_name text, p_limit int, p_o
 returns table (total bigint, id uuid, event_type text, data text, consumer_group text, worker_id text,
                created_at timestamptz, names text, transaction_id bytea, partition_id uuid, queue text, partition text)
 language sql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with visible as not materialized (
         select m.*, queen.name_plain_v1(p.queue) as queue, queen.partition_label_v1(p.partition) as partition,

@@ -11,7 +11,8 @@
 create or replace function queen.outbox_delay_v1(p_counts int[], p_hashes bytea[], p_blobs bytea[], p_ids bigint[])
 returns bigint
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v record;

@@ -15,6 +15,8 @@ returns table (ordinal int, status int, partition_id uuid, base_offset bigint, c
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, wait_ms bigint)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_wait_ms constant bigint := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);

@@ -10,10 +10,6 @@
 create or replace function queen.outbox_first_id_v1()
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_last constant text[] := nullif(current_setting('queen.outbox_seen', true), '');

@@ -8,7 +8,7 @@ create or replace function queen.outbox_read_v1(p_delayed boolean default false)
 returns table (id bigint, message_id uuid, queue text, partition text, transaction_id text, payload text,
                dedups boolean, spread int, delayed boolean)
 language plpgsql stable
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_first constant bigint := queen.outbox_first_id_v1();

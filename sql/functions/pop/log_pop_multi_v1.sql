@@ -42,13 +42,8 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_one_job boolean default false, p_retry_widths int[] default null)
 returns setof queen.pop_result
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -19,13 +19,8 @@ create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text
                                                   p_after timestamptz[] default null, p_jobs boolean default false)
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

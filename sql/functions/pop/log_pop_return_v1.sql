@@ -8,8 +8,7 @@
 create or replace function queen.log_pop_return_v1(p_partition_ids uuid[], p_group text, p_worker text)
 returns bigint
 language sql
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with jobs as materialized (
         select queen.job_lease_end_v1(p_worker, 'returned') as rows

@@ -7,8 +7,7 @@
 create or replace function queen.log_recent_writes_v1(p_since timestamptz)
 returns table (queue text, is_new boolean)
 language sql stable
-set enable_seqscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select q.name, q.created_at >= p_since and not queen.claim_is_restricted_v1(row(q.*), q.paused_groups[1])
     from (select distinct p.queue_id from queen.log_partitions p

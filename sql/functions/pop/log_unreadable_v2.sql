@@ -13,9 +13,7 @@ create or replace function queen.log_unreadable_v2(p_partition_id uuid, p_group 
                                                    p_from bigint[], p_to bigint[], p_whole boolean, p_error text,
                                                    out released boolean, out filed bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_row queen.log_consumers;

@@ -9,10 +9,7 @@
 create or replace function queen.pop_expiries_v1(p_id uuid, p_group text, p_row bigint)
 returns bigint[]
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     p_id := queen.job_partition_v1(p_id);

@@ -11,10 +11,7 @@
 create or replace function queen.link_sources_v1(p_partition_ids uuid[], p_queues text[], p_partitions text[], p_offsets bigint[])
 returns table (base_offset bigint, blob bytea)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_ids uuid[];

@@ -29,13 +29,8 @@ create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_count
                                                  p_unknown_at timestamptz[] default null, p_tell int default 0)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, told bytea)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -23,15 +23,10 @@ returns table (ordinal int, base_offset bigint, created_at timestamptz, queue te
                partition text, batch_end bigint, lease_seconds int, attempt int, start_idx int, take int,
                blob bytea, more boolean, retry_after_ms int, told bytea)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_sort = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 set lock_timeout = '100ms'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
+set enable_sort = off
 as $$
 #variable_conflict use_column
 declare

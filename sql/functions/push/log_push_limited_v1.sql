@@ -14,6 +14,7 @@ create or replace function queen.log_push_limited_v1(
     p_limit_queues text[], p_limit_counts int[], p_limit_requests int[], p_limit_acked_by int[])
 returns setof queen.push_result
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

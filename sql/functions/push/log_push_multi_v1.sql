@@ -45,13 +45,8 @@ create or replace function queen.log_push_multi_v1(p_queues text[], p_partitions
                                                    p_tell int default 0, p_unlimited boolean default false)
 returns setof queen.push_result
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -15,13 +15,6 @@ create or replace function queen.log_push_search_v1(p_partition_id uuid, p_hashe
                                                     out accepted boolean, out told bytea, out unknown_at timestamptz,
                                                     out behind boolean, out dup_index int[], out dup_offset bigint[])
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -11,8 +11,6 @@ create or replace function queen.log_store_pieces_v1(p_partition_id uuid, p_base
                                                      p_request_id uuid, p_hashes bytea, p_blob bytea, p_epoch bigint default 0)
 returns boolean
 language plpgsql
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_frames bigint;

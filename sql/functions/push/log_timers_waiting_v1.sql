@@ -8,10 +8,7 @@
 create or replace function queen.log_timers_waiting_v1(p_queue text, p_partition text, p_hashes bytea)
 returns table (item int, timer_key text, message_id uuid, created_at timestamptz)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 begin

@@ -15,10 +15,7 @@ create or replace function queen.log_txn_read_v1(p_partition_id uuid, p_from big
                                                  p_upto_at timestamptz, p_max int,
                                                  out above boolean, out hashes bytea, out at timestamptz)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_since timestamptz;

@@ -7,8 +7,6 @@
 create or replace function queen.log_txn_row_v1(p_partition_id uuid, p_end bigint, p_at timestamptz)
 returns boolean
 language plpgsql stable
-set enable_seqscan = off
-set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_row record;

@@ -12,8 +12,6 @@
 create or replace function queen.log_txn_since_v1(p_partition_id uuid, p_from bigint, p_to bigint, p_at timestamptz)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_low bigint := p_from;         -- everything below is older

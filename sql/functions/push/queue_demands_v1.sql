@@ -11,10 +11,6 @@ create or replace function queen.queue_demands_v1(p_queues text[], p_counts int[
                                                   p_acked_by int[])
 returns table (request int, queue_id uuid, queue text, max_size bigint, pushed bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 begin

@@ -10,8 +10,7 @@ create or replace function queen.queue_room_look_v1(p_queues text[], p_counts in
                                                     p_acked_by int[])
 returns table (request int, refused boolean, queue text, max_size bigint, pending bigint, pushed bigint)
 language plpgsql
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 begin

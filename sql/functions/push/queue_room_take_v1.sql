@@ -10,10 +10,6 @@ create or replace function queen.queue_room_take_v1(p_queues text[], p_counts in
                                                     p_acked_by int[])
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_ids uuid[];

@@ -9,8 +9,6 @@
 create or replace function queen.queue_size_v1(p_queue_id uuid, p_enough bigint)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
     c_many constant int := 1000;

@@ -20,7 +20,6 @@ create or replace function queen.queues_apply_v1(
     p_matched_at timestamptz[], p_override boolean, p_dry_run boolean)
 returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
 language plpgsql
-set jit = off
 as $$
 declare
     v_existing text[];

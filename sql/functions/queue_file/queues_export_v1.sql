@@ -8,7 +8,6 @@
 create or replace function queen.queues_export_v1(p_queues text[])
 returns table (queue_name text, options json, schedule queen.schedules)
 language plpgsql stable
-set jit = off
 as $$
 declare
     c_max_rows constant int := 20000;

@@ -9,10 +9,6 @@
 create or replace function queen.log_hash_gap_v1(p_partition_id uuid, p_from bigint, p_to bigint, p_cursor bigint)
 returns jsonb
 language plpgsql stable strict
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     if p_from > p_to or not exists (select from queen.log_old_segments_v1(p_partition_id, p_from, p_to) as s

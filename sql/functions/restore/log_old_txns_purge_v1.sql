@@ -8,9 +8,7 @@
 create or replace function queen.log_old_txns_purge_v1(p_max_rows int, p_keep_s int)
 returns bigint
 language sql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with due as materialized (
         select o.ctid as place,

@@ -7,10 +7,7 @@
 create or replace function queen.log_restore_read_v1(p_gaps jsonb)
 returns table (partition_id uuid, base_offset bigint, frames int, blob bytea, more boolean)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     v_gap record;

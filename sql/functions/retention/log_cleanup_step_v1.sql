@@ -11,9 +11,6 @@
 create or replace function queen.log_cleanup_step_v1(p_queue_id uuid)
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 set lock_timeout = '1s'
 as $$
 declare

@@ -12,12 +12,6 @@
 create or replace function queen.log_clear_v1(p_partition_ids uuid[], p_all boolean, p_step int,
                                               out cleared bigint, out unfinished uuid[])
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_uptos constant bigint[] := array(

@@ -7,11 +7,8 @@
 create or replace function queen.log_deleted_attached_v1(p_partition_ids uuid[], p_max_rows int)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_letters bigint;

@@ -7,9 +7,8 @@
 create or replace function queen.log_deleted_queue_v1(p_queue_id uuid)
 returns uuid[]
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_step constant int := 250;

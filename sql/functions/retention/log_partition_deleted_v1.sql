@@ -5,7 +5,7 @@
 create or replace function queen.log_partition_deleted_v1()
 returns trigger
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
     if exists (select from deleted d, queen.log_catalog_v1(d.id)) then

@@ -7,7 +7,7 @@
 create or replace function queen.log_partitions_drop_v1(p_ids uuid[])
 returns queen.log_catalog[]
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_rows queen.log_catalog[];

@@ -9,10 +9,6 @@
 create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p_end bigint)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
 as $$
 declare
     v_ids uuid[];

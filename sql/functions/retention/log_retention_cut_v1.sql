@@ -15,9 +15,8 @@ create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_bef
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_end bigint;

@@ -11,8 +11,7 @@
 create or replace function queen.log_txns_purge_v1(p_max_partitions int, p_max_rows int)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_total bigint := 0;

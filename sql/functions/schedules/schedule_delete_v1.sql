@@ -7,7 +7,7 @@
 create or replace function queen.schedule_delete_v1(p_queue text, p_key text, p_if_match text default '', p_if_none_match text default '')
 returns boolean
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_updated_at timestamptz;

@@ -7,7 +7,7 @@
 create or replace function queen.schedule_hold_v1(p_queue text, p_key text, p_updated_at timestamptz)
 returns setof text
 language sql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select s.queue from queen.schedules s
     where s.queue = p_queue and s.key = p_key and s.updated_at = p_updated_at

@@ -10,7 +10,7 @@
 create or replace function queen.schedule_pause_v1(p_queue text, p_key text, p_updated_at timestamptz, p_next_at timestamptz)
 returns setof queen.schedules
 language sql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     update queen.schedules s
     set paused = p_next_at is null, retry_at = case when p_next_at is null then timestamptz 'infinity' end,

@@ -18,7 +18,7 @@ create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cro
                                                  p_cron_syntax int default 1, p_skips_overlap boolean default null)
 returns setof queen.schedules
 language plpgsql
-set enable_seqscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_old queen.schedules;

@@ -11,12 +11,9 @@ create or replace function queen.schedules_defer_v1(p_queues text[], p_keys text
                                                     p_lack_key boolean[], p_refused boolean[])
 returns void
 language sql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set jit = off
 as $$
     with failed as (
         select * from queen.schedules_take_v1(p_queues, p_keys, p_versions)

@@ -13,10 +13,7 @@ create or replace function queen.schedules_due_v1(p_limit int, p_from timestampt
 returns table (queue text, key text, version bigint, cron text, timezone text, every_seconds int, next_at timestamptz,
                read_at timestamptz, payload bytea, needs_key boolean)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

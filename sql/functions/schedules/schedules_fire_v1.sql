@@ -16,13 +16,9 @@ create or replace function queen.schedules_fire_v1(p_counts int[], p_hashes byte
                                                    p_nexts timestamptz[], p_payloads bytea[])
 returns table (queue text, partition text, fired bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 set lock_timeout = '1s'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -9,10 +9,7 @@
 create or replace function queen.schedules_next_v1(p_from timestamptz, p_ahead_ms int, p_has_key boolean, p_cron_syntax int default 1,
                                                    out first_at timestamptz, out wait_us bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

@@ -10,10 +10,8 @@
 create or replace function queen.schedules_page_v1(p_queue text, p_after_queue text, p_after_key text, p_limit int)
 returns setof queen.schedules
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off
 set enable_sort = off
-set jit = off
 as $$
 declare
     c_prefix constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1());

@@ -6,10 +6,7 @@
 create or replace function queen.schedules_summary_v1(p_queue text)
 returns json
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
-set jit = off
 as $$
     select json_build_object(
         'count', count(*), 'capped', count(*) = 1000, 'paused', count(*) filter (where s.paused),

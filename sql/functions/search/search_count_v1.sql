@@ -11,12 +11,9 @@ create or replace function queen.search_count_v1(p_queue text, p_partition text,
                                                  out started timestamptz, out messages bigint, out queue_id uuid,
                                                  out partition text)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_halving_rows constant int := 10; -- what it costs to find a time in a partition

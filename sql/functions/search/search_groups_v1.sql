@@ -9,11 +9,8 @@
 create or replace function queen.search_groups_v1(p_partition_id uuid, p_offset bigint, p_created_at timestamptz, p_limit int,
                                                   out groups text, out more boolean)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

@@ -21,12 +21,9 @@ create or replace function queen.search_step_v1(p_queue text, p_partition text, 
 returns table (round int, queue_id uuid, partition text, below bigint, passed bigint, base_offset bigint, queue text,
                partition_id uuid, created_at timestamptz, in_log boolean, blob bytea, message_id uuid, transaction_id bytea)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_recent constant timestamptz := p_started - interval '1 hour';

@@ -12,9 +12,7 @@
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

@@ -8,9 +8,6 @@
 create or replace function queen.backlog_history_v1(p_queue_ids uuid[], p_since timestamptz)
 returns table (minute timestamptz, pending numeric, processing numeric)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
     with latest as (
         select coalesce(sum(u.pending), 0) as pending, coalesce(sum(u.processing), 0) as processing

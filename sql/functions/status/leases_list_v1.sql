@@ -6,9 +6,7 @@
 create or replace function queen.leases_list_v1(p_queue text, p_limit int, p_offset int)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue);

@@ -14,9 +14,7 @@ create or replace function queen.metrics_backlog_v1(p_series int, p_probes int)
 returns jsonb
 language sql stable
 set work_mem = '32MB'
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with cursors as (
         select p.queue_id, p.id, c.consumer_group, p.last_created_at, p.last_offset, coalesce(j.head, w.wanted) as wanted,

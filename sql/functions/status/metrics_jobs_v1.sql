@@ -8,7 +8,6 @@
 create or replace function queen.metrics_jobs_v1(p_groups int)
 returns jsonb
 language sql stable
-set jit = off
 as $$
     with measured as materialized (
         select q.id, g.consumer_group, c.ready, o.failed, to_jsonb(c) as states, to_jsonb(o) as outcomes,

@@ -11,7 +11,6 @@
 create or replace function queen.metrics_prometheus_v1()
 returns text
 language sql stable
-set jit = off
 as $$
     with families (family, type, help) as (values
         ('queen_cluster_push_requests_total', 'counter', 'Push requests to all hosts.'),

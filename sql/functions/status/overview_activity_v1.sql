@@ -10,8 +10,7 @@
 create or replace function queen.overview_activity_v1(p_minutes int, p_queue text default '')
 returns text
 language plpgsql stable
-set plan_cache_mode = force_custom_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 declare
     c_queues constant uuid[] := case when p_queue = '' then array(select queen.scope_queue_ids_v1())

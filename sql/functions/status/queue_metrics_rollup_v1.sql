@@ -16,7 +16,6 @@
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
 set enable_bitmapscan = off
-set jit = off -- compiling costs more than it saves
 as $$
 #variable_conflict use_column
 declare

@@ -9,9 +9,7 @@
 create or replace function queen.status_queue_v1(p_queue text, p_limit int, p_offset int)
 returns text
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.json_extend_v1(json_build_object(
         'queue', json_build_object(

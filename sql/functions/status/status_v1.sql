@@ -14,9 +14,7 @@
 create or replace function queen.status_v1(p_from text, p_to text, p_queue text, p_namespace text, p_task text)
 returns text
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with w as materialized (
         select x.*, p_queue <> '' or p_namespace <> '' or p_task <> '' as filtered

@@ -6,7 +6,7 @@
 create or replace function queen.sequences_behind_v1()
 returns table (sequence regclass, reached bigint, needed bigint)
 language plpgsql stable
-set jit = off
+set jit = off -- queenctl doctor calls it in a session with the server's settings
 as $$
 begin
     if exists (select from queen.system_state s where s.key = 'sequences_checked' and s.value = queen.database_identity_v1())

@@ -10,7 +10,6 @@
 create or replace function queen.storage_reusable_v1()
 returns bigint
 language plpgsql
-set jit = off
 as $$
 declare
     v_function text;

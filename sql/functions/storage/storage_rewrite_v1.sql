@@ -15,7 +15,6 @@ security definer
 set search_path = pg_catalog, pg_temp
 set lock_timeout = '100ms'
 set enable_sort = off
-set jit = off
 as $$
 declare
     c_most constant bigint := least(p_max_bytes, 64 << 20);

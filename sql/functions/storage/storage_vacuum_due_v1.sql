@@ -9,7 +9,6 @@
 create or replace function queen.storage_vacuum_due_v1(p_tables text[])
 returns int
 language sql
-set jit = off
 as $$
     select t.position::int
     from unnest(p_tables) with ordinality as t (name, position)

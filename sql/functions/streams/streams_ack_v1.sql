@@ -14,9 +14,6 @@ create or replace function queen.streams_ack_v1(p_partition_id uuid, p_group tex
                                                 p_count int, p_release boolean,
                                                 out error text, out count int, out released boolean)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     c_gone constant text := 'invalid or expired lease';

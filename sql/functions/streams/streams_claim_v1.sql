@@ -10,9 +10,7 @@ create or replace function queen.streams_claim_v1(p_query_id uuid, p_group text,
                                                   p_seconds int)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_asked record;

@@ -35,9 +35,7 @@ returns table (ordinal int, status int, base_offset bigint, partition_id uuid, d
                dup_offset bigint[], created_at timestamptz, accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, error text, queue_name text, ack_count int, lease_released boolean)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 #variable_conflict use_column
 declare

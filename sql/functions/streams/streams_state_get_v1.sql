@@ -16,9 +16,7 @@ create or replace function queen.streams_state_get_v1(p_query_id uuid, p_partiti
                                                       p_max_rows int, p_max_bytes bigint)
 returns table (key text, value text, updated_at timestamptz)
 language plpgsql stable
-set enable_seqscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

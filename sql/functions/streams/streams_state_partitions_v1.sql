@@ -9,7 +9,6 @@ create or replace function queen.streams_state_partitions_v1(p_query_id uuid, p_
                                                              p_limit int)
 returns text
 language sql stable
-set jit = off
 as $$
     select format('{"success":true,"partitions":[%s],"next":%s}',
                   string_agg(format('{"partition_id":"%s","partition":%s}', x.id, to_json(x.name)), ',' order by x.n)

@@ -4,9 +4,7 @@
 create or replace function queen.scope_owns_v1(p_partition_id uuid)
 returns boolean
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     p_partition_id := queen.job_partition_v1(p_partition_id);

@@ -17,6 +17,8 @@ returns table (ordinal int, status int, partition_id uuid, base_offset bigint, c
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, timer_status text, txn bytea)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

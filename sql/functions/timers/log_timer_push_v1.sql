@@ -12,7 +12,6 @@ create or replace function queen.log_timer_push_v1(p_queue text, p_key text, p_p
                                                    p_txn bytea, p_message_id uuid, p_hash bytea, p_blob bytea)
 returns uuid
 language plpgsql
-set enable_seqscan = off
 as $$
 declare
     c_digest constant bytea := queen.push_digest_v1(p_partition, convert_from(p_txn, 'UTF8'));

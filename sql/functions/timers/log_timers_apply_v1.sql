@@ -24,6 +24,8 @@ create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text
                                                      p_retries boolean default true)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

@@ -8,8 +8,7 @@
 create or replace function queen.log_timers_count_v1(p_queue text, p_prefix text)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_key text;

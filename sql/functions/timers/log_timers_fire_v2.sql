@@ -23,10 +23,7 @@ create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestam
                                                     p_queue text default null)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

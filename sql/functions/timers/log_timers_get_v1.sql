@@ -8,9 +8,7 @@ create or replace function queen.log_timers_get_v1(p_queue text, p_key text)
 returns table (timer_key text, partition text, deliver_at timestamptz, txn bytea, message_id uuid,
                attempts int, last_error text, created_at timestamptz, updated_at timestamptz, blob bytea, frame int)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
     return query

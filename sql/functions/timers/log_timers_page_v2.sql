@@ -10,9 +10,7 @@ create or replace function queen.log_timers_page_v2(p_queue text, p_after text, 
 returns table (timer_key text, partition text, deliver_at timestamptz, txn bytea, message_id uuid,
                attempts int, last_error text, created_at timestamptz, updated_at timestamptz, blob bytea, frame int)
 language sql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select t.timer_key, t.partition, t.deliver_at, t.txn, t.message_id, t.attempts, t.last_error,
            t.created_at, t.updated_at,

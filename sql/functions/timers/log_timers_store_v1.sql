@@ -9,10 +9,6 @@ create or replace function queen.log_timers_store_v1(p_queues text[], p_partitio
                                                      p_hashes bytea[], p_blobs bytea[])
 returns table (queue text, partition text, fired bigint)
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 declare

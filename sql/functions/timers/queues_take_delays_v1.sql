@@ -6,7 +6,6 @@
 create or replace function queen.queues_take_delays_v1(p_queues text[])
 returns void
 language plpgsql
-set enable_seqscan = off
 as $$
 declare
     c_new constant text[] := array(select distinct u.name from unnest(p_queues) as u (name)

@@ -7,10 +7,6 @@
 create or replace function queen.retry_timer_change_v1(p_queue text, p_key text, p_at timestamptz, p_hash bytea, p_blob bytea)
 returns text
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_job queen.log_jobs;

@@ -11,11 +11,8 @@
 create or replace function queen.timers_list_v1(p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int)
 returns text
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 set enable_sort = off
-set plan_cache_mode = force_custom_plan
-set jit = off
 as $$
 declare
     c_prefix constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1());

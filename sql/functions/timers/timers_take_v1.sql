@@ -6,8 +6,7 @@
 create or replace function queen.timers_take_v1(p_queue text, p_from timestamptz, p_upto timestamptz, p_limit int)
 returns table (place tid, rank bigint, size bigint)
 language plpgsql
-set enable_sort = off
-set enable_incremental_sort = off
+set enable_sort = off set enable_incremental_sort = off
 as $$
 #variable_conflict use_column
 begin

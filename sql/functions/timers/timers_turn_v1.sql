@@ -7,8 +7,7 @@
 -- Locks:      none
 create or replace function queen.timers_turn_v1(inout p_below text, p_most int, p_from timestamptz, p_upto timestamptz, out queues text[])
 language plpgsql stable
-set enable_sort = off
-set enable_incremental_sort = off
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     c_oldest constant text := (select t.queue from queen.timers_due_v1(null, p_from, p_upto) as t limit 1);

@@ -22,13 +22,6 @@ create or replace function queen.log_transaction_acks_v2(p_leases text[], p_acks
                                                          p_restores boolean, p_only_acks boolean)
 returns jsonb
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_count constant int := cardinality(p_acks);

@@ -47,6 +47,8 @@ create or replace function queen.log_transaction_call_v2(
     p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare

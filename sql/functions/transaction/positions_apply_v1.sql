@@ -6,9 +6,6 @@
 create or replace function queen.positions_apply_v1(p_positions jsonb)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     v_now constant timestamptz := clock_timestamp();

@@ -8,9 +8,6 @@
 create or replace function queen.positions_prepare_v1(p_positions jsonb, p_queues text[], p_partitions text[])
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     v_registers boolean;

@@ -14,10 +14,6 @@
 create or replace function queen.transaction_lease_lost_v1(p_leases text[], p_pids uuid[], p_groups text[], p_positions int)
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

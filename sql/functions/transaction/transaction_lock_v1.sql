@@ -9,9 +9,6 @@ create or replace function queen.transaction_lock_v1(p_positions jsonb, p_ack_pi
                                                      p_leases text[], p_lease_pids uuid[])
 returns boolean
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 declare
     v_pids uuid[];

@@ -6,11 +6,8 @@
 create or replace function queen.why_holds_back_v1(p_partition_id uuid)
 returns table (group_id bigint, messages bigint)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 begin

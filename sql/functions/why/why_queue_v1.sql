@@ -22,11 +22,8 @@ create or replace function queen.why_queue_v1(p_queue text, p_group text, p_part
                                               p_metadata boolean default true)
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable
-set plan_cache_mode = force_custom_plan
 set work_mem = '32MB'
-set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 #variable_conflict use_column
 declare

@@ -11,11 +11,8 @@ returns table (head bigint, oldest timestamptz, failing boolean, attempts int, r
                batch_end bigint, last_error queen.nack_error, reason text, leased_until timestamptz, paused_until timestamptz,
                blob bytea, expiries_since_late_ack int)
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 #variable_conflict use_column
 begin

@@ -8,10 +8,7 @@
 create or replace function queen.log_cursors_drop_v1(p_queue_id uuid, p_group text, p_partition_ids uuid[], p_wait boolean,
                                                      out dropped uuid[], out held uuid[])
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     -- Each statement reads the group's id with the cursors, because the group may come back at any time.

@@ -7,10 +7,8 @@
 create or replace function queen.log_cursors_ensure_v1(p_partition_ids uuid[], p_groups text[], p_always boolean default false)
 returns void
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_missing record;
@@ -21,9 +19,9 @@ begin
         from unnest(p_partition_ids, p_groups) as u (id, name)
         left join lateral queen.log_cursor_v1(u.id, u.name) as c on true
         cross join lateral queen.log_catalog_v1(u.id) as k
-        join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name
+        cross join lateral queen.log_group_v1(k.queue_id, u.name) as g
         where (c.epoch >= g.id) is not true and (p_always or g.cursors_from is not null)
-        group by g.queue_id, g.consumer_group
+        group by g.id, g.queue_id, g.consumer_group
         order by g.id
     loop
         select * into v_group from queen.log_groups g

@@ -13,10 +13,6 @@ create or replace function queen.log_cursors_make_v1(p_group queen.log_groups, p
                                                      p_all boolean default false)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_held constant uuid[] := (queen.log_cursors_drop_v1(p_group.queue_id, p_group.consumer_group, p_partition_ids, false)).held;

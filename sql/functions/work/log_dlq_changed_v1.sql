@@ -5,8 +5,7 @@
 create or replace function queen.log_dlq_changed_v1()
 returns trigger
 language plpgsql
-set enable_seqscan = off
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
     perform queen.log_work_hold_v1();

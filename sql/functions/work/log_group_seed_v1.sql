@@ -12,10 +12,6 @@
 create or replace function queen.log_group_seed_v1(p_group_id bigint)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     c_latest constant int := 100;

@@ -8,10 +8,6 @@
 create or replace function queen.log_leased_v1(p_leases text[], p_partition_ids uuid[],
                                                out partition_ids uuid[], out groups text[])
 language plpgsql stable
-set enable_seqscan = off
-set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 begin
     if p_partition_ids is null then

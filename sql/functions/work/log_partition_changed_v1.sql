@@ -7,8 +7,7 @@
 create or replace function queen.log_partition_changed_v1()
 returns trigger
 language plpgsql
-set enable_seqscan = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     if (old.oldest_live_at, old.oldest_txn_at) is distinct from (new.oldest_live_at, new.oldest_txn_at) then

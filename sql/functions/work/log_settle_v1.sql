@@ -10,13 +10,6 @@
 create or replace function queen.log_settle_v1(p_partition_ids uuid[])
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
 as $$
 declare
     v_ids uuid[];

@@ -9,13 +9,8 @@
 create or replace function queen.log_sweep_v1(p_rows int, p_ms int)
 returns bigint
 language plpgsql
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_hashjoin = off
-set enable_mergejoin = off
-set enable_memoize = off
-set plan_cache_mode = force_generic_plan
-set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_until constant timestamptz := clock_timestamp() + p_ms * interval '1 millisecond';

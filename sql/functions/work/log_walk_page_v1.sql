@@ -6,10 +6,8 @@
 -- Locks:      none
 create or replace function queen.log_walk_page_v1(p_queue_id uuid, p_from uuid, p_step int, out ids uuid[], out next_id uuid)
 language plpgsql stable
-set enable_seqscan = off
-set enable_sort = off
-set enable_incremental_sort = off
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_sort = off set enable_incremental_sort = off
 as $$
 begin
     -- The row comparison leaves the primary key, which has the same order, no way to be chosen.
