@@ -1,11 +1,12 @@
--- functions/cursor: every path follows these rules, and none has its own copy.
+-- functions/cursor: every path follows these rules.
 begin;
 \ir helpers.psql
 select no_plan();
 
 -- A queue with one message for the group g.
 create function pg_temp.prepare(p_queue text) returns uuid language sql as $$
-    select pg_temp.configure(p_queue, jsonb_build_object('namespace', p_queue, 'dedupWindowSeconds', 0, 'maxDeliveries', 1));
+    select pg_temp.configure(p_queue, jsonb_build_object('namespace', p_queue, 'dedupWindowSeconds', 0, 'maxDeliveries', 1,
+                                                         'windowBuffer', case when p_queue like 'held-%' then 3600 else 0 end));
     select from queen.queues q, queen.log_group_register_v1(array[q.id], '{g}', '{all}', '{""}', array[p_queue like '%newest'])
     where q.name = p_queue;
     select pg_temp.push(p_queue, 'p', '{a}');
@@ -48,25 +49,35 @@ end $$;
 
 set local track_functions = 'all';
 select is(pg_temp.delivering('open-'), 'any auto pinned discover ready one batch serve newest ack push', 'every path delivers');
+
+-- Every column of a queue's cursor, without the values that differ from run to run. Offsets count from the batch's end.
+create function pg_temp.columns(p_queue text) returns jsonb language sql as $$
+    select jsonb_object_agg(e.key, case when e.key ~ '_at$' then to_jsonb(round(extract(epoch from (e.value #>> '{}')::timestamptz - clock_timestamp()) / 300))
+                                        else e.value end)
+    from queen.log_cursor_v1(pg_temp.pid(p_queue), 'g') as c, jsonb_each(jsonb_strip_nulls(to_jsonb(c))) as e
+    where e.key not in ('partition_id', 'epoch', 'generation', 'last_change', 'created_at') $$;
+create function pg_temp.last_change(p_queue text) returns bigint language sql as $$
+    select last_change from queen.log_cursor_v1(pg_temp.pid(p_queue), 'g') $$;
+select is(pg_temp.columns('open-' || n), pg_temp.columns('open-any'), n || ' leases as the general pop does')
+from unnest('{pinned,discover,one,batch,serve}'::text[]) as n;
+select ok(pg_temp.last_change('open-' || n) > 0 and pg_temp.pop('open-' || n, 'other') like 'wait %', n || ' numbers its change, and its lease keeps others out')
+from unnest('{any,pinned,discover,one,batch,serve,newest,ack,push}'::text[]) as n;
+
+select nextval('queen.log_cursor_changes') as leased \gset
 select is(pg_temp.ack('open-any', 'w', 'a:completed'), 'done released acked=1', 'an ack by hash');
 select ok((select released from queen.log_ack_completed_v1(array[pg_temp.pid('open-one')], '{g}', '{w}', pg_temp.hashes('{a}'), '{""}')), 'a fused ack');
 select ok((select m.ok from queen.log_ack_multi_v1(array[pg_temp.pid('open-serve')], '{g}', '{0}', '{w}', '{1}') as m), 'a positional ack');
 select is((select string_agg(funcname, ' ') from pg_stat_xact_user_functions where funcname ~ '^(claim_|cursor_|lease_[is]|log_pop_one)'),
           'log_pop_one_v1', 'PostgreSQL has inlined every rule');
 
--- A set list takes a rule's columns by position.
-select is(regexp_split_to_array(m[1], ',\s+'), rule.proargnames[rule.pronargs + 1 :], caller.proname || ' names the columns of ' || m[2])
-from pg_proc caller
-cross join lateral regexp_matches(caller.prosrc, 'set \(([^)]*)\)\s+= \(select \* from queen\.(cursor_\w+)', 'g') as m
-join pg_proc rule on rule.proname = m[2];
+select is(pg_temp.transaction_ack(array[pg_temp.pid('open-pinned')], '{null}', pg_temp.hash('a'), 'c') -> 0 ->> 'released', 'true', 'a transaction');
+select is(pg_temp.columns('open-' || n), pg_temp.columns('open-any'), 'the ack after ' || n || ' releases as the general ack does')
+from unnest('{one,serve,pinned}'::text[]) as n;
 
-create function pg_temp.having(p_pattern text) returns text language sql as $$
-    select string_agg(proname, ' ' order by proname) from pg_proc where pronamespace = 'queen'::regnamespace and prosrc ~ p_pattern $$;
-select is(pg_temp.having('lease_expires_at [<>]'), 'lease_is_live_v1 log_passed_purge_v1', 'one function judges a cursor''s lease');
-select is(pg_temp.having('lease_expires_at = '), 'log_passed_collect_v1 log_renew_acked_v1 log_renew_lease_v2', 'only a renewal writes a cursor''s lease by itself');
-select is(pg_temp.having('last_change = '), pg_temp.having('set \([^)]*released_at|released_at = |set committed = \w+, last_change'), 'whatever leases, releases or moves a cursor numbers the change');
-select is(pg_temp.having('\.window_buffer'), 'claim_hold_v1 claim_is_plain_v1', 'two functions know the window');
-select is(pg_temp.having('insert into queen.log_dlq'), 'dlq_insert_v1', 'one function stores dead letters');
+select queen.group_seek_v2('g', 'open-batch', 'p', true, null), queen.queue_clear_v2('open-discover', '', '', null) \gset
+select is(pg_temp.cursor('open-' || n), 'committed 0', 'a seek or clear ends the lease') from unnest('{batch,discover}'::text[]) as n;
+select cmp_ok(pg_temp.last_change('open-' || n), '>', :leased::bigint, 'whatever releases or moves a cursor numbers the change: ' || n)
+from unnest('{any,one,serve,pinned,batch,discover}'::text[]) as n;
 
 -- After an expiry, maxDeliveries serves a, b and c singly. Whatever moves the cursor without an ack ends that.
 create function pg_temp.isolate(p_queue text) returns void language plpgsql as $$
@@ -81,16 +92,9 @@ select is(pg_temp.pop('filed', 'w'), 'p:b,c', 'a dead letter by request ends sin
 select is((queen.queue_clear_v2('cleared', '', '', null)).cleared, 3::bigint, 'the queue is cleared');
 select ok((select expiries is null from queen.log_consumers where partition_id = pg_temp.pid('cleared')), 'a clear forgets expired leases');
 
--- A new delivery rule needs only the two claim_ functions: here, queues named shut-* are closed.
-do $$ begin
-    execute replace(replace(pg_get_functiondef('queen.claim_hold_v1'::regproc),
-        'when h.leased then ''leased''', 'when p_queue.name like ''shut-%'' then ''shut'' when h.leased then ''leased'''),
-        'else greatest(', 'else greatest(case when p_queue.name like ''shut-%'' then p_now + interval ''1 hour'' end, ');
-    execute replace(pg_get_functiondef('queen.claim_is_plain_v1'::regproc), 'select ', 'select p_queue.name not like ''shut-%'' and ');
-end $$;
-select is(pg_temp.delivering('shut-'), '', 'no path delivers from a closed queue');
-select is(pg_temp.pop('shut-any', 'w'), 'wait 3600000', 'a poll waits until the hold ends');
-select is((select entry::json ->> 'state' from queen.why_queue_v1('shut-any', '', '', 9, 0) offset 1), 'shut', 'why names the hold');
+select is(pg_temp.delivering('held-'), '', 'no path delivers what a rule holds back');
+select matches(pg_temp.pop('held-any', 'w'), '^wait 3\d{6}$', 'a poll waits until the hold ends');
+select is((select entry::json ->> 'state' from queen.why_queue_v1('held-any', '', '', 9, 0) offset 1), 'window_buffer', 'why names the hold');
 select is(pg_temp.delivering('other-'), 'any auto pinned discover ready one batch serve newest ack push', 'other queues still deliver');
 
 select * from finish();

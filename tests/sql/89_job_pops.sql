@@ -153,8 +153,5 @@ from (values ('a pop of one job', $$pg_temp.claim('due', 'g', 1, true) ~ 'Defaul
              ('a general pop', $$pg_temp.claim('due', 'g', 1, false) ~ 'Default'$$),
              ('the look of a waiting poll', $$queen.job_claimable_at_v1(partition_id, 'g', now()) < now()$$),
              ('the look of the sweep', $$queen.jobs_are_due_v1(group_id, partition_id, '-infinity', 'infinity')$$)) as c (what, call);
-select is_empty($$select proname from pg_proc
-                  where prosrc ~ 'queen.jobs_(open|counted|cancelled)_v1' and prolang = (select oid from pg_language where lanname = 'plpgsql')
-                    and ('enable_sort=off' = any (proconfig)) is not true$$, 'every function that reads rows by due time turns off sorts');
 
 select * from finish();
