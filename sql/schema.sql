@@ -96,7 +96,7 @@ create index log_partitions_queue_write on log_partitions (queue_id, last_write_
 create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at) execute function log_partition_changed_v1();
 create trigger log_partition_deleted after delete on log_partitions referencing old table as deleted for each statement execute function log_partition_deleted_v1();
 
--- A time in microseconds that no safeTime of partitions/changed exceeds (README.md, "Changed partitions").
+-- A time in microseconds that no safeTime of partitions/changed exceeds (functions/fetch/README.md).
 create sequence queen.safe_time_mark;
 
 -- A step back of the clock that a push has noticed. A step leaves only a few rows, which are kept.
@@ -304,7 +304,7 @@ create table queen.queue_sizes (
     primary key (queue_id)
 );
 
--- A job, retry or replay that a group has open or has cancelled (README.md, "Jobs").
+-- A job, retry or replay that a group has open or has cancelled (functions/jobs/README.md).
 create table queen.log_jobs (
     group_id bigint not null,             -- log_groups.id; 0 = cancelled before the queue had a group
     partition_id uuid not null,
@@ -324,7 +324,7 @@ create table queen.log_jobs (
     created_at timestamptz,               -- of the original; this and the next two are set only in a copy
     copied_at timestamptz,                -- limits by age count from here
     blob bytea,                           -- a segment with this one message
-    reason text,                          -- of a row at infinity that nobody has cancelled (README.md, "Jobs")
+    reason text,                          -- of a row at infinity that nobody has cancelled (functions/jobs/README.md)
     progress bytea,                       -- of its last attempt, stored like a payload
     primary key (group_id, partition_id, "offset"),
     check (num_nonnulls(created_at, copied_at, blob) = any (array[0, 3]))

@@ -1,4 +1,4 @@
-/* queenctl tenant. sql/functions/tenants/ does the work. */
+/* queenctl tenant. sql/functions/tenant_admin/ does the work. */
 #include "ctl/tenant.h"
 
 #include "auth/tenant_id.h"

@@ -1,6 +1,6 @@
 /* The partitionId of a job. A job partition has a version 8 UUID whose last 48 bits are zero, and
- * each job in it has that id with its offset, plus one, in those bits. sql/functions/jobs has the
- * same rules. */
+ * each job in it has that id with its offset, plus one, in those bits. sql/functions/job_ids has
+ * the same rules. */
 #ifndef LOG_JOB_ID_H
 #define LOG_JOB_ID_H
 

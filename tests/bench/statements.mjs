@@ -1,4 +1,4 @@
-// Each short statement that leases or acks, against what would serve its requests without it. The table is in sql/README.md.
+// Each short statement that leases or acks, against what would serve its requests without it. The table is in sql/functions/pop/README.md.
 // Both sides take turns in one session, each on its own queue. A time includes no round trip.
 // It includes the wait for the disk only where the short statement saves a commit.
 import { onPlainInstance } from './measure.mjs';

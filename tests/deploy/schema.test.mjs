@@ -1,20 +1,14 @@
 // sql/ holds what this release and those that may run beside it use, and sql/schema.sql shows today's tables.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { RUNNING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
 import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
+import { namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
 
 const skip = skipWithout(RUNNING_RELEASES[0], 'the search for unused SQL functions');
-
-const readAll = (folder, pattern) => fs.readdirSync(path.join(checkout, folder), { recursive: true })
-    .filter((name) => pattern.test(name)).map((name) => fs.readFileSync(path.join(checkout, folder, name), 'utf8')).join('\n');
-/* A statement in C may get the name of its function from a macro, without the schema. One that defines a function does not call it. */
-const namedInC = (text) => text.replace(/\/\*[^]*?\*\//g, '').match(/(?<=(?<!replace function )queen\.)\w+|(?<=")\w+_v\d+(?=")/g);
-const namedInSql = (text) => text.replace(/--.*/g, '').match(/(?<=queen\.)\w+/g) ?? [];
 
 describe('the schema', () => {
     let catalog, functions, called;

@@ -1,5 +1,5 @@
 /* Restores the purged hashes that an ack needs. Only a worker can open a segment, so SQL names the
- * gaps, the worker fills them, and the ack runs again (sql/README.md, "Old messages"). */
+ * gaps, the worker fills them, and the ack runs again (sql/functions/restore/README.md). */
 #ifndef WORKER_ACK_RESTORE_H
 #define WORKER_ACK_RESTORE_H
 

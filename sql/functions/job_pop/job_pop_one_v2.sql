@@ -29,7 +29,7 @@ declare
 begin
     select q, g.id as group_id, p.last_offset, d.due, k as cursor into v_seen
     from queen.queues q
-    cross join lateral (select * from queen.consumer_groups_metadata x where x.queue_id = q.id and x.consumer_group = p_group limit 1) as m
+    cross join lateral queen.group_metadata_v1(q.id, p_group) as m
     cross join lateral queen.log_group_v1(q.id, p_group) as g
     cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as n
     cross join lateral queen.log_partition_v1(n.id) as p

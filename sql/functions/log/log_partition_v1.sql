@@ -1,4 +1,4 @@
--- log_partition_v1: a partition's row, read without its old versions (sql/README.md, "Busy rows").
+-- log_partition_v1: a partition's row, read without its old versions (sql/functions/log/README.md).
 --
 -- Tables:     log_partitions (read)
 -- Locks:      none

@@ -15,8 +15,8 @@ begin
     perform queen.jobs_seek_v1(c, g.id, coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))
     from queen.positions_rows_v1(p_positions) as r
     join queen.log_cursor_v1(r.partition_id, r.consumer_group) as c on c.jobs_floor is not null
-    join queen.log_groups g on g.queue_id = r.queue_id and g.consumer_group = r.consumer_group
-    join queen.consumer_groups_metadata m on m.queue_id = r.queue_id and m.consumer_group = r.consumer_group
+    cross join lateral queen.log_group_v1(r.queue_id, r.consumer_group) as g
+    cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
     cross join lateral queen.log_subscription_start_v1(m) as s;
     for v_back in
         with moved as (
@@ -29,7 +29,7 @@ begin
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null, skips = null, generation = c.generation + 1
             from queen.positions_rows_v1(p_positions) as r
-            join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+            cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
             cross join lateral queen.log_subscription_start_v1(m) as s
             cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier
             cross join lateral queen.log_cursor_row_v1(r.partition_id, r.consumer_group) as seen
@@ -37,7 +37,7 @@ begin
             returning r.queue_id, r.consumer_group, r.partition_id, c.committed < earlier.committed as back
         )
         select g.queue_id, g.id, array_agg(x.partition_id) as partition_ids
-        from moved x join queen.log_groups g using (queue_id, consumer_group)
+        from moved x, queen.log_group_v1(x.queue_id, x.consumer_group) as g
         where x.back
         group by g.queue_id, g.id
     loop

@@ -19,7 +19,7 @@ begin
     select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition), bool_or(m.queue_id is null)
     into p_queues, p_partitions, v_registers
     from queen.positions_rows_v1(p_positions) as r
-    left join queen.consumer_groups_metadata m using (queue_id, consumer_group);
+    left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
     if v_registers then
         perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
     else
@@ -39,8 +39,7 @@ begin
         select r.queue_id, r.consumer_group, s.mode, s.moment, null -- the group's first pop chooses
         from queen.positions_rows_v1(p_positions) as r
         cross join lateral queen.log_subscription_v1(r.consumer_group, r.mode, '') as s
-        where not exists (select from queen.consumer_groups_metadata m
-                          where m.queue_id = r.queue_id and m.consumer_group = r.consumer_group)
+        where (select true from queen.group_metadata_v1(r.queue_id, r.consumer_group)) is null
         order by r.place
         on conflict do nothing
         returning queue_id, consumer_group

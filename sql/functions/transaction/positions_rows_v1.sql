@@ -14,7 +14,7 @@ as $$
     from rows from (jsonb_to_recordset(p_positions)
                     as (queue text, partition text, "group" text, mode text, "offset" bigint, metadata text))
          with ordinality as u
-    left join queen.queues q on q.name = u.queue
+    left join lateral (select x.id from queen.queues x where x.name = u.queue limit 1) as q on true
     cross join lateral queen.partition_meant_v1(q.id, u.partition, u."offset" - 1) as n (name)
     left join lateral queen.log_catalog_named_v1(q.id, n.name) as p on true
     order by u.queue, n.name, u."group", u.ordinality desc;

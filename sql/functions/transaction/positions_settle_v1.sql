@@ -15,7 +15,7 @@ begin
     for v_lease in
         select j.partition_id, g.consumer_group, j.worker_id collate "default", max(j."offset") as upto, array_agg(e.ord) as places
         from jsonb_array_elements(p_positions) with ordinality as e (entry, ord)
-        join queen.queues q on q.name = e.entry ->> 'queue'
+        cross join lateral (select x.id from queen.queues x where x.name = e.entry ->> 'queue' limit 1) as q
         cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
         cross join lateral queen.log_group_v1(q.id, e.entry ->> 'group') as g
         cross join lateral queen.job_row_v1(g.id, k.id, (e.entry ->> 'offset')::bigint - 1) as j

@@ -1,0 +1,61 @@
+// The SQL functions have the layers, parameters and planner settings that sql/README.md describes.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { checkout } from '../lib/instance.mjs';
+import { namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
+
+const INDEXED = ['enable_seqscan = off', 'enable_bitmapscan = off'];
+const GENERIC = [...INDEXED, 'plan_cache_mode = force_generic_plan'];
+const COMBINATIONS = [[], INDEXED, GENERIC, [...GENERIC, 'enable_hashjoin = off', 'enable_mergejoin = off', 'enable_memoize = off'],
+    [...INDEXED, 'plan_cache_mode = force_custom_plan']].map(String);
+const OF_OLDER_HOSTS = ['outbox_delay_v1'];
+
+const read = (...names) => fs.readFileSync(path.join(checkout, 'sql', ...names), 'utf8');
+const layers = /^## Layers[^]*?^## /m.exec(read('README.md'))[0].match(/(?<=^\|[\w ]*\| \[?`)\w+/gm);
+const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursive: true }).filter((file) => file.endsWith('.sql')).map((file) => {
+    const [head, body] = read('functions', file).replace(/--.*/g, '').split('$$');
+    return {
+        name: path.basename(file, '.sql'),
+        folder: path.dirname(file),
+        parameters: head.match(/(?<!\bout )\bp_\w+/g) ?? [],
+        settings: head.match(/(?<=set )(enable_(?!\w*sort)\w+|plan_cache_mode) = \w+/g) ?? [],
+        calls: new Set(namedInSql(body)),
+    };
+});
+for (const f of functions) f.callers = functions.filter((caller) => caller !== f && caller.calls.has(f.name));
+const ofPrograms = new Set([...namedInC(readAll('app', /\.[ch]$/)), ...OF_OLDER_HOSTS]);
+const isEntry = (f) => ofPrograms.has(f.name) || f.callers.length === 0;
+const names = (wanted) => functions.filter(wanted).map((f) => f.name).sort();
+
+test('the README lists each folder once', () => {
+    assert.deepEqual([...layers].sort(), [...new Set(functions.map((f) => f.folder))].sort());
+});
+
+test('no function calls one of a higher layer', () => {
+    assert.ok(functions.some((f) => f.callers.some((caller) => caller.folder !== f.folder)));
+    const below = (f) => f.callers.filter((caller) => layers.indexOf(caller.folder) < layers.indexOf(f.folder));
+    assert.deepEqual(functions.flatMap((f) => below(f).map((caller) => `${caller.folder}/${caller.name} calls ${f.folder}/${f.name}`)), []);
+});
+
+test('only an entry point takes more than ten values', () => {
+    assert.deepEqual(names((f) => !isEntry(f) && f.parameters.length > 10), []);
+});
+
+test('planner settings come in the known combinations', () => {
+    assert.deepEqual(names((f) => !COMBINATIONS.includes(String(f.settings))), ['log_txn_find_v1', 'queue_metrics_rollup_v1', 'queue_stored_v1']);
+});
+
+test('no function repeats the settings that all its callers give it', () => {
+    const inherits = (f, setting) => !isEntry(f) && f.callers.every((caller) => {
+        const own = caller.settings.find((each) => each.split(' ')[0] === setting.split(' ')[0]);
+        return own ? own === setting : inherits(caller, setting);
+    });
+    assert.deepEqual(names((f) => f.settings.length > 0 && f.settings.every((setting) => inherits(f, setting))), []);
+});
+
+test('queen.push changes no planner setting in the session of its user', () => {
+    const inPush = (f) => !/_v\d+$/.test(f.name) || f.callers.some(inPush);
+    assert.deepEqual(names((f) => f.settings.length > 0 && inPush(f)), []);
+});
