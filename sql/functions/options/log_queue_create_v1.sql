@@ -19,7 +19,7 @@ begin
                queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task'), nullif(p_adoptable, false)
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''
-          and not exists (select 1 from queen.queues q where q.name = n.name)
+          and (select true from queen.queues q where q.name = n.name) is null
         order by n.name
         on conflict (name) do nothing
         returning id

@@ -21,14 +21,14 @@ declare
     v_new record;
 begin
     perform queen.log_queue_create_v1(p_queues);
-    perform 1 from queen.queues q where q.name = any (p_queues) order by q.id for key share;
+    perform 1 from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for key share;
 
     for v_new in
         with created as (
             insert into queen.log_catalog (id, queue_id, name)
             select queen.partition_id_new_v1(u.partition), q.id, u.partition
             from (select distinct * from unnest(p_queues, p_partitions) as x (queue, partition)) as u
-            join queen.queues q on q.name = u.queue
+            cross join lateral (select x.id from queen.queues x where x.name = u.queue limit 1) as q
             order by q.id, u.partition
             on conflict (queue_id, name) do nothing
             returning id, queue_id, name

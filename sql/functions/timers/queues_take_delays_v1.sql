@@ -13,7 +13,7 @@ declare
 begin
     if c_new <> '{}' then
         perform queen.log_queue_create_v1(c_new, true);
-        perform from queen.queues q where q.name = any (c_new) order by q.id for no key update;
+        perform from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(c_new))) order by q.id for no key update;
         update queen.queues q set delays_since = clock_timestamp() where q.name = any (c_new) and q.delays_since is null;
     end if;
 end

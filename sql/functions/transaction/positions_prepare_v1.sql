@@ -21,9 +21,9 @@ begin
     from queen.positions_rows_v1(p_positions) as r
     left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
     if v_registers then
-        perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
+        perform from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for update;
     else
-        perform from queen.queues q where q.name = any (p_queues) order by q.id for key share;
+        perform from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for key share;
     end if;
     select r.place, r.queue into v_unknown
     from queen.positions_rows_v1(p_positions) as r where r.queue_id is null order by r.place limit 1;
@@ -48,7 +48,7 @@ begin
     if v_ids is not null and not v_registers then
         raise exception 'a consumer group was deleted meanwhile' using errcode = '40001';
     end if;
-    perform queen.log_consumers_seed_v1(v_ids, v_groups);
+    perform queen.log_consumers_seed_v1(v_ids, v_groups) where v_ids is not null;
 
     perform queen.log_cursors_ensure_v1(array_agg(r.partition_id), array_agg(r.consumer_group), true)
     from queen.positions_rows_v1(p_positions) as r;
