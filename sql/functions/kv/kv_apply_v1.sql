@@ -20,6 +20,7 @@ create or replace function queen.kv_apply_v1(p_ops jsonb, p_values text[], p_now
 returns text[]
 language plpgsql
 set enable_sort = off
+set jit = off -- the model test calls it in a session with the server's settings
 as $$
 declare
     c_budget constant bigint := 4 * 1024 * 1024;
