@@ -891,6 +891,7 @@ paths:
         ## Positions
 
         `positions` moves cursors after the acks and in the same commit, and ends their leases.
+        In a job queue, the offset after a running job completes that job and the earlier ones of its lease. Any other offset moves the whole group, so send it with `requiredLeases`.
 
         | field | meaning |
         |---|---|

@@ -25,7 +25,7 @@ const PAGES = {
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
-    'docs/recipes/exactly-once.md': { sh: 2, text: 2, python: 1 },
+    'docs/recipes/exactly-once.md': { sh: 3, text: 3, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },
     'docs/recipes/job-patterns.md': { sh: 4, text: 4 },
     'docs/recipes/jobs.md': { sh: 3, text: 3, php: 1, ini: 1 },

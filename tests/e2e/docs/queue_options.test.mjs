@@ -37,7 +37,7 @@ function schemaOf({ type, low, high, refuse, pattern, choices, fields }) {
 
 function readTable() {
     const section = readPage('docs/queues.md').split(/^## /m).find((text) => text.startsWith('Queue options\n'));
-    return section.split('\n').filter((line) => line.startsWith('|')).slice(2).map((line) => {
+    return section.split('\n').filter((line) => /^\|(?! Option |-)/.test(line)).map((line) => {
         const [, option, value, mark, range, meaning] = /^\| `(\w+)` \| `(.+?)`( †)? \| (.+?) \| (.+) \|$/.exec(line) ?? assert.fail(`unreadable row: ${line}`);
         return { option, value: JSON.parse(value), unset: mark !== undefined, range, numbers: numbersOf(range), meaning };
     });
@@ -66,7 +66,8 @@ describe('the table of queue options', () => {
             }
         });
 
-        it('the options without effect', () => {
+        it('the options without effect, which come last', () => {
+            assert.ok(rows.slice(rows.findIndex((row) => product[row.option].isUnused)).every((row) => product[row.option].isUnused));
             for (const { option, meaning } of rows) assert.equal(meaning.startsWith('No effect'), product[option].isUnused, option);
         });
 

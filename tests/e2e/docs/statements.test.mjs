@@ -1,0 +1,100 @@
+// Behaviour that the manual states in prose. Options, routes and commands are taken from the page that recommends them.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { proseOf } from '../../lib/markdown.mjs';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { finish } from '../ctl/program.mjs';
+
+/** The first group of the pattern. @param {string} page @param {RegExp} pattern */
+const quoted = (page, pattern) => (pattern.exec(proseOf(page)) ?? assert.fail(`${page} lacks ${pattern}`))[1];
+
+describe('as the manual says,', { concurrency: true }, () => {
+    const c = useQueen();
+    const ONE = { batch: 1 }, PATIENT = { waitMs: 60000 };
+
+    async function jobQueue(options = {}) {
+        const queue = unique();
+        await c.queen.configure(queue, { profile: 'jobs', ...options });
+        return queue;
+    }
+
+    /** A job queue with a named partition, whose first message waits an hour for its retry. */
+    async function afterFailure(options = {}) {
+        const queue = await jobQueue({ retryDelay: 3600000, ...options });
+        await c.queen.push(queue, ['first', 'second'], 'ada');
+        const batch = await c.queen.take(queue, ['first'], ONE);
+        await c.queen.nothing(queue, ONE);
+        await batch.ack([['first', 'failed']]);
+        return queue;
+    }
+
+    it('a failed message in a named partition of a job queue is overtaken, unless the order is strict', async () => {
+        await c.queen.take(await afterFailure(), ['second'], ONE);
+        await c.queen.nothing(await afterFailure({ retryMode: quoted('docs/queues.md', /For strict order, set `retryMode: "(\w+)"`/) }), ONE);
+    });
+
+    for (const [page, pattern, reachesAll] of /** @type {const} */ ([
+        ['docs/recipes/jobs.md', /After a fix, `queenctl (.+?)`/, false],
+        ['docs/tools.md', /For a job queue, use `queenctl (.+?)`/, false],
+        ['docs/recipes/jobs.md', /Avoid `queenctl (.+?)`/, true],
+    ])) {
+        it(`a replay in ${page} ${reachesAll ? 'also reaches' : 'spares'} a group that has completed the job`, async () => {
+            const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];
+            await c.queen.push(queue, ['a']);
+            await (await c.queen.take(queue, ['a'], done)).complete();
+            await (await c.queen.take(queue, ['a'], failed)).ack([['a', 'dlq']]);
+            await finish(c, [...quoted(page, pattern).replace(/mail|QUEUE/, queue).split(' '), '--group', 'failed', '--yes'], { warns: reachesAll });
+            assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, reachesAll ? /^dlq:/ : /^a$/);
+            assert.equal((await c.queen.pop(queue, done)).status, reachesAll ? 200 : 204);
+        });
+    }
+
+    for (const given of ['order-42', null]) {
+        it(`a job from SQL is found by ${given ? 'its transaction_id alone' : 'the returned id'}`, async () => {
+            const queue = await jobQueue();
+            const returned = (await c.instance.psql(`select queen.push('${queue}', null, '1'::json, ${given && `'${given}'`})`)).trim();
+            const id = given ?? returned;
+            const route = quoted('docs/recipes/sql-outbox.md', /`GET (\S+)` waits/).replace('QUEUE/ID', `${queue}/${id}`);
+            const ended = c.queen.get(`${route}&timeout=120000`);
+            await until(async () => (await c.queen.get(`/api/v1/jobs/${queue}/${id}`)).json.state === 'ready', 'the job appears');
+            assert.equal((await c.queen.get(`/api/v1/jobs/${queue}/${returned}`)).status, given ? 404 : 200);
+            const batch = await c.queen.take(queue, [id], ONE, PATIENT);
+            assert.equal(batch.messages[0].id, returned);
+            await batch.complete();
+            assert.equal((await ended).json.state, 'completed');
+        });
+    }
+
+    it('a link copies a job once, with its ids and headers, and the copy outlives it', async () => {
+        const [source, queue] = [await jobQueue(), unique()];
+        await c.queen.pushItems([{ queue: source, transactionId: 'a', payload: 7, headers: { by: 'ada' } }]);
+        const [{ id, partitionId, offset }] = (await c.queen.take(source, ['a'])).messages;
+        const link = async () => (await c.queen.post('/api/v1/transaction', { operations: [{ type: 'link', queue, from: { partitionId, offset } }] })).json;
+        assert.deepEqual([(await link()).success, (await link()).success], [true, true]);
+        await c.queen.delete(source);
+        assert.equal((await link()).reason, quoted('docs/recipes/exactly-once.md', /is rolled back with `(\w+)`/));
+        const [copy] = (await c.queen.take(queue, ['a'])).messages;
+        assert.deepEqual([copy.id, copy.data, copy.headers], [id, 7, { by: 'ada' }]);
+    });
+
+    /** Each returns its warnings. @type {Record<string, (queue: string, options: object) => Promise<string>>} */
+    const WAYS = {
+        configure: async (queue, options) => (await c.queen.post('/api/v1/configure', { queue, options })).headers['queen-warning'] ?? '',
+        apply: async (queue, options) => (await finish(c, ['apply', '-'], { input: JSON.stringify({ queues: { [queue]: { options } } }), warns: true })).err,
+    };
+    for (const [way, send] of Object.entries(WAYS)) {
+        for (const isNew of [true, false]) {
+            it(`${way} warns that spread 0 makes ${isNew ? 'a new' : 'an existing'} job queue serial, and null undoes it`, async () => {
+                const queue = isNew ? unique() : await jobQueue();
+                const warnings = await send(queue, { profile: 'jobs', spread: 0 });
+                await c.queen.push(queue, ['a', 'b']);
+                await c.queen.take(queue, ['a'], ONE);
+                await c.queen.nothing(queue, ONE);
+                assert.match(warnings, /jobs run one at a time/);
+                assert.doesNotMatch(await send(queue, { profile: 'jobs', spread: null }), /one at a time/);
+                await c.queen.push(queue, ['c', 'd']);
+                for (const id of ['c', 'd']) await c.queen.take(queue, [id], ONE);
+            });
+        }
+    }
+});
