@@ -33,6 +33,7 @@ static const char sample_sql[] =
     "    order by base_offset desc limit 1)) s"
     " union all (select blob, null from queen.log_timers limit 200)"
     " union all (select blob, null from queen.log_jobs where copied_at is not null limit 200)"
+    " union all (select null, payload from queen.job_attempts limit 200)"
     " union all (select null, payload from queen.log_dlq limit 200)"
     " union all (select null, payload from queen.schedules limit 200)"
     " union all (select null, payload from queen.ephemeral_messages limit 200)"

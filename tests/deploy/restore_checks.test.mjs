@@ -93,3 +93,14 @@ it('restores more grants than fit into one argument of a command', async () => {
     runScript(instance, 0, ['restore', archive]);
     assert.equal(await server.psql("select count(*) from pg_proc where proname like 'wide%' and proacl::text like '%app=X%'"), '50');
 });
+
+it("doctor finds a key that only a job's result needs", async () => {
+    const key = 'd4'.repeat(32);
+    Object.assign(instance.env, keys(key));
+    await instance.up();
+    await queen.post('/api/v1/system/maintenance/pop', { enabled: false });
+    await queen.configure('plain', { profile: 'jobs' });
+    await queen.push('plain', ['x']);
+    await (await queen.take('plain', ['x'])).ack([['x', 'completed']], { result: 1 });
+    assert.match(await doctor(keys(SCHEDULE_KEY, MESSAGE_KEY)), new RegExp(`warning: stored messages: .*${idOf(key)}`));
+});
