@@ -68,8 +68,6 @@ int schedule_definition_read(struct schedule_definition *def, const struct admin
     if (json_present(overlap) && !def->skips_overlap && !slice_is(overlap.raw, "\"allow\""))
         input_warn("overlap was ignored: it must be \"skip\" or \"allow\", found %.*s",
                    INPUT_QUOTE(overlap.raw));
-    else if (def->skips_overlap && !slice_is(def->partition, "Default"))
-        input_warn(OVERLAP_ELSEWHERE);
     def->json = payload.raw;
     def->attributes = payload_read_attributes(r, (struct json_value){.type = JSON_ABSENT}, headers);
     return name_check("partition", def->partition, err);

@@ -6,8 +6,6 @@
 #include "worker/core/payload.h"
 #include "worker/schedules/schedule_row.h"
 
-#define OVERLAP_ELSEWHERE "overlap has no effect: it applies only to jobs without a partition"
-
 struct schedule_definition {
     struct slice cron, zone; /* empty with every_s */
     int64_t every_s;         /* 0 with cron */

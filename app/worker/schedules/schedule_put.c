@@ -134,8 +134,9 @@ static void put_start(struct admin_call *call)
     if (key_guard_refuses(call->w, call->r, call->text[0], put->stored))
         return;
     if (put->def.skips_overlap &&
-        queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS)
-        request_warn(call->r, OVERLAP_ELSEWHERE);
+        (!slice_is(put->def.partition, "Default") ||
+         queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS))
+        request_warn(call->r, "overlap has no effect: it applies only to jobs without a partition");
     call->audit =
         AUDIT_WATCH(call, "schedule.put", {"queue", call->text[0]}, {"key", call->text[1]});
     admin_call_start(call);

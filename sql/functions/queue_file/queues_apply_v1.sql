@@ -57,6 +57,13 @@ begin
     delete from queen.schedules s
     where s.queue = any (p_queues) and (s.queue, s.key) not in (select * from unnest(p_owners, p_keys))
     returning s.queue, kind, s.key, null::text, null::text, s;
+    return query
+    select s.queue, text 'warning', format('schedule "%s": overlap has no effect: it applies only to jobs without a partition', s.key),
+           null::text, null::text, null::queen.schedules
+    from queen.schedules s join queen.queues q on q.name = s.queue
+    where s.queue = any (p_queues) and s.skips_overlap
+      and (s.partition <> 'Default' or queen.spread_in_effect_v1(q.spread, q.lease_scope) >= 0)
+    order by s.key;
 
     if p_dry_run then
         raise sqlstate 'QS004';

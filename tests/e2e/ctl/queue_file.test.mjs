@@ -116,6 +116,16 @@ describe('a queue file', { concurrency: 6 }, () => {
         assert.deepEqual(await u.exported(), file);
     });
 
+    it('warns of each overlap that has no effect, and applies its own export of them', async () => {
+        const u = user(), skips = { ...YEARLY, overlap: 'skip' };
+        /** @param {object} queues @param {string[]} [flags] */
+        const warned = async (queues, flags) => (await u.apply(queues, flags, { warns: true })).err.match(/\w+: schedule "\w+"(?=: overlap has no effect)/g);
+        assert.deepEqual(await warned({ plain: { schedules: { skips, allows: YEARLY } } }, ['--dry-run']), ['plain: schedule "skips"']);
+        await u.apply({ jobs: { options: { profile: 'jobs' }, schedules: { skips } } });
+        await u.ctl(['schedule', 'set', 'jobs', 'ordered', '--cron', YEARLY.cron, '-p', 'p', '--overlap', 'skip', '--payload', '1'], { warns: true });
+        assert.deepEqual(await warned(await u.exported()), ['jobs: schedule "ordered"']);
+    });
+
     it('takes the defaults of the client libraries literally', async () => {
         const u = user();
         await u.apply({ q: { options: { profile: 'jobs', leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0,
