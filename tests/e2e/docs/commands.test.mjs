@@ -189,7 +189,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
 
     it('the recipe job-patterns, and again with counted jobs that run twice', async (t) => {
         const blocks = recipeOf('job-patterns'), counter = blocks.find(({ text }) => text.includes('then resize;'));
-        const notes = [/^Created the queue/, /^queenctl: (working on|joining|stopping)/, /^(completed|lost) /, /^Pushed 1,/, /^Messages to delete/, /^The options and groups/];
+        const notes = [/^Created the queue/, /^queenctl: (working on|joining|stopping)/, /^(completed|cancelled|lost) /, /^Pushed 1,/, /^Messages to delete/, /^The options and groups/];
         const text = counter.text.replaceAll('200', '10').replace('then resize;', 'then read -r a; resize <<<$a; resize <<<$a;');
         const twice = { ...counter, text, output: counter.output.replace('200', '10') };
         await assertOutputs(t, [...blocks, ...blocks.map((block) => (block === counter ? twice : block))], instance.url, notes);
