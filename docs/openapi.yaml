@@ -13,14 +13,17 @@ info:
     Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
     Queen-Drained on the answer to a long poll hints that nothing else is ready.
 
+    concepts.md defines the main terms. Here, a *nack* is an ack with a status other than `completed`, and a *segment* is a stored batch of messages.
+    A message is *settled* once a group has finished with it, and *open* until then. A *claim* is a pop's attempt to lease messages in PostgreSQL.
+
     ## Limits
 
     api.md lists the main limits. In addition:
     | What | Limit |
     |---|---|
     | Request headers | 16 KiB each in the bundled nginx. The target and the headers that Queen reads may have 64 KiB together. More gets 431. |
-    | Queue, partition and group names | 1 to 512 bytes. nginx refuses a path that climbs above the root, such as a queue named `../../../..`. |
-    | One pop | 10,000 messages or 64 MiB; 250 partitions on a large queue |
+    | Names in a path | nginx refuses a path that climbs above the root, such as a queue named `../../../..`. |
+    | One pop | 250 partitions on a large queue |
     | Poll timeout | Lowered to `QUEEN_POP_MAX_TIMEOUT_MS` (300 s). nginx's read timeout must be longer. |
     | Stream state | Keys of 2,048 bytes. A read of more than 100,000 rows or 64 MiB gets 413, because clients do not page. |
     | Criteria of a search | 1,024 bytes each; 100 messages in a step |
@@ -79,7 +82,7 @@ info:
     | `If-Match`, `If-None-Match` | By `configure`, timers, deletions and other actions, if the condition could fail. These have no entity tags, so `If-None-Match` with a tag passes, and so does `If-Match: *` where nothing is created. Keys and schedules obey them. A push or ack ignores them with a warning. |
     | A selector such as `partition`, `queue` or `until` | By a pause, seek, reset, maintenance switch or similar action that has no such field, if it could exclude something. A `configure` that pauses refuses a group or partition. |
 
-    Input that narrows nothing is served: a selector that repeats the path, the body or the caller's tenant, also under another name or as a list; `*`; and a limit of 0, `false` or -1.
+    A selector that excludes nothing is accepted: `*`, a limit of 0, `false` or -1, or a value that repeats the path, the body or the caller's tenant.
     So are the ids of the action's own target, while other ids get 400:
 
     | Route | Checks |
@@ -138,11 +141,8 @@ tags:
 
       ## maxDeliveries
 
-      1. When N leases have expired and the cursor has not moved, each pop returns only one message of that batch. This includes pops of several partitions.
-      2. When N leases of one such message have expired, the next pop makes it a dead letter. If dead letters are off, the message is dropped.
-      3. After the last message of that batch, pops return full batches again. A seek, a clear or a dead letter by request also ends the search and resets the count.
-
-      Consumers that pop with `batch=1` start at step 2, and so does autopilot after the first expiry. Every expired lease counts, even if the consumer was only slower than `leaseTime`.
+      queues.md lists the three steps. A seek, a clear or a manual dead letter resets the count. If dead letters are off, step 2 drops the message.
+      Consumers that pop with `batch=1` start at step 2, and so does autopilot after the first expiry.
       Leases that expired before the option was set count for step 1, but not for step 2. A lease that an admin ends counts as expired.
       The option does not apply to `autoAck` pops, which hold no lease, or to conflating groups, which move on when a newer message arrives.
 
@@ -153,7 +153,7 @@ tags:
 
       | During a pause | |
       |---|---|
-      | Pops of every kind | Get nothing. A long poll stays parked, and a pop by namespace or task is served from its other queues. |
+      | Pops of every kind | Get nothing. A long poll keeps waiting, and a pop by namespace or task is served from its other queues. |
       | Leases | Can be renewed and acked, and expire as usual |
       | Pushes, transactions, timers, seeks | Continue |
       | Retention and `maxSize` | Still apply, so a long pause can lose old messages or fill the queue |
@@ -171,23 +171,22 @@ tags:
       |---|---|---|
       | Counts | Partitions with a live lease | Messages delivered in the last `perSeconds`, including redeliveries |
       | A pop that asks for more | Gets fewer partitions | Gets a shorter batch |
-      | Room returns | When a lease ends in any way, but not with an ack that keeps the lease | As deliveries leave the window. A failed message is not refunded. |
-      | `autoAck` pops | Need a free place, but do not keep it | Count |
+      | Capacity returns | When a lease ends in any way, but not with an ack that keeps the lease | As deliveries leave the window. A failed message is not refunded. |
+      | `autoAck` pops | Wait while the limit is reached, but do not count | Count |
       | Conflating groups | Count | Count one message for each partition |
       | Setting or lowering it | Existing leases count, and none is ended. | Only deliveries made under a `rateLimit` count. They are judged by the new values at once. A longer period may miss those that had left the old one, and `configure` warns about that. |
 
       A message can count for up to a sixtieth longer than `perSeconds`. Deleting a group with its subscription resets its rate.
 
-      A pop by namespace or task applies the limits of each queue to that queue alone, and passes over those without room. `fetch` is not limited.
+      A pop by namespace or task applies the limits of each queue to that queue alone, and skips those at their limit. `fetch` is not limited.
 
-      The claims of a limited group take turns, and each reads the group's leases. So do not set a limit that is not needed, however high.
-      Up to 200 partitions with work are served oldest first. A larger backlog is served in rounds, so that no pop reads all of it.
+      Under a limit, up to 200 partitions with work are served oldest first. A larger backlog is served in rounds, so that no pop reads all of it.
       A round visits each partition once, and partitions that get work meanwhile wait for the next.
 
-      Consumers that name their partition compete for the room. Each worker prefers the poll that has waited longest, but there is no order between hosts:
-      the host that receives an ack usually fills the place. Spread such consumers' requests over all hosts, or pop without a partition.
+      Consumers that name their partition compete for the capacity. Each worker prefers the poll that has waited longest, but there is no order between hosts:
+      the host that receives an ack usually gets the next lease. Spread such consumers' requests over all hosts, or pop without a partition.
 
-      ### Polls that wait for room
+      ### Blocked long polls
 
       A long poll that a pause or a limit blocks sends no claims to PostgreSQL, even while messages arrive. It wakes on any host when the pause is lifted, the limit changes,
       a lease of its group ends or the rate allows a message again. If such a wake-up is lost, the keeper repeats it within `QUEEN_FALLBACK_POLL_MS`. As a last resort, waiting polls claim once a minute.
@@ -197,12 +196,9 @@ tags:
 
       ## maxSize
 
-      `maxSize` limits the queue's `pending` count: the messages, leased or not, that the slowest group of each partition has not completed.
-      A push or transaction that does not fit is refused whole, with 429, `Retry-After: 1` and the code `queue_full`.
-      A request with more than `maxSize` messages for the queue can never fit, and gets 413.
-
+      `maxSize` limits the queue's `pending` count, which includes leased messages. A refusal has `Retry-After: 1`.
       PostgreSQL checks the size in the transaction that stores the messages, so the limit holds for any number of producers, workers and hosts.
-      Room that an ack has made is free as soon as the ack is answered.
+      An ack frees space at once, or within about a second if very many jobs are open.
       A request that lacks room only because of earlier ones waits for them, because they may be duplicates.
 
       | Writer | When the queue is full |
@@ -316,8 +312,8 @@ tags:
 
       ## Ids
 
-      If several jobs share a transaction id, it means a scheduled one, or else the newest that runs or waits for a retry, or else the newest. `partition` and `offset` select another, and are the quickest look-up.
-      The search goes back from the newest job. Once the hashes of old jobs are purged, it reads at most 100,000 more stored batches, and only those of `Default` unless `partition` is given.
+      If several jobs share a transaction id, a look-up prefers a scheduled one, then the newest running or retrying one, then the newest. `partition` and `offset` select another, and are the quickest look-up.
+      Beyond the jobs whose ids are still indexed, it searches the newest 100,000 segments, and only those of `Default` unless `partition` is given.
 
       The id of a cancelled scheduled job is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
 
@@ -339,7 +335,7 @@ tags:
       - A key's version always rises, even across deletion, so it can serve as a fencing token.
       - `check` compares a key with `expect` (0 = absent) and changes nothing. When it holds, other writers of the key wait until the call or transaction commits.
       - One call may write a key once and read it any number of times. Reads of many keys see the call's writes.
-      - `expect: null` is refused, so that a lost condition cannot become an unconditional write.
+      - `expect: null` is refused, so that a missing version cannot become an unconditional write.
       - `incr` handles numbers of up to 4,000 characters with a three-digit exponent. Anything else fails with `type`.
       - Deletes and timer cancels still work while `/api/v1/system/kv-timers` has the feature switched off.
 
@@ -357,7 +353,7 @@ tags:
       Otherwise the answer is 412 `precondition_failed`, with the current `ETag` if the key exists. The check and the write are atomic.
 
       - A weak tag, `W/"12"`, counts like a strong one, because a proxy that compresses an answer weakens its `ETag`.
-      - If the body has `expect`, both must hold. The header is checked first, and a lost `expect` still answers 200.
+      - If the body has `expect`, both must hold. The header is checked first, and a failed `expect` still answers 200.
       - A malformed header gets 400, and so does either header on a batch or transaction that writes keys. Use `expect` there.
       - Reads ignore both headers. A header with an empty value counts as absent, because nginx does not pass it on.
 
@@ -404,7 +400,7 @@ tags:
       | `payload` | Any JSON, up to `QUEEN_TIMERS_MAX_PAYLOAD_BYTES`. Its bytes are kept as sent. |
       | `partition`, `headers` | Optional, as in a push |
 
-      An application can PUT its schedules at every start. The same `cron` and `timezone`, or the same `everySeconds`, keeps the rhythm, even if the payload changes.
+      An application can PUT its schedules at every start. The same `cron` and `timezone`, or the same `everySeconds`, keeps the next tick, even if the payload changes.
       Another timing starts at the PUT. A tick that is already due is pushed in either case, with the new payload, and a new timing then counts from that tick.
 
       PUT and DELETE obey `If-Match` and `If-None-Match` as for keys, so `If-None-Match: *` only creates. GET and PUT return the `ETag`, which ticks do not change.
@@ -413,9 +409,9 @@ tags:
 
       - Each tick is pushed exactly once, on any number of hosts and through crashes. It does not depend on the dedup window.
       - Its `transactionId` is the key and the time, such as `daily@2027-01-04T01:30:00.000000Z`. Its `producerSub` is that of the PUT.
-      - After downtime, the latest missed time stands for all of them.
+      - After downtime, only the latest missed tick is pushed.
       - PostgreSQL's clock decides. If it is set back, the schedule waits until the clock reaches its next tick.
-      - A tick does not wait until the previous one is consumed.
+      - Without `overlap: "skip"`, a tick is pushed even if the previous one is unfinished.
       - Schedules fire in the order of their times, whatever their tenant. While timers are due as well, a keeper gives those at least half of its time.
       - A PUT creates the queue. Deleting a queue or a tenant deletes its schedules.
 
@@ -493,7 +489,7 @@ tags:
         and a push is refused.
   - name: Streams
     description: |
-      - `claim` leases partitions that the group has read to the end, so that only one runner closes their windows. A cycle that acks the lease with `count: 0`
+      - `claim` leases partitions that the group has read to the end, so that only one consumer closes their windows. A cycle that acks the lease with `count: 0`
         ends it and leaves the cursor. Other partitions report `busy` (leased), `backlog` (unread messages) or `missing` (no cursor).
       - A failed cycle applies nothing and reports no results.
       - `push_results` has one element per item, in order. `baseOffset` is the message's offset, or the original's for a duplicate.
@@ -543,7 +539,7 @@ paths:
           `bufferHealthy` is false while a worker cannot write to the spool.
         - Transactions, timers and delayed items are never spooled, and push maintenance does not divert them.
         - A `duplicate` has the first message's id. Results have no `offset`.
-        - The ids that Queen gives to the messages of one push ascend, because stream runners sort a batch by `createdAt` and `id`.
+        - The ids that Queen gives to the messages of one push ascend, because stream queries sort a batch by `createdAt` and `id`.
 
         ## Order and the spool
 
@@ -616,14 +612,14 @@ paths:
         - A batch ends early at 64 MiB of messages, and at 4 MiB when many pops are served at a time.
 
         **`minPopWaitTime`** counts from the moment the first message became available, and adds up the messages of all partitions. A held poll is served
-        50 ms before it could no longer claim. A conflating pop is never held.
+        shortly before its timeout. A conflating pop is never held.
 
         **Conflation** needs a named group: `conflation=true` without one gets 400.
 
         - `autoAck=true` on a conflating group delivers the newest message and commits everything up to it.
         - An ack of any message in the leased span completes the batch if it carries the lease id. Without the id, it moves the cursor to that message only.
         - The answer for a conflated batch always has `conflated`, even when it is 0.
-        - A discovery pop serves each queue by its own policy. If the policies differ, the answer omits `conflation` and, if the pop sent that parameter, sets `conflationConflict`.
+        - A pop by namespace or task serves each queue by its own policy. If the policies differ, the answer omits `conflation` and, if the pop sent that parameter, sets `conflationConflict`.
         - During an outage, an empty answer echoes the policy that the pop asked for.
 
         **Autopilot** chooses `batch` and `partitions` by these rules. For a named group on the queue route, the answer has the chosen upper limits in `autopilot`.
@@ -864,12 +860,12 @@ paths:
         - An ack uses its own `leaseId`, which must be live. Without one, it uses the partition's live lease if `requiredLeases` or another ack names it.
         - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
           The exception is a batch such as `a a`, where a repeat is taken for the second message's step.
-        - The steps and plain acks of one batch may arrive in any order. A message that the ack or dead letter of a later one has passed still gets its own step, once.
+        - The steps and plain acks of one batch may arrive in any order. A message's step still commits, once, after a later message was acked or dead-lettered.
           That holds also if the lease has ended meanwhile, until an hour after it would have expired.
         - With `positions`, or without acks, every lease in `requiredLeases` must be live. Otherwise only the leases of the acks are checked.
-        - A position ends its partition's lease, so send one for each batch. Under a lease, it is also refused on a cursor of the same group that the pop could have
-          leased, if that cursor was leased, moved or in a retry pause after the pop.
-        - A transaction that only acks can be repeated while its lease is live. The one that released the lease can be repeated too, if it named only open messages
+        - A position ends its partition's lease, so send one for each batch. A transaction with a lease cannot move another cursor of its group
+          that the same pop could have leased, if that cursor has since been leased, moved or paused for a retry.
+        - A transaction that only acks can be repeated while its lease is live. It can also be repeated after it has ended the lease, if it named only open messages
           and its lease is in `requiredLeases` alone.
         - A transaction that names no lease tolerates acks of settled messages, so its repeat commits again. Acks of an `autoAck` pop are also tolerated beside a live lease.
         - A push of a `transactionId` that is already stored rolls the transaction back as `duplicate`. After a lost answer, this shows that the first try committed.
@@ -2199,7 +2195,7 @@ paths:
                   redelivered: {type: integer}
                   exhausted:
                     type: object
-                    description: Present if the lease holds the last delivery that maxDeliveries allows. The next pop retires the message, which redelivered includes.
+                    description: Present if the lease holds the last delivery that maxDeliveries allows. The next pop dead-letters or drops the message, although redelivered counts it.
                     required: [outcome, certain]
                     properties:
                       outcome: {type: string, enum: [dead_letter, dropped]}
@@ -2561,7 +2557,7 @@ paths:
       summary: Dead-letter the next message of a group
       description: |
         This takes the next unleased message of the body's `consumerGroup`, or any of its unfinished jobs and retries that is not running. Without a group, it is refused on a queue that only named groups consume.
-        With `"endLease":true`, which needs the admin role, it ends a live lease and files the message in one transaction. A refused request ends no lease.
+        With `"endLease":true`, which needs the admin role, it ends a live lease and dead-letters the message in one transaction. A refused request ends no lease.
       tags: [Messages and dead letters]
       x-access: read-write
       parameters:
@@ -2967,7 +2963,7 @@ paths:
       operationId: runJob
       summary: Run a scheduled, retrying or dead job now
       description: >-
-        A dead job is replayed to its group alone. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
+        A dead job is replayed only to its group. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
         A ready job stays as it is. A running, completed or cancelled job gets 409 with its state.
       tags: [Jobs]
       x-access: read-write
@@ -3761,7 +3757,7 @@ paths:
                 type: object
                 required: [safeTime, safeTimeDegraded, entries]
                 properties:
-                  safeTime: {type: string, format: date-time, description: The since of the next round.}
+                  safeTime: {type: string, format: date-time, description: Send it as since in the next round.}
                   safeTimeDegraded: {type: boolean}
                   entries:
                     type: array
@@ -4287,9 +4283,9 @@ paths:
       operationId: getHealth
       summary: Check the broker and its database
       description: |
-        `GET /health` answers 200 when the database is connected, the schema is ready, no token keys are missing and every lane of the host can get a connection, and 503 otherwise.
+        `GET /health` answers 200 when the database is connected, the schema is ready, no token keys are missing and each of the host's connection pools can connect, and 503 otherwise.
 
-        One lane without a connection is enough, even if pushes and pops still work. Hosts share PostgreSQL's limit, so they can all answer 503 at once, and a
+        One pool without a connection gives 503, even if pushes and pops still work. Hosts share PostgreSQL's limit, so they can all answer 503 at once, and a
         balancer or a Kubernetes Service then sends traffic to none. Leave spare connections, and use `GET /status` or `queen alive` as the liveness probe.
 
         | Field | Values |
@@ -4297,7 +4293,7 @@ paths:
         | `database` | `connected`, or `disconnected` without an answer in 2 s. The check uses any idle connection, so a slow call does not delay it. |
         | `schema` | `ready`; `missing` or `outdated` (run `queenctl migrate`); `forbidden` (run `queenctl grant`); `unknown` while disconnected |
         | `tokenKeys` | Only with `JWT_ENABLED`: `ready`, or `missing` while the worker has no key to verify tokens. `missing` gives 503 until the key set arrives. |
-        | `connections` | Only while a lane can get none: `exhausted` if PostgreSQL has none left, otherwise `failing`. Lanes keep trying, so the host recovers without traffic. |
+        | `connections` | Only while a pool cannot connect: `exhausted` if PostgreSQL has none left, otherwise `failing`. Pools keep trying, so the host recovers without traffic. |
         | `workers`, `flusher`, `keeper` | `running`, `stalled` (no heartbeat for 3 s) or `stopped`. `workers` is `stalled` if one of them is. They do not affect the status code. |
         | `storage` | `ok`, `full`, `unknown` or `unwatched`. It does not affect the status code. |
 
@@ -4329,7 +4325,7 @@ paths:
                   keeper: {type: string}
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}
         '503':
-          description: The broker is unhealthy. The body has the fields of a 200. While a lane can get no database connection, `connections` is `exhausted` or `failing`.
+          description: The broker is unhealthy. The body has the fields of a 200. While a pool cannot connect to the database, `connections` is `exhausted` or `failing`.
           content: {application/json: {schema: {type: object}}}
         default: {$ref: '#/components/responses/Error'}
   /status:
@@ -5374,7 +5370,7 @@ components:
     batchRetries:
       name: batchRetries
       in: query
-      description: Deliver jobs that come back many to a pop, like new ones. Send it only if each job is acked by its own outcome. It needs batch and partitions.
+      description: Deliver retried and replayed jobs in batches too. Use it only if one bad job does not fail the whole batch. It needs batch and partitions.
       schema: {type: boolean, default: false}
     partitionInPath: {name: partition, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     namespace: {name: namespace, in: query, description: Only queues of this namespace., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
@@ -5624,7 +5620,7 @@ components:
         leaseId: {type: string}
         consumerGroup: {type: string}
         deliveryAttempt: {type: integer}
-        leaseExpiries: {type: integer, description: 'Expired leases, if any: of a job or retry, those that held nothing else; of an ordered batch, those of its first message, which alone has the field.'}
+        leaseExpiries: {type: integer, description: 'How often its lease has expired, if ever. A job or retry counts only leases of its own. In an ordered batch, only the first message has this field.'}
         lastError: {type: string, description: 'The error of the last nack, for a job or a retry that comes back.'}
         queue: {type: string}
     Batch:
@@ -5803,7 +5799,7 @@ components:
     JobReason:
       type: [string, 'null']
       enum: [purged, expired, replayed, dropped, skipped, null]
-      description: Why a job has ended that nobody completed or cancelled.
+      description: Why the job ended, if not by an ack or a cancel.
     JobResult: {description: 'Any JSON up to 64 KiB, for a job that is completed. A larger one is dropped with a warning.'}
     UniqueKey:
       type: string
@@ -5826,12 +5822,12 @@ components:
         reason: {$ref: '#/components/schemas/JobReason'}
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
-        canCancel: {type: boolean, description: 'Whether a cancel would change it, with running if it runs.'}
+        canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
         dlqId: {type: [string, 'null'], format: uuid}
         createdAt: {$ref: '#/components/schemas/JobTime'}
         partition: {type: string}
         partitionId: {type: [string, 'null'], format: uuid}
-        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that is scheduled or was cancelled then.'}
+        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that is scheduled or was cancelled while scheduled.'}
         id: {type: [string, 'null'], format: uuid}
         data: {description: The payload.}
         decryptionError: {type: string}
@@ -5874,7 +5870,7 @@ components:
         reason: {$ref: '#/components/schemas/JobReason'}
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
-        canCancel: {type: boolean, description: 'Whether a cancel would change it, with running if it runs.'}
+        canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
         dlqId: {type: [string, 'null'], format: uuid}
     JobChoice:
       type: object

@@ -144,7 +144,7 @@ static const struct command commands[] = {
      "that dead-letter or postpone a job. --header 'NAME: VALUE' adds a request header.\n"
      "--secret-file FILE or QUEENCTL_WORK_SECRET signs the requests; repeat it to rotate.\n"
      "--keep-result stores the answer or standard output, up to 64 KiB, as the job's result.\n"
-     "--pass-token gives the command the worker's token, as for queenctl jobs progress.\n"
+     "--pass-token gives the command the runner's token, as for queenctl jobs progress.\n"
      "SIGTERM lets running jobs finish; a second one ends them.",
      work_command},
     {TASK_MESSAGES, "jobs",

@@ -145,7 +145,7 @@ ${whenAndWhere()}`;
 const worker = (results) => `## queenctl work
 
 One \`queenctl work --concurrency ${WORK_SLOTS}\` posts a backlog of jobs to a handler that does nothing: an nginx on the same cores that answers 200. Each figure is the median of ${RUNS} runs.
-Cores and memory are those of the worker alone. RSS counts shared libraries in full; PSS divides them among the processes that use them.
+Cores and memory are those of the runner alone. RSS counts shared libraries in full; PSS divides them among the processes that use them.
 
 ${results.table('Worker', Infinity)}
 

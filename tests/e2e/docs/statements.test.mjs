@@ -46,8 +46,19 @@ describe('as the manual says,', { concurrency: true }, () => {
             await finish(c, [...quoted(page, pattern).replace(/mail|QUEUE/, queue).split(' '), '--group', 'failed', '--yes'], { warns: reachesAll });
             assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, reachesAll ? /^dlq:/ : /^a$/);
             assert.equal((await c.queen.pop(queue, done)).status, reachesAll ? 200 : 204);
+            if (reachesAll) assert.equal((await c.queen.get(`/api/v1/jobs/${queue}/a?consumerGroup=failed`)).json.reason, 'replayed');
         });
     }
+
+    it('why --json gives the id that ends the lease of one job', async () => {
+        const queue = await jobQueue(), both = { consumerGroup: 'g', batch: 2, partitions: 2 };
+        await c.queen.push(queue, ['a', 'b']);
+        await c.queen.take(queue, ['a', 'b'], both);
+        const [{ partitionId, head }] = JSON.parse((await finish(c, ['why', queue, '--json'])).out).partitions;
+        await finish(c, ['end-lease', queue, '--group', 'g', '--partition', partitionId, '--yes']);
+        await c.queen.take(queue, [head.transactionId], both);
+        await c.queen.nothing(queue, both);
+    });
 
     for (const given of ['order-42', null]) {
         it(`a job from SQL is found by ${given ? 'its transaction_id alone' : 'the returned id'}`, async () => {
