@@ -64,7 +64,7 @@ static void dispatch_start(struct dispatch *dispatch, struct task *task, bool ma
         pace_start(&task->source->pace, task, task->start_ms);
         slots_start(&dispatch->slots, task);
     } else {
-        job_end(&task->job, may_start ? JOB_STOPPED : JOB_UNSTARTED, "the worker is stopping");
+        job_end(&task->job, may_start ? JOB_STOPPED : JOB_UNSTARTED, "the runner is stopping");
         dispatch_await_ack(dispatch, task);
     }
 }

@@ -24,7 +24,7 @@ static bool headers_add(struct headers *headers, const char *text, struct secret
         return terminal_error("--header must be 'Name: value', or @FILE with such a line");
     for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
         if (strncasecmp(text, reserved[i], strlen(reserved[i])) == 0)
-            return terminal_error("--header cannot set %.*s, which belongs to the worker", n, text);
+            return terminal_error("--header cannot set %.*s, which belongs to the runner", n, text);
     struct slice value = slice_trim(slice_of(text + n + 1));
     for (size_t i = 0; i < value.n; i++)
         if (iscntrl((unsigned char)value.p[i]) && value.p[i] != '\t')

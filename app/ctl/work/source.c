@@ -48,7 +48,7 @@ void source_report_pace(struct source *source, bool throttled)
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
 {
     if (client->exit_code == CTL_NOT_FOUND && !source->missing)
-        report_note("the queue %s does not exist yet, so the worker creates it; check the name, or "
+        report_note("the queue %s does not exist yet, so the runner creates it; check the name, or "
                     "make it a job queue with queenctl configure QUEUE profile=jobs",
                     source->name);
     source->missing = client->exit_code == CTL_NOT_FOUND;
