@@ -6,7 +6,7 @@ import { checkout, run } from '../lib/instance.mjs';
 import { RUNNING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
 import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
-import { namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
+import { callsInSql, namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
 
 const skip = skipWithout(RUNNING_RELEASES[0], 'the search for unused SQL functions');
 
@@ -16,7 +16,7 @@ describe('the schema', () => {
     before(async () => {
         catalog = await openCatalog();
         // Triggers, defaults, constraints, indexes and views record the functions that they use.
-        functions = await catalog.rows(`select proname as name, prosrc as body,
+        functions = await catalog.rows(`select proname as name, prosrc as body, pronargs as most, pronargs - pronargdefaults as least,
                 exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid = p.oid) as attached
             from pg_proc p where pronamespace = 'queen'::regnamespace`);
         if (skip) return;
@@ -50,6 +50,13 @@ describe('the schema', () => {
             for (const f of functions.filter((each) => each.name === name)) namedInSql(f.body).forEach((callee) => reached.add(callee));
         }
         assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
+    });
+
+    it('accepts the calls of its functions, and of those of the last release, which may be running during an upgrade', { skip }, async () => {
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', RUNNING_RELEASES.at(-1), '--', 'sql/functions/*.sql']);
+        const calls = [released, ...functions.map((f) => f.body)].flatMap(callsInSql);
+        assert.ok(calls.length > functions.length);
+        assert.deepEqual(calls.filter(({ name, count }) => functions.some((f) => f.name === name && (count < f.least || count > f.most))), []);
     });
 
     it(`has every function that this build or ${RUNNING_RELEASES.join(' or ')} calls`, { skip }, () => {

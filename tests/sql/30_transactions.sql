@@ -7,7 +7,8 @@ select no_plan();
 -- lease after @: 'q@w:...'), leases 'w1 w2', whole 'q=5' (recognised: batch end). Answers 'ok ...' or the refusal.
 create function pg_temp.txn(p_pushes text default '', p_acks text default '', p_leases text default '', p_kv text default null,
                             p_kv_values text[] default null, p_whole text default '', p_dead text default '',
-                            p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false, p_timers text[] default '{}')
+                            p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false, p_timers text[] default '{}',
+                            p_dead_bytes int default 1)
 returns table (outcome jsonb, refusal text) language plpgsql as $$
 declare
     v_queues text[] := '{}'; v_partitions text[] := '{}'; v_counts int[] := '{}'; v_hashes bytea[] := '{}'; v_blobs bytea[] := '{}';
@@ -50,7 +51,7 @@ begin
         array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(null::uuid, array[cardinality(v_queues)]),
         string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
         v_ack_hashes, v_statuses, v_d_acks, v_d_offs, array_fill(gen_random_uuid(), array[cardinality(v_d_acks)]),
-        array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill('1'::bytea, array[cardinality(v_d_acks)]),
+        array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill(repeat('1', p_dead_bytes)::bytea, array[cardinality(v_d_acks)]),
         array_fill('why'::text, array[cardinality(v_d_acks)]));
     outcome := r.outcome::jsonb;
     refusal := concat_ws(' ', r.state, r.error, r.detail);
@@ -179,6 +180,14 @@ select matches(pg_temp.raises($$select pg_temp.transaction_ack(array[gen_random_
 update queen.request_outcomes set created_at = clock_timestamp() - interval '61 s' where request_id = '00000000-0000-0000-0000-000000000001';
 select is(queen.request_outcomes_purge_v1(10, 60), 1::bigint, 'old outcomes go');
 select is(queen.request_outcomes_purge_v1(10, 60), 0::bigint, 'the others stay');
+
+-- All snapshots together exceed work_mem, so reading them for each cursor would need a temporary file.
+select pg_temp.configure('big' || n, case when n % 2 = 0 then '{"retryMode": "later"}' else '{}' end::jsonb),
+       pg_temp.push('big' || n, 'p', '{a}'), pg_temp.pop('big' || n, 'big') from generate_series(1, 20) as n \g /dev/null
+set local temp_file_limit = 0;
+select is((pg_temp.txn('', string_agg(format('big%s@big a:dlq', n), '|'), p_dead => string_agg(n || '@0', ' '), p_dead_bytes => 300000)).refusal, '',
+          'filing a dead letter does not copy those of other cursors')
+from generate_series(1, 20) as n;
 
 select * from finish();
 rollback;

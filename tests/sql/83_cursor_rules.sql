@@ -50,7 +50,7 @@ end $$;
 set local track_functions = 'all';
 select is(pg_temp.delivering('open-'), 'any auto pinned discover ready one batch serve newest ack push', 'every path delivers');
 
--- Every column of a queue's cursor, without the values that differ from run to run. Offsets count from the batch's end.
+-- Every column of a queue's cursor, without the values that differ from run to run.
 create function pg_temp.columns(p_queue text) returns jsonb language sql as $$
     select jsonb_object_agg(e.key, case when e.key ~ '_at$' then to_jsonb(round(extract(epoch from (e.value #>> '{}')::timestamptz - clock_timestamp()) / 300))
                                         else e.value end)
@@ -60,6 +60,9 @@ create function pg_temp.last_change(p_queue text) returns bigint language sql as
     select last_change from queen.log_cursor_v1(pg_temp.pid(p_queue), 'g') $$;
 select is(pg_temp.columns('open-' || n), pg_temp.columns('open-any'), n || ' leases as the general pop does')
 from unnest('{pinned,discover,one,batch,serve}'::text[]) as n;
+select ok(pg_temp.columns('open-' || n) @> (pg_temp.columns('open-any') || own::jsonb), n || ' differs only in ' || own)
+from (values ('newest', '{"lease_conflated": true}'), ('ack', '{"total_consumed": 1}'),
+             ('push', '{"committed": 0, "attempt_offset": 1, "batch_end": 1}')) as v (n, own);
 select ok(pg_temp.last_change('open-' || n) > 0 and pg_temp.pop('open-' || n, 'other') like 'wait %', n || ' numbers its change, and its lease keeps others out')
 from unnest('{any,pinned,discover,one,batch,serve,newest,ack,push}'::text[]) as n;
 
@@ -78,6 +81,12 @@ select queen.group_seek_v2('g', 'open-batch', 'p', true, null), queen.queue_clea
 select is(pg_temp.cursor('open-' || n), 'committed 0', 'a seek or clear ends the lease') from unnest('{batch,discover}'::text[]) as n;
 select cmp_ok(pg_temp.last_change('open-' || n), '>', :leased::bigint, 'whatever releases or moves a cursor numbers the change: ' || n)
 from unnest('{any,one,serve,pinned,batch,discover}'::text[]) as n;
+
+select pg_temp.ack('open-newest', 'w', 'a:dlq'), pg_temp.file('open-newest', 'w', 0) \g /dev/null
+select queen.dlq_retry_v1(id, 'open-newest', pg_temp.hash('a'), 'again', false) from queen.log_dlq \g /dev/null
+select is(pg_temp.rows($$select convert_from(blob, 'UTF8'), conflated, last_error
+                         from queen.log_pop_multi_v1('{open-newest}', '{null}', '{g}', '{1}', '{1}', '{0}', '{v}', '{f}', '{all}', '{""}')$$),
+          '(again,0,"")', 'a conflating group gets its replay');
 
 -- After an expiry, maxDeliveries serves a, b and c singly. Whatever moves the cursor without an ack ends that.
 create function pg_temp.isolate(p_queue text) returns void language plpgsql as $$

@@ -18,7 +18,7 @@ const CHANGES = [
     { label: 'Replay', verb: 'Replay', done: 'Replayed', route: 'run', states: ['dead'], effect: 'A replayed job gets all its retries again.' },
     { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
 ];
-const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its worker may go on until it notices.';
+const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its consumer may go on until it notices.';
 
 /** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'>} job */
 export function changesFor({ state, canCancel }) {

@@ -27,7 +27,7 @@ export function resultCard(job) {
     if (job.resultError) return sealedCard('Result', job.resultError);
     if (job.resultDropped) return card('Result', notice('warn', 'The result was larger than 64 KiB, so it was not kept.'));
     if (job.result != null) return card('Result', payload(job, 'result'));
-    return job.state === 'completed' && !isInPartition(job) && card('Result', el('p', 'muted', 'The result is null, or the worker sent none.'));
+    return job.state === 'completed' && !isInPartition(job) && card('Result', el('p', 'muted', 'The result is null, or the consumer sent none.'));
 }
 
 /** @param {string} error */
@@ -41,7 +41,7 @@ function attemptItem({ startedAt, endedAt, outcome, error }) {
     return el('li', '',
         el('header', '', jobBadge({ state: outcome }), time(startedAt ?? endedAt),
             startedAt && endedAt && el('span', 'muted', `ran for ${runTime(Date.parse(endedAt) - Date.parse(startedAt))}`)),
-        outcome === 'expired' && el('p', 'muted', 'The lease ended before the worker answered.'),
+        outcome === 'expired' && el('p', 'muted', 'The lease ended before the consumer answered.'),
         error && attemptError(error));
 }
 

@@ -6,8 +6,8 @@
 --             job_ids: the partitionId of each renewed job, in the same form; NULL for a lease of cursors
 -- Algorithm:  GREATEST, so that renewing never shortens. One statement finds and locks the cursors, because calls
 --             of log_leased_v1 and log_cursors_lock_v1 would double the cost.
--- Tables:     log_consumers (update), queues (read), those of log_leased_v1 and job_renew_v1
--- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group), those of job_renew_v1.
+-- Tables:     log_consumers (update), queues (read), those of log_leased_v1 and job_renew_v2
+-- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group), those of job_renew_v2.
 create or replace function queen.log_renew_lease_v2(p_worker text, p_seconds int, p_partition_ids uuid[] default null)
 returns table (renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea, job_ids bytea)
 language plpgsql
@@ -39,10 +39,10 @@ begin
                             order by x.generation desc limit 1 for update) as locked (c)
         where queen.lease_is_held_v1(c, p_worker, clock_timestamp()));
     if v_held = '{}' then
-        return query select * from queen.job_renew_v1(p_worker, greatest(p_seconds, 1));
+        return query select * from queen.job_renew_v2(p_worker, greatest(p_seconds, 1));
         return;
     elsif queen.lease_is_retry_v1(v_held[1]) then
-        perform queen.job_renew_v1(p_worker, greatest(p_seconds, 1));
+        perform queen.job_renew_v2(p_worker, greatest(p_seconds, 1));
     end if;
     return query
     with moved as (

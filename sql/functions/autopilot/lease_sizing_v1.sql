@@ -9,7 +9,7 @@
 --             finish. A partition with a limit shares no lease either.
 --             A seek back forgets all of this.
 create or replace function queen.lease_sizing_v1(p_cursor queen.log_consumers, p_now timestamptz, p_claim int, p_head bigint,
-                                                 p_seconds int, p_alone boolean)
+                                                 p_seconds int, p_alone boolean default false)
 returns queen.lease_sizing
 language plpgsql stable
 as $$

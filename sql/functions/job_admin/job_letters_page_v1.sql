@@ -4,7 +4,8 @@
 -- Algorithm:  as in dlq_matching_v1, the order selects the index.
 -- Tables:     log_dlq (read)
 -- Locks:      none
-create or replace function queen.job_letters_page_v1(p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int, p_only uuid[])
+create or replace function queen.job_letters_page_v1(p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int,
+                                                     p_only uuid[] default null)
 returns table (id uuid, number bigint)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan

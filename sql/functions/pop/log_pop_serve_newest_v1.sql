@@ -25,14 +25,15 @@ declare
     c_bytes constant bigint := least(p_cut_bytes, (256 << 20) / greatest(cardinality(p_workers), 4)); -- as log_pop_serve_v1
     c_most constant int := coalesce(p_most_bytes, 2147483647);
     v_retried int[] := '{}';    -- claims
+    v_more boolean;
 begin
     if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
         where c.jobs_floor < v_now limit 1) then
         conflated := 0;
         for claim, rank, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset, start_idx, take, created_at,
-            blob, last_error in
-            select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, p_lease_seconds, p_workers, p_auto_ack,
-                                                     null, p_most_bytes)
+            blob, v_more, last_error in
+            select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, null,
+                                                     (null, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, null, null, null))
         loop
             return next;
             v_retried := v_retried || claim;

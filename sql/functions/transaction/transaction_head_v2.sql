@@ -9,10 +9,11 @@ returns jsonb
 language plpgsql
 as $$
 declare
-    v_dead queen.letter_snapshot;
+    c_offset constant bigint := p_answer ->> 'off';
+    v_dead queen.letter_snapshot := p_snapshots[(select n from generate_series(1, cardinality(p_snapshots)) as n -- unnest would copy every payload
+                                                 where p_snapshots[n].place = p_ack.place and p_snapshots[n].offset = c_offset limit 1)];
 begin
-    select * into v_dead from unnest(p_snapshots) as d where d.place = p_ack.place and d."offset" = (p_answer ->> 'off')::bigint;
-    if not found then
+    if v_dead.place is null then
         return jsonb_build_array(jsonb_build_object('ack', p_ack.place - 1, 'off', p_answer -> 'off', 'hash', p_answer -> 'dlqHashes' -> 0));
     elsif queen.log_dlq_head_v1(p_ack.partition_id, p_ack.consumer_group, p_ack.worker, v_dead.offset, v_dead.message_id, v_dead.txn,
                                 v_dead.payload, v_dead.error) -> 'ok' <> 'true' then

@@ -12,15 +12,15 @@ declare
     v_found record;
 begin
     with matched as materialized (
-        select coalesce(l.place, p_place) as place, l.off, l.hash, d.ack, d.id, d.txn, d.payload, d.error
+        select coalesce(l.place, p_place) as place, l.off, l.hash, n
         from jsonb_to_recordset(p_letters) as l (place int, off bigint, hash text)
-        full join unnest(p_snapshots)
-             as d (ack, off, id, txn, payload, error) on d.ack = coalesce(l.place, p_place) and d.off = l.off -- never a nested loop
+        full join generate_series(1, cardinality(p_snapshots)) as n -- unnest would copy every payload
+            on p_snapshots[n].place = coalesce(l.place, p_place) and p_snapshots[n].offset = l.off -- never a nested loop
         order by l.off
     )
-    select jsonb_agg(jsonb_build_object('ack', m.place - 1, 'off', m.off, 'hash', m.hash)) filter (where m.ack is null) as missing,
-           array_agg(m.off) as offsets, array_agg(m.id) as ids, array_agg(m.txn) as txns, array_agg(m.payload) as payloads,
-           array_agg(m.error) as errors
+    select jsonb_agg(jsonb_build_object('ack', m.place - 1, 'off', m.off, 'hash', m.hash)) filter (where m.n is null) as missing,
+           array_agg(m.off) as offsets, array_agg(p_snapshots[m.n].message_id) as ids, array_agg(p_snapshots[m.n].txn) as txns,
+           array_agg(p_snapshots[m.n].payload) as payloads, array_agg(p_snapshots[m.n].error) as errors
     into v_found from matched m where m.off is not null;
     if v_found.missing is null then
         perform from queen.job_dead_letters_v1(p_partition_id, p_group, p_worker, v_found.offsets, v_found.ids, v_found.txns,

@@ -1,9 +1,9 @@
--- job_renew_v1: log_renew_lease_v2 for the rows of a lease.
+-- job_renew_v2: log_renew_lease_v2 for the rows of a lease.
 --
 -- Returns:    as log_renew_lease_v2
 -- Tables:     log_jobs (update), log_groups, queues (read)
 -- Locks:      those of jobs_lease_lock_v1
-create or replace function queen.job_renew_v1(p_worker text, p_seconds int, out renewed int, out expires_at timestamptz,
+create or replace function queen.job_renew_v2(p_worker text, p_seconds int, out renewed int, out expires_at timestamptz,
                                               out consumer_group text, out partition_ids bytea, out job_ids bytea)
 language plpgsql
 as $$
