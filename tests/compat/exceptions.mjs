@@ -19,6 +19,7 @@ const BOTH = [...FIRST, ...SECOND];
 const inAll = (folder, file, exception, earlier = BOTH) =>
     [{ releases: earlier, file, ...exception }, { releases: THIRD, file: `${folder}/${file}`, ...exception }];
 
+const MODEL_SETTINGS = ['registry and fusion on', 'fusion off', 'fusion off, and leases not durable at once', 'registry, fusion, ready board and dedup index off'];
 const UNRESOLVABLE = 'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers';
 const COMMITTED = 'QTXN transaction rolled back: operation 1: already committed: the cursor moved past this message before this ack';
 const unmatched = (pattern, text) => `The input did not match the regular expression ${pattern}. Input: '${text}'`;
@@ -59,10 +60,23 @@ const WRONG_RESULTS = [
         releases: FOURTH, file: 'system/frozen_host', test: 'the sessions of every lane can be ended', error: "[…]queen-[…] - ''",
         corrects: "Every slow session with a lane's name was ended. The test looks for those names in the text of that function.",
     },
+    ...MODEL_SETTINGS.map((test) => ({
+        releases: [...THIRD, ...FOURTH, ...FIFTH], file: 'system/queue_model', test, sometimes: true,
+        error: 'seed […] #2"[…] the model expects ["…@… […] #1"[…]',
+        corrects: 'A message behind the first of an expired batch came back with deliveryAttempt 1.',
+    })),
     {
-        releases: FOURTH, file: 'push/delay', test: 'arrives whole, and is a duplicate for the dedup window from then on',
-        error: "[ + 'duplicate' - 'queued' ]", line: 69,
-        corrects: 'A delayed push was queued although the log had its id. The test ages the receipt, but not the message.',
+        releases: THIRD, file: 'system/queue_model', test: 'met every kind of step and outcome', error: '+ [ + […] + ] - []',
+        corrects: 'The walks end at the first corrected deliveryAttempt.',
+    },
+    {
+        releases: FOURTH, file: 'system/queue_model', test: 'agrees with the server', error: "+ 'queued' - 'duplicate'", line: 85, sometimes: true,
+        corrects: 'A delayed push with the id of a leased message was a duplicate, so a consumer that postponed it lost it.',
+    },
+    {
+        releases: FIFTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on',
+        error: 'seed […]/jobs=L… -> ["@2 m4 b4 #1 "] the model expects ["@0 m4 b4 #1 "]',
+        corrects: "Jobs began at offset 0 in a queue whose Default had messages, so one offset named two payloads.",
     },
     {
         releases: FOURTH, file: 'push/delay', test: 'refuses a bad value, and stores nothing of the request',
