@@ -131,7 +131,7 @@ export class Rows {
     /* lease: the one that the ack names, or null. Returns the ack's result. */
     ack(lease, mark) {
         const row = this.all.get(mark.offset);
-        if (!row) return this.#ackWithoutRow(lease, mark);
+        if (!row) return this.#ackWithoutRow(mark);
         if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
         if (row.stopped) return { error: ERROR_LEASE };
         if (!lease && !row.leased && (mark.status !== 'completed' || row.dueAt === Infinity)) return { success: true };
@@ -144,8 +144,8 @@ export class Rows {
         return { success: true, dlq: this.settle(row, mark) };
     }
 
-    #ackWithoutRow(lease, { offset, status }) {
-        if (offset >= this.cursor.next) return { error: lease ? ERROR_LEASE : ERROR_UNRESOLVABLE };
+    #ackWithoutRow({ offset, status }) {
+        if (offset >= this.cursor.next) return { error: ERROR_LEASE };
         if (status === 'completed') return { success: true, noop: true };
         const isDead = this.queue.deadLetters.letters.some(({ cursor, message }) => cursor === this.cursor && message.offset === offset);
         return isDead && status !== 'retry' ? { success: true, dlq: true } : { error: ERROR_COMMITTED };

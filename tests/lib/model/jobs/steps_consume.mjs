@@ -151,7 +151,9 @@ export async function lateAck(t) {
     const marks = someMarks(t, delivery, stored);
     if (delivery.cursor instanceof JobCursor) {
         if (marks.some((mark) => delivery.cursor.rows.mayOverlookId(mark))) throw new Unspecified('the id of a replay for an old original');
-        return expectAcks(t, { ...delivery, lease: t.random.chance(0.8) ? delivery.lease : null }, marks);
+        // Without a lease id, an ack completes a job ahead of the cursor. The model lacks that state, which jobs/states.test.mjs covers.
+        const isAhead = marks.some(({ offset }) => offset >= delivery.cursor.next && !delivery.cursor.rows.all.has(offset));
+        return expectAcks(t, { ...delivery, lease: t.random.chance(0.8) || isAhead ? delivery.lease : null }, marks);
     }
     t.expect(`late ack ${ackText(delivery, marks)}`, (await sendAcks(t, delivery, marks)).status, 200);
 }
