@@ -21,6 +21,7 @@ const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursi
         folder: path.dirname(file),
         parameters: head.match(/(?<!\bout )\bp_\w+/g) ?? [],
         settings: head.match(/(?<=set )(enable_(?!\w*sort)\w+|plan_cache_mode) = \w+/g) ?? [],
+        sorts: head.includes('language plpgsql') && !head.includes('enable_sort = off'),
         calls: new Set(namedInSql(body)),
     };
 });
@@ -53,6 +54,10 @@ test('no function repeats the settings that all its callers give it', () => {
         return own ? own === setting : inherits(caller, setting);
     });
     assert.deepEqual(names((f) => f.settings.length > 0 && f.settings.every((setting) => inherits(f, setting))), []);
+});
+
+test('a function that reads job rows in the order of an index turns off sorts', () => {
+    assert.deepEqual(names((f) => f.sorts && ['open', 'counted', 'cancelled'].some((kind) => f.calls.has(`jobs_${kind}_v1`))), []);
 });
 
 test('queen.push changes no planner setting in the session of its user', () => {
