@@ -8,7 +8,7 @@ select no_plan();
 create function pg_temp.txn(p_pushes text default '', p_acks text default '', p_leases text default '', p_kv text default null,
                             p_kv_values text[] default null, p_whole text default '', p_dead text default '',
                             p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false, p_timers text[] default '{}',
-                            p_dead_bytes int default 1)
+                            p_dead_bytes int default 1, p_keys bytea[] default '{}')
 returns table (outcome jsonb, refusal text) language plpgsql as $$
 declare
     v_queues text[] := '{}'; v_partitions text[] := '{}'; v_counts int[] := '{}'; v_hashes bytea[] := '{}'; v_blobs bytea[] := '{}';
@@ -52,7 +52,8 @@ begin
         string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
         v_ack_hashes, v_statuses, v_d_acks, v_d_offs, array_fill(gen_random_uuid(), array[cardinality(v_d_acks)]),
         array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill(repeat('1', p_dead_bytes)::bytea, array[cardinality(v_d_acks)]),
-        array_fill('why'::text, array[cardinality(v_d_acks)]));
+        array_fill('why'::text, array[cardinality(v_d_acks)]),
+        p_key_digests => p_keys, p_key_ids => array_fill(gen_random_uuid(), array[cardinality(p_keys)]));
     outcome := r.outcome::jsonb;
     refusal := concat_ws(' ', r.state, r.error, r.detail);
     return next;
@@ -180,6 +181,12 @@ select matches(pg_temp.raises($$select pg_temp.transaction_ack(array[gen_random_
 update queen.request_outcomes set created_at = clock_timestamp() - interval '61 s' where request_id = '00000000-0000-0000-0000-000000000001';
 select is(queen.request_outcomes_purge_v1(10, 60), 1::bigint, 'old outcomes go');
 select is(queen.request_outcomes_purge_v1(10, 60), 0::bigint, 'the others stay');
+
+-- No job waits under the key k.
+select matches((pg_temp.txn(p_retry => true, p_keys => '{k}')).refusal, '^QT008', 'a retry checks its unique keys');
+select gen_random_uuid() as request \gset
+select pg_temp.txn(p_request => :'request') \g /dev/null
+select is((pg_temp.txn(p_request => :'request', p_retry => true, p_keys => '{k}')).refusal, '', 'unless the first try has committed');
 
 -- All snapshots together exceed work_mem, so reading them for each cursor would need a temporary file.
 select pg_temp.configure('big' || n, case when n % 2 = 0 then '{"retryMode": "later"}' else '{}' end::jsonb),

@@ -89,7 +89,6 @@ describe('a transaction with a uniqueKey', () => {
     for (const [name, meanwhile] of Object.entries({
         'before the commit': () => {},
         'and a later one takes its key': (queue) => push(item(queue, 'z', { delaySeconds: HOUR })),
-        'and the connection breaks': () => c.instance.psql("select pg_terminate_backend(pid, 9000) from pg_stat_activity where wait_event_type = 'Lock'"),
     })) {
         it(`stores its job if the waiting one starts ${name}`, async () => {
             const queue = await jobQueue(c.queen, []), [step] = (await c.queen.take(await jobQueue(c.queen, ['step']), ['step'])).messages;
