@@ -18,7 +18,6 @@
 --             promise of its own, whatever else has its transaction id.
 -- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1, those of push_receipts_add_v1
--- (Keepers of the release before go on with its log_timers_due_v1 and log_timers_fire_v1, which stay.)
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
                                                     p_queue text default null)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
