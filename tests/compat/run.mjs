@@ -1,4 +1,5 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
+// Only their library's choice of ports is replaced (lib/release.mjs).
 // Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
 // A file runs once more only for a failure that races.mjs lists. That run counts, and the last lines show both.
 import fs from 'node:fs';

@@ -6,15 +6,15 @@
 // startInstance({ shared: true }) returns the instance that QUEEN_TEST_URL and QUEEN_TEST_RUN_DIR name
 // (the pool of tests/pool/ lends one), else one of its own.
 import { execFile } from 'node:child_process';
-import dgram from 'node:dgram';
 import fs from 'node:fs';
-import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { freePort } from './ports.mjs';
 import { Sessions } from './query.mjs';
 import { until } from './wait.mjs';
 
+export { freePort };
 export const checkout = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const queenScript = path.join(checkout, 'deploy', 'queen.sh');
 
@@ -29,27 +29,6 @@ export function run(program, args, options = {}) {
             else resolve(stdout);
         });
     });
-}
-
-function unusedPort() {
-    return new Promise((resolve, reject) => {
-        const server = net.createServer();
-        server.once('error', reject);
-        server.listen(0, '127.0.0.1', () => {
-            const { port } = server.address();
-            server.close(() => resolve(port));
-        });
-    });
-}
-
-/* Seconds pass before nginx binds the port. Holding its UDP twin keeps other tests from choosing it meanwhile. */
-export async function freePort() {
-    for (;;) {
-        const port = await unusedPort();
-        const twin = dgram.createSocket('udp4').unref();
-        if (await new Promise((resolve) => twin.once('error', () => resolve(false)).bind(port, '127.0.0.1', () => resolve(true)))) return port;
-        twin.close();
-    }
 }
 
 /* Those that have ended meanwhile are passed over. */

@@ -31,16 +31,26 @@ export function skipWithout(commit, what) {
     return reason;
 }
 
+export const instanceModule = (tree) => ['tests/lib/instance.mjs', 'tests/e2e/lib/instance.mjs'].map((file) => path.join(tree, file)).find(fs.existsSync);
+
+/* A release's own freePort() chooses ephemeral ports, which a test that runs beside it can take. */
+function useCurrentPorts(tree) {
+    const file = instanceModule(tree);
+    fs.copyFileSync(new URL('ports.mjs', import.meta.url), path.join(path.dirname(file), 'ports.mjs'));
+    fs.writeFileSync(file, fs.readFileSync(file, 'utf8')
+        .replace(/^export (async )?function freePort\(\) \{[^]*?^\}/m, "import { freePort } from './ports.mjs';\nexport { freePort };"));
+}
+
 export async function extractRelease(commit, directory) {
     const archive = path.join(directory, 'source.tar');
     await run('git', ['-C', checkout, 'archive', '-o', archive, commit]);
     await run('tar', ['-xf', archive, '-C', directory]);
+    useCurrentPorts(directory);
 }
 
 /* Resolves to the release's own instance.mjs, which starts its build. */
 export async function importRelease(commit) {
-    const tree = await buildRelease(commit);
-    return import(['tests/lib/instance.mjs', 'tests/e2e/lib/instance.mjs'].map((file) => path.join(tree, file)).find(fs.existsSync));
+    return import(instanceModule(await buildRelease(commit)));
 }
 
 /* Resolves to the directory of the built source tree. Tests build it quickly, and a benchmark passes '-O2'. */
