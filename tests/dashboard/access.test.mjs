@@ -138,7 +138,7 @@ describe('dashboard access', () => {
         await ui.visit('queue', { queue, state: 'ready' });
         assert.deepEqual([await actions(), await page.getByRole('checkbox').count()], [['Find'], 0]);
         await ui.follow('welcome');
-        await ui.sees('No worker yet');
+        await ui.sees('No consumer yet');
         assert.deepEqual(await actions(), []);
     });
 });

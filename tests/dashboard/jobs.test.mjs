@@ -62,14 +62,14 @@ describe('dashboard on a job queue', () => {
         await ui.page.getByText('1,024 partitions').waitFor({ state: 'detached' });
         await ui.figure('Pending').waitFor({ state: 'hidden' });
         await ui.follow('old');
-        await ui.sees('No worker yet');
+        await ui.sees('No consumer yet');
     });
 
     it('pages jobs, keeps a selection, and reports the jobs that did not change', async () => {
         const queue = await jobQueue(queen, Array.from({ length: 27 }, (_, i) => `j${i}`));
         const box = (id) => ui.page.getByLabel(`Select ${id}`, { exact: true });
         await ui.visit('queue', { queue });
-        await ui.sees('No worker has read');
+        await ui.sees('No consumer has read');
         await box('j0').check();
         await ui.press('Next');
         await box('j26').check();
@@ -142,7 +142,7 @@ describe('dashboard on a job queue', () => {
         await queen.pushItems([{ queue, transactionId: 'later', payload: 1, delaySeconds: HOUR }]);
         await ui.visit('queue', { queue, state: 'scheduled' });
         await ui.follow('later');
-        await ui.sees('No worker yet');
+        await ui.sees('No consumer yet');
         await ui.press('Cancel');
         await ui.confirm('for all groups', 'Cancel 1 job', 'Cancelled 1 job');
         assert.equal(await ui.page.locator('tbody .badge').innerText(), 'cancelled');

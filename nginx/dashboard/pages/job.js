@@ -32,7 +32,7 @@ function details(queue, job, { options }) {
     const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...status })) : [job];
     return el('div', 'stack job',
         card('State', table(rows, [
-            ['Group', ({ consumerGroup }) => (consumerGroup ? link(groupName(consumerGroup), 'queue', { queue, consumerGroup }) : 'No worker yet')],
+            ['Group', ({ consumerGroup }) => (consumerGroup ? link(groupName(consumerGroup), 'queue', { queue, consumerGroup }) : 'No consumer yet')],
             ['State', (row) => [jobBadge(row), row.reason && el('p', 'muted', reasonText(row.reason))]],
             ['Attempts', (row) => number(row.attempts), 'figure'],
             ['When', jobTiming],

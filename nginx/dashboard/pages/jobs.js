@@ -96,7 +96,7 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '' })
             if (page.hasPartitions || page.jobs.some(isInPartition)) filter.hidden = false;
             if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
             else fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
-            const unread = page.consumerGroups.length === 0 && notice('info', 'No worker has read this queue yet. Start one with queenctl work.');
+            const unread = page.consumerGroups.length === 0 && notice('info', 'No consumer has read this queue yet. Start one with queenctl work.');
             const total = scope.partition ? undefined : page.counts[state];
             return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page.counts)] };
         },

@@ -25,7 +25,7 @@ const REASONS = {
     expired: 'It failed, and its dead letter was deleted because of its age.',
     replayed: 'It failed, and its dead letter was replayed under a new id.',
     dropped: 'It failed, and was dropped because dead letters were off.',
-    skipped: 'No worker completed it: a seek passed it, or the group subscribed later.',
+    skipped: 'No consumer completed it: a seek passed it, or the group subscribed later.',
 };
 
 /** @param {Api.JobStatus['reason']} reason */
