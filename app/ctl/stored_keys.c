@@ -1,5 +1,6 @@
 /* No table lists the keys, so their ids are read from the payloads, as rows of COPY text. In the
- * tables of every release, a column named blob holds a segment, and one named payload a payload. */
+ * tables of every release, a column named blob holds a segment, and one named payload or progress
+ * a payload. */
 #include "ctl/stored_keys.h"
 
 #include "ctl/ctl.h"
@@ -33,6 +34,7 @@ static const char sample_sql[] =
     "    order by base_offset desc limit 1)) s"
     " union all (select blob, null from queen.log_timers limit 200)"
     " union all (select blob, null from queen.log_jobs where copied_at is not null limit 200)"
+    " union all (select null, progress from queen.log_jobs where leased_at is not null limit 200)"
     " union all (select null, payload from queen.job_attempts limit 200)"
     " union all (select null, payload from queen.log_dlq limit 200)"
     " union all (select null, payload from queen.schedules limit 200)"
@@ -98,7 +100,7 @@ static void scan_header(struct scan *scan, char *line)
         const char *name = strsep(&line, ",)");
         if (strcmp(name, "blob") == 0)
             scan->blob_column = column;
-        else if (strcmp(name, "payload") == 0)
+        else if (strcmp(name, "payload") == 0 || strcmp(name, "progress") == 0)
             scan->payload_column = column;
     }
 }

@@ -104,3 +104,19 @@ it("doctor finds a key that only a job's result needs", async () => {
     await (await queen.take('plain', ['x'])).ack([['x', 'completed']], { result: 1 });
     assert.match(await doctor(keys(SCHEDULE_KEY, MESSAGE_KEY)), new RegExp(`warning: stored messages: .*${idOf(key)}`));
 });
+
+it("restore and doctor find a key that only a job's progress needs", async () => {
+    const key = 'e5'.repeat(32), others = keys(SCHEDULE_KEY, MESSAGE_KEY);
+    await instance.down();
+    Object.assign(instance.env, keys(key));
+    await instance.up();
+    await queen.push('plain', ['y']);
+    await queen.configure('plain', { encryptionEnabled: true });
+    const { leaseId } = await queen.take('plain', ['y']);
+    const answer = await queen.post('/api/v1/jobs/plain/y/progress', { leaseId, progress: 40 });
+    assert.equal(answer.status, 200, answer.text);
+    await instance.down();
+    runScript(instance, 0, ['backup', archive]);
+    assert.match(runScript(instance, 1, ['restore', archive], others), new RegExp(idOf(key)));
+    assert.match(await doctor(others), new RegExp(`warning: stored messages: .*${idOf(key)}`));
+});
