@@ -3,6 +3,18 @@
 
 /** @type {(import('./verdict.mjs').Exception & {releases: string[], race: string})[]} */
 export const RACES = [
+    ...[
+        ['while PostgreSQL reports a full disk, a new schedule gets 507 and a tick waits', '[…]drop function queen.test_trigger cascade[…]deadlock detected[…]'],
+        ...[
+            'the switches of timers apply, and push maintenance does not',
+            'encryption covers the schedule and its ticks, also if it is turned on after the PUT',
+            'a tick moves a schedule to the current key, and waits if its key is unknown',
+            'tenants and queue claims keep schedules apart, and changes are audited',
+        ].map((test) => [test, '{"error":"storage_full","code":"storage_full"} 507 !== 200']),
+    ].map(([test, error]) => ({
+        releases: ['6ce9280'], file: 'schedules/hosts', test, error,
+        race: 'It drops the triggers of two tables at once, which can deadlock with a tick. They then stay, and fail the later tests.',
+    })),
     {
         releases: ['3588317c'], file: 'pop/long_poll', test: '250 polls are parked without database connections, and every one is served',
         error: 'did not happen within 30000 ms: 250 polls are parked',
