@@ -37,6 +37,10 @@ select ok(pg_temp.fits('few', 10) and pg_temp.fits('many', 10), 'the first push 
 select pg_temp.is_flat('the next', 'select pg_temp.fits($1, 10)');
 select pg_temp.is_flat('the look-up of a retry', $$select status::json ->> 'state' = 'retrying'
     from queen.job_get_v1(pg_temp.queue($1), 'g', 'j900', 'j900', pg_temp.hash('j900'), '', null, null)$$);
+select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000 + 30.0, 'why reads a retry once each for the queue, the group, the page and a removal')
+from (values ($$select count(*) = 21 from queen.why_queue_v1($1, '', '', 20, 0)$$)) as v (q);
+select pg_temp.is_flat('the first page of retries', $$select array_agg(number) = '{0,1,2,null}'
+    from queen.job_page_v1(pg_temp.queue($1), 'g', '{retrying}', null, null, null, 3)$$);
 select pg_temp.add('few', 5000, 10), pg_temp.add('many', 5000, 10) \g /dev/null
 select ok(not pg_temp.fits('many', 1), 'what was pushed since counts');
 update queen.queue_sizes set shared_until = 'infinity';

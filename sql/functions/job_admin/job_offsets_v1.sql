@@ -2,6 +2,8 @@
 --
 -- Parameters: p_state  ready, running, retrying, cancelled or completed; p_after  the last offset of the page before; NULL = none
 -- Algorithm:  jobs without a row are a range of offsets, from which the others are taken out in growing windows.
+--             The primary key might pass many rows that are deleted or in other states. So a first page uses it only if
+--             there is more than a page, and half of its first rows match.
 -- Tables:     log_jobs, those of job_position_v1 and job_letters_at_v1 (read)
 -- Locks:      none
 create or replace function queen.job_offsets_v1(p_group queen.log_groups, p_partition_id uuid, p_state text, p_after bigint,
@@ -16,6 +18,8 @@ declare
     c_ready constant boolean := p_state = 'ready';
     c_running constant boolean := p_state = 'running';
     v_at record := queen.job_position_v1(p_group, p_partition_id, p_now);
+    c_since constant timestamptz := case when c_ready then (v_at.cursor).jobs_floor else p_now end;
+    c_until constant timestamptz := case when c_ready then p_now else 'infinity' end;
     v_low bigint := case p_state when 'completed' then v_at.first when 'running' then v_at.committed + 1 when 'ready' then v_at.leased + 1 end;
     v_high bigint := case p_state when 'completed' then v_at.committed when 'running' then v_at.leased else v_at.last end;
     v_width bigint := p_limit;
@@ -55,18 +59,22 @@ begin
             select j."offset" from queen.log_jobs j
             where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" > v_at.committed
               and (j."offset" >= p_after) is not true and j.reason = 'completed');
-    elsif p_after is null or p_state = 'running' then -- the primary key might pass many rows in other states
+    elsif c_running or p_after is null and p_limit > (
+        select count(*) from (select queen.job_state_v1(j, p_now) as state from queen.log_jobs j
+                              where j.group_id = p_group.id and j.partition_id = p_partition_id
+                              order by j."offset" limit 2 * p_limit) as f
+        where f.state = p_state and exists (select from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as j
+                                            where c_ready or j.leased_at is null offset p_limit)) then
         v_found := v_found || array(
             select j."offset"
-            from queen.jobs_open_v1(p_group.id, p_partition_id, case when p_state = 'ready' then (v_at.cursor).jobs_floor else p_now end,
-                                    case when p_state = 'ready' then p_now else 'infinity' end) as j
+            from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as j
             where ((c_ready or (j.leased_at is not null) = c_running) and (j."offset" >= v_at.first or j.copied_at is not null)
                    and (j."offset" <= p_after) is not true) is true
             order by j."offset" + 0 limit p_limit);
     else
         v_found := v_found || array(
             select j."offset" from queen.log_jobs j
-            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" > p_after
+            where j.group_id = p_group.id and j.partition_id = p_partition_id and j."offset" > coalesce(p_after, -1)
               and queen.job_state_v1(j, p_now) = p_state and (j."offset" >= v_at.first or j.blob is not null) is true
             order by j."offset" limit p_limit);
     end if;
