@@ -6,7 +6,7 @@ import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d'];
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf'];
 /* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('6ce9280'));
 
