@@ -1,39 +1,64 @@
 #!/bin/bash
-# private-postgres.sh start|stop|status|run|wait DIR: a PostgreSQL cluster of this instance's own.
+# private-postgres.sh start|stop|status|run|wait|programs DIR: a PostgreSQL cluster of this instance's own.
 #
 # Unix socket only, in a directory of mode 0700; user queen (superuser of this cluster), database
 # queen. It lives in DIR/postgres, or, where the product's user cannot use DIR, in the directory that
 # DIR/where names. Prints the connection string. A supervisor restarts the server when it dies.
 # For systemd and queen restore: run becomes the server itself, which stops when its parent ends, and
-# wait returns once the database can be used.
+# wait returns once the database can be used. programs prints the directory of the server's programs.
 set -euo pipefail
 here=$(realpath "$0") && here=${here%/*}
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
 
 usage() {
-    echo "usage: $0 start|stop|status|run|wait DIR" >&2
+    echo "usage: $0 start|stop|status|run|wait|programs DIR" >&2
     exit 2
 }
 [ $# -eq 2 ] || usage
 
-# The newest installed server, at least version 14; an existing cluster needs its own version.
+# suits DIRECTORY VERSION: sets bin if it has all the programs, of that major version or, without one, of 14 or later.
+suits() {
+    local name
+    for name in postgres initdb psql pg_isready; do [ -x "$1/$name" ] || return 1; done
+    # Debian's directories are named after their version, which saves a process.
+    [[ $1 =~ ^/usr/lib/postgresql/([0-9]+)/bin$ || $(as_user "$1/postgres" --version 2>/dev/null) =~ \)\ ([0-9]+) ]] || return 1
+    [[ ${BASH_REMATCH[1]} -ge 14 && ${BASH_REMATCH[1]} == "${2:-${BASH_REMATCH[1]}}" ]] && bin=$1
+}
+
+# search LIST VERSION: as suits, for a list like PATH. A link to postgres leads to the other programs of its installation.
+# Sets found to both places, because an upgrade may move the link or remove its target.
+search() {
+    local directory directories real
+    IFS=: read -ra directories <<<"$1"
+    for directory in "${directories[@]}"; do
+        [[ $directory == /* && -x $directory/postgres ]] || continue
+        real=$(realpath -- "$directory/postgres")
+        found=$directory:${real%/*}
+        if suits "${real%/*}" "$2" || suits "$directory" "$2"; then return 0; fi
+    done
+    return 1
+}
+
+# Sets bin to Debian's newest server, or else to the first on PATH. An existing cluster needs its own version, which may
+# also be where the last start found it: systemd and cron have another PATH than a shell.
 find_programs() {
     local version wanted=''
+    found=''
     [ -r "$pg/data/PG_VERSION" ] && wanted=$(<"$pg/data/PG_VERSION")
     for version in ${wanted:-$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' 2>/dev/null | sort -rn)}; do
-        [[ $version =~ ^[0-9]+$ && $version -ge 14 && -x /usr/lib/postgresql/$version/bin/postgres ]] || continue
-        bin=/usr/lib/postgresql/$version/bin
-        return 0
+        ! suits "/usr/lib/postgresql/$version/bin" "$wanted" || return 0
     done
-    if [ -z "$wanted" ] && command -v postgres >/dev/null && command -v initdb >/dev/null; then
-        version=$(postgres --version | sed 's/[^0-9]*\([0-9]*\).*/\1/')
-        [ "$version" -ge 14 ] || die "PostgreSQL $version is too old: 14 or later is needed"
-        bin=$(dirname "$(realpath "$(command -v postgres)")")
-        return 0
-    fi
-    [ -z "$wanted" ] || die "the cluster in $pg/data was made by PostgreSQL $wanted, which is not installed"
-    die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, or set QUEEN_DATABASE_URL"
+    if search "$PATH" "$wanted" || search "$(as_user cat "$pg/programs" 2>/dev/null)" "$wanted"; then return 0; fi
+    local advice="put postgres, initdb, psql and pg_isready on PATH where user $PRODUCT_USER can run them"
+    [ -z "$wanted" ] || die "the cluster in $pg/data was made by PostgreSQL $wanted, which is not installed: install postgresql-$wanted, or $advice"
+    die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, set QUEEN_DATABASE_URL, or $advice"
+}
+
+# app/ctl/pg_tools.c reads this file too. On a full disk, the earlier one stays.
+remember_programs() {
+    [[ -n $found && $found != "$(as_user cat "$pg/programs" 2>/dev/null)" ]] || return 0
+    as_user tee "$pg/programs.new" <<<"$found" >/dev/null && as_user mv -f "$pg/programs.new" "$pg/programs" || true
 }
 
 # What `queenctl resources` says: a line for each one that has a limit. Nothing without the program.
@@ -120,6 +145,7 @@ run() {
     prepare "$1"
     release_ballast
     make_cluster
+    remember_programs
     write_settings
     exec "${AS_USER[@]}" setpriv --pdeathsig INT "$bin/postgres" -D "$pg/data"
 }
@@ -131,6 +157,7 @@ start() {
     else
         release_ballast
         make_cluster
+        remember_programs
         write_settings
         cmp -s "$here/supervise.sh" "$RUN/bin/supervise.sh" || put_program supervise.sh <"$here/supervise.sh"
         # What a killed server left in postmaster.pid may be another process's number by now. The
@@ -186,6 +213,10 @@ start | stop | status | run) "$1" "$place" ;;
 wait)
     prepare "$place"
     await_database
+    ;;
+programs)
+    prepare "$place"
+    echo "$bin"
     ;;
 *) usage ;;
 esac

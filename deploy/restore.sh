@@ -251,10 +251,11 @@ dump_base_backup() {
     as_user mkdir -p "$copy/postgres"
     as_user mkdir -m 0700 "$copy/postgres/data"
     as_user touch "$copy/$PLACE_MARKER"
+    [ ! -e "$RUN/postgres/programs" ] || as_user cp "$RUN/postgres/programs" "$copy/postgres"
     # The copy must not follow a primary, or write to the original's WAL archive.
     tar -c -C "$archive" --exclude postgresql.auto.conf --exclude standby.signal . | as_user tar -x --no-overwrite-dir -C "$copy/postgres/data"
     start_cluster "$copy" || die "PostgreSQL does not start on the base backup"
-    tools=/usr/lib/postgresql/$(<"$archive/PG_VERSION")/bin # beside the server that has started
+    tools=$("$here/private-postgres.sh" programs "$copy")
     archive=$copy/dump
     run_tool "${AS_USER[@]}" env -i "$tools/pg_dump" -h "$copy/postgres" -U queen --format=custom --schema=queen --file="$archive" queen ||
         die "pg_dump failed"

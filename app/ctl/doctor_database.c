@@ -268,14 +268,14 @@ static void queue_defaults_check(struct findings *f, PGconn *pg, const struct se
     buf_free(&own);
 }
 
-static void backup_check(struct findings *f, PGconn *pg)
+static void backup_check(struct findings *f, PGconn *pg, const struct settings *s)
 {
     char fine[2 * PATH_MAX];
     const struct query_check readable = {"backup", SEVERITY_WARNING, unreadable_sql, fine};
     struct pg_tools tools;
     struct err err;
     f->check = readable.name;
-    if (!pg_tools_find(pg, true, &tools, &err)) {
+    if (!pg_tools_find(pg, s->run_dir, true, &tools, &err)) {
         finding(f, SEVERITY_WARNING, "%s", err.text);
     } else if (is_pooled(pg)) {
         finding(f, SEVERITY_WARNING,
@@ -326,7 +326,7 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     stored_keys_check(f, pg, s);
     query_check(f, pg, &job_queues, NULL);
     queue_defaults_check(f, pg, s);
-    backup_check(f, pg);
+    backup_check(f, pg, s);
     query_check(f, pg, &replaced_schemas, NULL);
     durability_check(f, pg);
     connections_check(f, pg, s, workers);

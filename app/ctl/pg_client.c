@@ -40,10 +40,10 @@ static bool connection_is_direct(PGconn *pg, struct err *err)
                          "QUEEN_DATABASE_URL to the server itself"));
 }
 
-static bool tools_print(const PGconn *pg, bool for_backup, struct err *err)
+static bool tools_print(const PGconn *pg, const char *run_dir, bool for_backup, struct err *err)
 {
     struct pg_tools tools;
-    if (!pg_tools_find(pg, for_backup, &tools, err))
+    if (!pg_tools_find(pg, run_dir, for_backup, &tools, err))
         return false;
     for (size_t i = 0; i < tools.count; i++)
         (void)puts(tools.found[i].directory);
@@ -61,7 +61,8 @@ int pg_client_command(const struct settings *settings, int argc, char **argv)
     /* Of several servers, this finds the one that takes writes. */
     PGconn *pg = ctl_connect(settings, &err);
     bool found = pg != NULL && connection_is_direct(pg, &err) &&
-                 (lists ? tools_print(pg, for_backup, &err) : connection_export(pg, &err));
+                 (lists ? tools_print(pg, settings->run_dir, for_backup, &err)
+                        : connection_export(pg, &err));
     PQfinish(pg);
     if (found && lists)
         return CTL_OK;

@@ -10,6 +10,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -72,7 +73,36 @@ static void tools_add(struct pg_tools *tools, struct slice directory, int server
     (void)snprintf(tools->found[at].directory, PATH_MAX, "%.*s", SLICE_ARGS(directory));
 }
 
-bool pg_tools_find(const PGconn *pg, bool for_backup, struct pg_tools *tools, struct err *err)
+/* `list` has the form of PATH. */
+static void tools_add_list(struct pg_tools *tools, const char *list, int server, int least)
+{
+    while (list != NULL && *list != '\0') {
+        size_t length = strcspn(list, ":\n");
+        if (*list == '/')
+            tools_add(tools, (struct slice){list, length}, server, least);
+        list += length + (list[length] != '\0');
+    }
+}
+
+/* Where deploy/private-postgres.sh has found the private cluster's programs. Another user's file
+ * does not count: root must not run what Queen's user names. */
+static void tools_add_remembered(struct pg_tools *tools, const char *run_dir, int server, int least)
+{
+    char path[PATH_MAX], list[2 * PATH_MAX] = "";
+    struct stat status;
+    (void)snprintf(path, sizeof path, "%s/postgres/programs", run_dir);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return;
+    bool usable = geteuid() != 0 && fstat(fd, &status) == 0 && status.st_uid == geteuid() &&
+                  read(fd, list, sizeof list - 1) > 0;
+    (void)close(fd);
+    if (usable)
+        tools_add_list(tools, list, server, least);
+}
+
+bool pg_tools_find(const PGconn *pg, const char *run_dir, bool for_backup, struct pg_tools *tools,
+                   struct err *err)
 {
     int server = PQserverVersion(pg) / 10000, least = for_backup ? server : 1;
     glob_t debian = {0};
@@ -81,12 +111,8 @@ bool pg_tools_find(const PGconn *pg, bool for_backup, struct pg_tools *tools, st
         for (size_t i = 0; i < debian.gl_pathc; i++)
             tools_add(tools, slice_of(debian.gl_pathv[i]), server, least);
     globfree(&debian);
-    for (const char *path = getenv("PATH"); path != NULL && *path != '\0';) {
-        size_t length = strcspn(path, ":");
-        if (*path == '/')
-            tools_add(tools, (struct slice){path, length}, server, least);
-        path += length + (path[length] == ':');
-    }
+    tools_add_list(tools, getenv("PATH"), server, least);
+    tools_add_remembered(tools, run_dir, server, least);
     return tools->count > 0 ||
            err_set(err,
                    "this host has no pg_dump, pg_restore and psql for PostgreSQL %d. Install "

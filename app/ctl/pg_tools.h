@@ -17,10 +17,11 @@ struct pg_tools {
     } found[PG_TOOLS_MAX];
 };
 
-/* Looks in Debian's directories and on PATH. The server's version comes first, then the newer ones
- * from the nearest, then the older ones. With for_backup, older ones are left out, because pg_dump
- * refuses a newer server. False if there is none; err then names the package. */
-MUST_CHECK bool pg_tools_find(const PGconn *pg, bool for_backup, struct pg_tools *tools,
-                              struct err *err);
+/* Looks in Debian's directories, on PATH, and beside the server of run_dir's private cluster. The
+ * server's version comes first, then the newer ones from the nearest, then the older ones. With
+ * for_backup, older ones are left out, because pg_dump refuses a newer server. False if there is
+ * none; err then names the package. */
+MUST_CHECK bool pg_tools_find(const PGconn *pg, const char *run_dir, bool for_backup,
+                              struct pg_tools *tools, struct err *err);
 
 #endif
