@@ -26,7 +26,7 @@ begin
     if p_state = 'scheduled' then
         return query
         select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) from queen.log_timers t
-        where t.queue = (select q.name from queen.queues q where q.id = p_group.queue_id) collate "C" and t.deliver_at is not null
+        where t.queue = (select q.name from queen.queues q where q.id = p_group.queue_id) collate "C" and t.deliver_at <= 'infinity'
           and (t.deliver_at, t.message_id) > (coalesce(queen.job_time_v1(p_number), '-infinity'), coalesce(p_id, c_nil))
           and p_partition in ('', t.partition)
         order by t.deliver_at, t.message_id limit p_limit;

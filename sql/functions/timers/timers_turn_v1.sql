@@ -3,6 +3,7 @@
 -- Parameters: p_below  where the last turn has ended; '' = it has reached the end. p_most  queues to look at
 -- Returns:    queues  those of them with a due timer
 -- Algorithm:  it walks backwards, because a queue's fired timers leave their index entries before its waiting ones.
+--             The condition on visible_at admits the partial index log_timers_queue_due.
 -- Tables:     log_timers (read)
 -- Locks:      none
 create or replace function queen.timers_turn_v1(inout p_below text, p_most int, p_from timestamptz, p_upto timestamptz, out queues text[])
@@ -15,10 +16,10 @@ begin
     queues := '{}';
     for i in 1 .. p_most loop
         if p_below = '' then
-            select t.queue into p_below from queen.log_timers t where t.visible_at is not null
+            select t.queue into p_below from queen.log_timers t where t.visible_at <= 'infinity'
             order by t.queue desc, t.visible_at desc limit 1;
         else
-            select t.queue into p_below from queen.log_timers t where t.visible_at is not null and t.queue < p_below collate "C"
+            select t.queue into p_below from queen.log_timers t where t.visible_at <= 'infinity' and t.queue < p_below collate "C"
             order by t.queue desc, t.visible_at desc limit 1;
         end if;
         exit when not found;
