@@ -46,6 +46,7 @@ find_programs() {
     local version wanted=''
     found=''
     [ -r "$pg/data/PG_VERSION" ] && wanted=$(<"$pg/data/PG_VERSION")
+    ! search "${QUEEN_POSTGRES_BIN:-}" "$wanted" || return 0 # the tests choose a version with it
     for version in ${wanted:-$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' 2>/dev/null | sort -rn)}; do
         ! suits "/usr/lib/postgresql/$version/bin" "$wanted" || return 0
     done

@@ -11,7 +11,7 @@ import { freePort, processesLoggingTo, run, signal } from './instance.mjs';
 import { query } from './query.mjs';
 import { until } from './wait.mjs';
 
-export const postgresBin = fs.readdirSync('/usr/lib/postgresql').sort((a, b) => b - a)
+export const postgresBin = process.env.QUEEN_POSTGRES_BIN || fs.readdirSync('/usr/lib/postgresql').sort((a, b) => b - a)
     .map((version) => `/usr/lib/postgresql/${version}/bin`).find((bin) => fs.existsSync(`${bin}/postgres`));
 
 /* Options for child processes: these servers refuse to run as root. */

@@ -41,7 +41,7 @@ export class Instances {
      */
     async lendBareCluster() {
         const postgres = await import('../lib/postgres.mjs').catch(() => undefined);
-        if (!postgres?.postgresBin || process.env.PG_BINDIR) return {};
+        if (!postgres?.postgresBin || (process.env.PG_BINDIR ?? postgres.postgresBin) !== postgres.postgresBin) return {};
         return { QUEEN_TEST_BARE_CLUSTER: await (this.#bareCluster ??= postgres.makeBareCluster()), PG_BINDIR: postgres.postgresBin };
     }
 

@@ -10,6 +10,7 @@ import { testFileJob } from './test_files.mjs';
 /** @typedef {import('./pool.mjs').Job} Job */
 
 const MAIN_ROUTES = /\/(push|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
+const COUNTS_ROWS = /\b(countStatements|ephemeralPagesRead)\b/;
 // Without --test, a file takes one process instead of two.
 const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']);
 
@@ -82,6 +83,11 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
+    // What depends on PostgreSQL's planner.
+    'test-plans': (suite) => [
+        ...sqlJobs(suite),
+        ...nodeJobs(['tests/versions/chosen.test.mjs', ...testsIn('tests/e2e').filter((file) => mentions(file, COUNTS_ROWS))], suite),
+    ],
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...SMOKE_RUN, suite }],
     // The tests that have a long form.
     'soak': (suite) => [

@@ -1,16 +1,20 @@
 #!/bin/bash
-# Runs backup.test.mjs with the programs in QUEEN_TEST_NEWER_POSTGRES, or else with PostgreSQL 18 from conda-forge.
+# Runs the SQL tests and the row counts on each version, and then backups and restores between the oldest and the newest.
+# Every part runs, whatever fails.
 set -euo pipefail
-if [ -z "${QUEEN_TEST_NEWER_POSTGRES:-}" ]; then
-    if ! command -v micromamba >/dev/null; then
-        echo 'install micromamba, or set QUEEN_TEST_NEWER_POSTGRES to a directory outside /usr/lib/postgresql with the programs of PostgreSQL 18' >&2
-        exit 1
-    fi
-    # The servers' user may be unable to read the checkout. micromamba caches the downloads.
-    work=$(mktemp -d)
-    trap 'rm -rf "$work"' EXIT
-    chmod 755 "$work"
-    micromamba create --yes --quiet --prefix "$work/postgres" --override-channels --channel conda-forge postgresql=18
-    export QUEEN_TEST_NEWER_POSTGRES=$work/postgres/bin
+VERSIONS=(14 17 18)
+failed=()
+for version in "${VERSIONS[@]}"; do
+    QUEEN_TEST_POSTGRES=$version QUEEN_TEST_LOGS=${QUEEN_TEST_LOGS:-build/test-logs}/postgres-$version \
+        tests/pool/contained.sh node tests/pool/run.mjs test-plans || failed+=("PostgreSQL $version")
+done
+
+QUEEN_TEST_OLDER_POSTGRES=$(tests/versions/install.sh "${VERSIONS[0]}")
+QUEEN_TEST_NEWER_POSTGRES=${QUEEN_TEST_NEWER_POSTGRES:-$(tests/versions/install.sh "${VERSIONS[-1]}")}
+export QUEEN_TEST_OLDER_POSTGRES QUEEN_TEST_NEWER_POSTGRES
+node --test --test-reporter=spec tests/versions/backup.test.mjs || failed+=(backups)
+
+if [ ${#failed[@]} -gt 0 ]; then
+    printf 'FAILED: %s\n' "${failed[@]}"
+    exit 1
 fi
-node --test --test-reporter=spec "$(dirname "$0")/backup.test.mjs"

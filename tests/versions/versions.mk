@@ -1,4 +1,4 @@
-# Backups and restores between two major versions of PostgreSQL.
+# What differs between the major versions of PostgreSQL.
 .PHONY: test-postgres-versions
 test-postgres-versions: deps
 	@$(MAKE) -s $(JOBS) all test-tools
