@@ -37,6 +37,19 @@ static const struct query_check privileges = {
     .fine = "the role can use every table and function",
 };
 
+/* A warning, because an operator may have granted it. */
+static const struct query_check public_functions = {
+    .name = "public functions",
+    .severity = SEVERITY_WARNING,
+    .sql =
+        "select format('every role that may use the schema can call queen.%I, which runs with its"
+        " owner''s rights. Unless you intend that, run: revoke execute on function queen.%1$I(%s)"
+        " from public', proname, oidvectortypes(proargtypes)) from pg_proc"
+        " where pronamespace = to_regnamespace('queen') and prosecdef"
+        "  and has_function_privilege('public', oid, 'execute') order by proname",
+    .fine = "PUBLIC can call none that runs with its owner's rights",
+};
+
 static const struct query_check sequences = {
     .name = "sequences",
     .severity = SEVERITY_ERROR,
@@ -321,6 +334,7 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     finding(f, SEVERITY_OK, "%s on %s:%s as role %s", PQdb(pg), PQhost(pg), PQport(pg), PQuser(pg));
     schema_check(f, pg);
     query_check(f, pg, &privileges, NULL);
+    query_check(f, pg, &public_functions, NULL);
     query_check(f, pg, &sequences, NULL);
     encryption_check(f, pg, s);
     stored_keys_check(f, pg, s);

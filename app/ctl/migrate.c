@@ -9,6 +9,7 @@
 #include "ctl/migrate_functions.h"
 #include "ctl/migrate_hosts.h"
 #include "ctl/migrate_locks.h"
+#include "ctl/migrate_privileges.h"
 #include "ctl/migrate_retries.h"
 #include "ctl/sql_files.h"
 #include "pg/sql.h"
@@ -200,13 +201,29 @@ static bool encoding_check(PGconn *pg, struct err *err)
 struct progress {
     struct migration known[MIGRATIONS_MAX];
     size_t count;
-    bool finished;                   /* the step found nothing left to do */
-    bool hosts_checked;              /* before the first change */
-    size_t functions;                /* files applied */
-    bool ahead;                      /* the database has migrations of a newer release */
-    bool newer;                      /* it has functions of a newer release */
+    bool finished;      /* the step found nothing left to do */
+    bool hosts_checked; /* before the first change */
+    size_t functions;   /* files applied */
+    bool ahead;         /* the database has migrations of a newer release */
+    bool newer;         /* it has functions of a newer release */
     struct locks locks;
+    struct buf warnings; /* the server's in this step, each ended by a NUL */
 };
+
+/* A warning tells of a change, so it is logged only after the commit. */
+static void warning_keep(void *progress, const PGresult *r)
+{
+    struct progress *p = progress;
+    const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+    if (text != NULL)
+        buf_put(&p->warnings, text, strlen(text) + 1);
+}
+
+static void warnings_log(const struct buf *warnings)
+{
+    for (size_t at = 0; at < warnings->n; at += strlen(warnings->p + at) + 1)
+        logger_warn("migrate", "%s", warnings->p + at);
+}
 
 /* The functions before such a migration would do wrong on its tables. */
 #define WITH_FUNCTIONS "-- commits with the functions\n"
@@ -277,14 +294,8 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
 /* Applies the first missing migration or, when there is none, the functions. A migration that needs
  * the functions is followed by the later ones and the functions in the same step. So is the newest
  * migration, because /health takes it as proof that the functions are there. */
-static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
+static bool step_change(PGconn *pg, struct progress *p, struct err *err)
 {
-    if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
-        !migrations_compare(pg, p->known, p->count, &p->ahead, err))
-        return false;
-    p->finished = p->ahead;
-    if (p->ahead)
-        return true;
     struct migration *first = migration_next(p, false);
     bool with_functions = first != NULL && migration_is_marked(first, WITH_FUNCTIONS);
     if (first != NULL && !change_is_allowed(pg, p, err))
@@ -299,11 +310,21 @@ static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
             return true;
     }
     struct functions_plan plan;
-    bool done = functions_plan_make(pg, &plan, err) &&
-                step_functions(pg, p, &plan, first != NULL, err);
+    bool done =
+        functions_plan_make(pg, &plan, err) && step_functions(pg, p, &plan, first != NULL, err);
     functions_plan_free(&plan);
     const struct migration *rows = migration_find(p->known, p->count, RETRIES_MIGRATION);
     return done && (rows == NULL || !rows->applied || retries_withdraw(pg, err));
+}
+
+static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
+{
+    if (!schema_is_ours(pg, err) || !sql_run(pg, bootstrap_sql, 0, NULL, err) ||
+        !migrations_compare(pg, p->known, p->count, &p->ahead, err))
+        return false;
+    p->finished = p->ahead;
+    return p->ahead ||
+           (privileges_begin(pg, err) && step_change(pg, p, err) && privileges_close(pg, err));
 }
 
 /* A failed step leaves nothing behind. One that is refused a lock begins again. */
@@ -314,6 +335,7 @@ static bool step_run(PGconn *pg, struct progress *p, struct err *err)
         for (struct migration *m = p->known; m < p->known + p->count; m++)
             m->applied = false;
         p->functions = functions;
+        buf_clear(&p->warnings);
         if (locks_limit(pg, &p->locks, err) && step_apply(pg, p, err) &&
             sql_run(pg, "commit", 0, NULL, err))
             return true;
@@ -333,12 +355,39 @@ static bool step_run(PGconn *pg, struct progress *p, struct err *err)
     return false;
 }
 
+/* For a role that was set up without queenctl grant, and so cannot repair them. */
+static bool sequences_check(PGconn *pg, struct err *err)
+{
+    logger_warn("migrate",
+                "role %s lacks some of Queen's functions. Run queenctl grant %s as the "
+                "owner of the schema",
+                PQuser(pg), PQuser(pg));
+    PGresult *r = sql_rows(pg, "select sequence from queen.sequences_behind_v1()", 0, NULL, err);
+    if (r == NULL)
+        return err_prefix(err, "cannot check the sequences");
+    bool fine = PQntuples(r) == 0 ||
+                err_set(err,
+                        "the sequence %s is behind the stored data: run queenctl migrate as "
+                        "the owner of the schema",
+                        PQgetvalue(r, 0, 0));
+    PQclear(r);
+    return fine;
+}
+
 /* A move by logical replication leaves the sequences behind. */
 static bool sequences_repair(PGconn *pg, struct err *err)
 {
     static const char sql[] = "select format('queen.%s from %s to %s', relname, reached, needed)"
                               " from queen.sequences_repair_v1() join pg_class on oid = sequence";
-    PGresult *r = step_begin(pg, err) ? sql_rows(pg, sql, 0, NULL, err) : NULL;
+    int64_t allowed;
+    if (!step_begin(pg, err) ||
+        !sql_number(pg,
+                    "select has_function_privilege('queen.sequences_repair_v1()', 'execute')::int",
+                    &allowed, err))
+        return err_prefix(err, "cannot check the sequences");
+    if (allowed == 0)
+        return sequences_check(pg, err) && sql_run(pg, "commit", 0, NULL, err);
+    PGresult *r = sql_rows(pg, sql, 0, NULL, err);
     for (int row = 0; r != NULL && row < PQntuples(r); row++)
         logger_warn("migrate", "raised the sequence %s, because it was behind the stored data",
                     PQgetvalue(r, row, 0));
@@ -354,7 +403,12 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
     if (!migrations_known(p.known, &p.count, err) || !locks_watch(pg, &p.locks, err))
         return false;
     do {
+        PQnoticeReceiver usual = PQsetNoticeReceiver(pg, warning_keep, &p);
         bool done = step_run(pg, &p, err);
+        (void)PQsetNoticeReceiver(pg, usual, NULL);
+        if (done)
+            warnings_log(&p.warnings);
+        buf_free(&p.warnings);
         locks_reset(&p.locks);
         if (!done)
             return false;

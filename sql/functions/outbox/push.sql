@@ -14,11 +14,3 @@ begin
                          delay_seconds, deliver_at);
 end
 $$;
--- Only if this file has created the function: otherwise the grants are the operator's.
-do $$
-begin
-    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push(text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
-        revoke execute on function queen.push(text, text, anycompatible, text, float8, timestamptz) from public;
-    end if;
-end
-$$;

@@ -58,11 +58,3 @@ begin
     return c_id;
 end
 $$;
--- Only if this file has created the function: otherwise the grants are the operator's.
-do $$
-begin
-    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push_as(uuid, text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
-        revoke execute on function queen.push_as(uuid, text, text, anycompatible, text, float8, timestamptz) from public;
-    end if;
-end
-$$;

@@ -11,11 +11,3 @@ begin
     return queen.push_unique_as(queen.tenant_default_v1()::uuid, queue, unique_key, payload, transaction_id, delay_seconds, deliver_at);
 end
 $$;
--- Only if this file has created the function: otherwise the grants are the operator's.
-do $$
-begin
-    if (select p.proacl is null from pg_proc p where p.oid = 'queen.push_unique(text, text, anycompatible, text, float8, timestamptz)'::regprocedure) then
-        revoke execute on function queen.push_unique(text, text, anycompatible, text, float8, timestamptz) from public;
-    end if;
-end
-$$;

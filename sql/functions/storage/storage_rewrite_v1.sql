@@ -65,4 +65,3 @@ begin
     end loop;
 end
 $$;
-revoke execute on function queen.storage_rewrite_v1(bigint) from public;
