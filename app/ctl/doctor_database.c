@@ -3,6 +3,7 @@
 
 #include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
 #include "ctl/stored_keys.h"
 #include "pg/capacity.h"
@@ -288,7 +289,8 @@ static void backup_check(struct findings *f, PGconn *pg, const struct settings *
     struct pg_tools tools;
     struct err err;
     f->check = readable.name;
-    if (!pg_tools_find(pg, s->run_dir, true, &tools, &err)) {
+    if (!pg_environment_check(s->database_url, &err) ||
+        !pg_tools_find(pg, s->run_dir, true, &tools, &err)) {
         finding(f, SEVERITY_WARNING, "%s", err.text);
     } else if (is_pooled(pg)) {
         finding(f, SEVERITY_WARNING,

@@ -1,34 +1,13 @@
 /* queenctl pg: runs one of PostgreSQL's clients on Queen's database. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
+#include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* The client chooses its own name and encoding. A service's values are among the other options,
- * and would override them. */
-static bool option_is_passed(const PQconninfoOption *option)
-{
-    return option->val != NULL && strcmp(option->keyword, "application_name") != 0 &&
-           strcmp(option->keyword, "client_encoding") != 0 &&
-           strcmp(option->keyword, "service") != 0;
-}
-
-/* In the environment, because every user can read a password among the arguments. */
-static bool connection_export(PGconn *pg, struct err *err)
-{
-    PQconninfoOption *options = PQconninfo(pg);
-    bool done = options != NULL;
-    for (const PQconninfoOption *o = options; done && o->keyword != NULL; o++)
-        if (o->envvar != NULL)
-            done = (option_is_passed(o) ? setenv(o->envvar, o->val, 1) : unsetenv(o->envvar)) == 0;
-    PQconninfoFree(options);
-    return done || err_set(err, "out of memory");
-}
 
 /* pg_dump clears search_path for its session, which a pooler would pass on to other clients. */
 static bool connection_is_direct(PGconn *pg, struct err *err)
@@ -61,8 +40,8 @@ int pg_client_command(const struct settings *settings, int argc, char **argv)
     /* Of several servers, this finds the one that takes writes. */
     PGconn *pg = ctl_connect(settings, &err);
     bool found = pg != NULL && connection_is_direct(pg, &err) &&
-                 (lists ? tools_print(pg, settings->run_dir, for_backup, &err)
-                        : connection_export(pg, &err));
+                 pg_environment_export(pg, settings->database_url, &err) &&
+                 (!lists || tools_print(pg, settings->run_dir, for_backup, &err));
     PQfinish(pg);
     if (found && lists)
         return CTL_OK;

@@ -78,9 +78,8 @@ bool pg_conninfo_check(const char *conninfo, struct err *err)
     return err_set(err, "QUEEN_DATABASE_URL cannot be parsed");
 }
 
-/* The options with what the service file and the environment add. Only a connection knows them, so
- * this makes one that libpq refuses before it does anything. */
-static PQconninfoOption *options_in_effect(const char *conninfo)
+/* Only a connection knows them, so this makes one that libpq refuses before it does anything. */
+PQconninfoOption *pg_conninfo_options(const char *conninfo)
 {
     const char *names[] = {"dbname", "sslmode", NULL}, *values[] = {conninfo, "refused", NULL};
     PGconn *pg = PQconnectStartParams(names, values, 1);
@@ -144,7 +143,7 @@ static bool server_has_name(const struct server *server)
 /* Server number n is host n % hosts, at its address n / hosts. */
 unsigned pg_host_count(const char *conninfo)
 {
-    PQconninfoOption *options = options_in_effect(conninfo);
+    PQconninfoOption *options = pg_conninfo_options(conninfo);
     unsigned hosts = hosts_listed(options), most = 1;
     for (unsigned i = 0; i < hosts; i++) {
         struct server server;
@@ -173,7 +172,7 @@ static void setting_put(struct buf *out, const char *name, const char *value)
 static bool server_choose(struct buf *out, const char *conninfo, unsigned host, bool *resolving,
                           struct err *err)
 {
-    PQconninfoOption *options = options_in_effect(conninfo);
+    PQconninfoOption *options = pg_conninfo_options(conninfo);
     unsigned hosts = hosts_listed(options);
     struct server server;
     char address[RESOLVER_ADDRESS_SIZE] = "";

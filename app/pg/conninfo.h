@@ -11,6 +11,10 @@ enum { PG_RESOLVE_TICK_MS = 2 };
 /* Whether libpq can parse the string. err never quotes it, because it may hold a password. */
 MUST_CHECK bool pg_conninfo_check(const char *conninfo, struct err *err);
 
+/* The string's options with what its service and the environment add, except that sslmode is
+ * overwritten. Never NULL; the caller calls PQconninfoFree. */
+PQconninfoOption *pg_conninfo_options(const char *conninfo);
+
 /* The numbers below this reach every server: each host of the string, of its service or of the
  * environment, at each of its addresses. At least 1. It changes when a name's addresses do. */
 unsigned pg_host_count(const char *conninfo);
