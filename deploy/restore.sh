@@ -147,8 +147,16 @@ do $$
 declare
     v_text text;
     v_missing text[] := '{}';
+    v_privileges text;
+    v_lacks_maintain boolean := false;
 begin
     foreach v_text in array string_to_array(current_setting('queen.grants'), e'\n') loop
+        v_privileges := substring(v_text from '(?:GRANT|REVOKE) ([A-Z,]*MAINTAIN[A-Z,]*) ON TABLE');
+        if v_privileges is not null and current_setting('server_version_num')::integer < 170000 then
+            v_lacks_maintain := true;
+            continue when v_privileges = 'MAINTAIN';
+            v_text := regexp_replace(v_text, v_privileges, regexp_replace(v_privileges, ',MAINTAIN|MAINTAIN,', ''));
+        end if;
         begin
             execute v_text;
         exception when undefined_object then
@@ -158,6 +166,9 @@ begin
             end if;
         end;
     end loop;
+    if v_lacks_maintain then
+        raise warning 'the privilege MAINTAIN is not restored, because it needs PostgreSQL 17';
+    end if;
     for v_text in select rolname from pg_roles
         where has_schema_privilege(oid, current_setting('queen.replaced'), 'usage') and not has_schema_privilege(oid, 'queen', 'usage')
     loop
@@ -169,7 +180,9 @@ END
 }
 
 load_archive() {
-    local session
+    local session omitted=(--no-owner --no-acl --no-tablespaces --no-publications)
+    # Only PostgreSQL 18 can load the planner's statistics, and analyze_tables replaces them.
+    [[ $(as_user "$tools/pg_restore" --help) != *--no-statistics* ]] || omitted+=(--no-statistics)
     grants_sql >"$work/grants.sql" || die "$archive cannot be read"
     open_archive
     exec 7> >(exec "${PSQL[@]}" >/dev/null 6<&- 9>&-)
@@ -177,7 +190,7 @@ load_archive() {
     children+=("$session")
     # In subshells, because the pipe breaks when psql stops at an error.
     (echo "$BEGIN_SQL" && refuse_hosts_sql && set_aside_sql) >&7 &&
-        run_tool archive_sql --no-owner --no-acl --no-tablespaces --no-publications <&6 >&7 &&
+        run_tool archive_sql "${omitted[@]}" <&6 >&7 &&
         (cat "$work/grants.sql" && refuse_hosts_sql) >&7 || return 1
     stage=committing
     (echo 'commit;') >&7 || return 1

@@ -1,4 +1,4 @@
-// queen backup and queen restore between Debian's PostgreSQL and a newer one, whose tools are found only on PATH.
+// queen backup and queen restore between PostgreSQL 14 and 18, whose tools are found only on PATH.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, it } from 'node:test';
@@ -10,6 +10,7 @@ import { Queen } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 
 const newerBin = process.env.QUEEN_TEST_NEWER_POSTGRES, withNewerTools = { PATH: `${newerBin}:${process.env.PATH}` };
+const olderBin = process.env.QUEEN_TEST_OLDER_POSTGRES, withAllTools = { PATH: `${olderBin}:${withNewerTools.PATH}` };
 const dir = scratchDirectory(), ROW = 'SET transaction_timeout = 0;';
 let older, newer;
 
@@ -31,15 +32,16 @@ const doctor = async ({ url }, env) => (await queenctl(url, ['doctor'], { QUEEN_
 
 /** @param {Host} host @param {string} file @param {string} id @param {NodeJS.ProcessEnv} [env] */
 async function assertRestores({ server, instance, queen }, file, id, env) {
-    runScript(instance, 0, ['restore', `${dir}/${file}`], env);
+    const output = runScript(instance, 0, ['restore', `${dir}/${file}`], env);
     assert.equal(await server.psql('table queen.notes'), ROW);
     await instance.up();
     await (await queen.take('orders', [id])).complete();
     await instance.down();
+    return output;
 }
 
 before(async () => {
-    older = await prepareHost(postgresBin, 'older');
+    older = await prepareHost(olderBin, 'older');
     newer = await prepareHost(newerBin, 'newer');
 });
 after(async () => {
@@ -57,9 +59,9 @@ it('names the package when the server is newer than all tools', async () => {
 });
 
 it("backs up with the tools of the server's version", async () => {
-    runScript(older.instance, 0, ['backup', `${dir}/older.dump`], withNewerTools);
+    runScript(older.instance, 0, ['backup', `${dir}/older.dump`], withAllTools);
     runScript(newer.instance, 0, ['backup', `${dir}/newer.dump`], withNewerTools);
-    assert.match(await doctor(older, withNewerTools), new RegExp(`ok: +backup: .* ${postgresBin}\n`));
+    assert.match(await doctor(older, withAllTools), /ok: +backup: .*pg_dump 14/);
     assert.match(await doctor(newer, withNewerTools), /ok: +backup: .*pg_dump 18/);
 });
 
@@ -77,4 +79,24 @@ it('moves to a newer server, with the tools of either version', async () => {
     await assertRestores(newer, 'older.dump', 'older', withNewerTools);
 });
 
-it('moves to an older server', () => assertRestores(older, 'newer.dump', 'newer', withNewerTools));
+it('moves to an older server', () => assertRestores(older, 'newer.dump', 'newer', withAllTools));
+
+it('leaves out the privilege MAINTAIN where the server lacks it, and keeps the others', async () => {
+    await newer.server.psql(`grant all on queen.notes to app; revoke truncate on queen.notes from app; grant maintain on queen.kv to public;
+        alter default privileges in schema queen grant maintain on tables to app`);
+    await newer.instance.up();
+    await newer.queen.push('orders', ['granted']);
+    await newer.instance.down();
+    runScript(newer.instance, 0, ['backup', `${dir}/granted.dump`], withAllTools);
+    const privileges = `select string_agg(privilege_type, ',' order by privilege_type) from pg_class, aclexplode(relacl)
+        where oid = 'queen.notes'::regclass and grantee = 'app'::regrole`;
+    assert.equal((await assertRestores(older, 'granted.dump', 'granted', withAllTools)).match(/WARNING: .*MAINTAIN/g).length, 1);
+    assert.equal(await older.server.psql(privileges), 'DELETE,INSERT,REFERENCES,SELECT,TRIGGER,UPDATE');
+    assert.doesNotMatch(await assertRestores(newer, 'granted.dump', 'granted', withAllTools), /MAINTAIN/);
+    assert.equal(await newer.server.psql(privileges), 'DELETE,INSERT,MAINTAIN,REFERENCES,SELECT,TRIGGER,UPDATE');
+});
+
+it("leaves out the planner's statistics, which an older server cannot load", async () => {
+    await run(`${newerBin}/pg_dump`, ['--format=custom', '--schema=queen', '--statistics', '--file', `${dir}/statistics.dump`, newer.url]);
+    assert.match(runScript(older.instance, 0, ['restore', `${dir}/statistics.dump`], withAllTools), /restored: /);
+});
