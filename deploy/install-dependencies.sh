@@ -81,7 +81,7 @@ package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
 container) packages=(buildah curl gcc libc6-dev mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
-image-run) mapfile -t packages < <(printf '%s\n' "${run_packages[@]}" | grep -v ^postgresql) ;;
+image-run) packages=("${run_packages[@]/%postgresql/postgresql-client}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)

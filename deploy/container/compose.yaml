@@ -1,4 +1,4 @@
-# Queen and PostgreSQL on one host. See docs/containers.md. In this directory:
+# Queen, PostgreSQL and a runner on one host. See docs/containers.md. In this directory:
 #
 #     echo "POSTGRES_PASSWORD=$(openssl rand -hex 16)" >.env
 #     docker compose up --build
@@ -36,7 +36,41 @@ services:
       timeout: 10s
       start_period: 60s
 
+  # Posts the jobs of one queue to your application. It starts if .env has COMPOSE_PROFILES=runner.
+  runner:
+    profiles: [runner]
+    image: queen
+    pull_policy: never
+    command:
+      - queenctl
+      - work
+      - ${RUNNER_QUEUE:-mail}
+      - --concurrency
+      - ${RUNNER_CONCURRENCY:-10}
+      - --post
+      - ${RUNNER_URL:-http://host.docker.internal:8080/jobs/mail}
+    environment:
+      QUEENCTL_URL: http://queen:6632
+      # Taken from .env if they are set there.
+      QUEENCTL_TOKEN:
+      QUEENCTL_WORK_SECRET:
+    extra_hosts:
+      - host.docker.internal:host-gateway
+    depends_on:
+      queen:
+        condition: service_healthy
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ['no-new-privileges:true']
+    tmpfs:
+      - /tmp:mode=1777
+      - /var/lib/queen
+    # Running jobs may finish in this time.
+    stop_grace_period: 5m
+
   postgres:
+    # The image's pg_dump must be at least this version.
     image: docker.io/library/postgres:17
     command: [postgres, -c, max_connections=200, -c, wal_compression=lz4, -c, min_wal_size=1GB, -c, max_wal_size=2GB]
     environment:

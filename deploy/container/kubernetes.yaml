@@ -1,4 +1,4 @@
-# Two Queen pods on a PostgreSQL of yours. See docs/containers.md. Set the image below, then:
+# Two Queen pods on a PostgreSQL of yours, and a runner. See docs/containers.md. Set both images below, then:
 #
 #     kubectl create secret generic queen --from-literal=QUEEN_DATABASE_URL=postgresql://queen:PASSWORD@HOST/queen
 #     kubectl apply -f deploy/container/kubernetes.yaml
@@ -142,3 +142,48 @@ spec:
         resources:
           requests:
             storage: 10Gi
+---
+# Posts the jobs of one queue to your application. Set the queue and the URL below, and raise replicas.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: queen-runner
+spec:
+  replicas: 0
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: queen-runner
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: queen-runner
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # Running jobs may finish in this time.
+      terminationGracePeriodSeconds: 300
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: runner
+          image: registry.example.com/queen:latest
+          command: [queenctl, work, mail, --concurrency, '10', --post, 'http://app:8080/jobs/mail']
+          # For QUEENCTL_TOKEN and QUEENCTL_WORK_SECRET. The runner needs no access to the database.
+          envFrom:
+            - secretRef:
+                name: queen-runner
+                optional: true
+          env:
+            - name: QUEENCTL_URL
+              value: http://queen:6632
+          resources:
+            requests:
+              cpu: 100m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]

@@ -51,12 +51,19 @@ export class Watched {
     }
 }
 
+const variablesOf = (image, env) => [...image.config.Env, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
+
+/* The command line that runs what follows it as process 1 of a new container. */
+export function launcher(image, { uid, gid, volumes, env }) {
+    return ['unshare', '--pid', '--fork', '--mount', '--kill-child', `${checkout}/tests/container/enter.sh`, image.root,
+        uid, gid, volumes.tmp, volumes.data, volumes.shm, 'env', '-i', ...variablesOf(image, env)].map(String);
+}
+
 export class Container extends Watched {
-    constructor(image, { uid, gid, volumes, env }) {
-        const variables = [...image.config.Env, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
-        super('unshare', ['--pid', '--fork', '--mount', '--kill-child', `${checkout}/tests/container/enter.sh`, image.root,
-            uid, gid, volumes.tmp, volumes.data, volumes.shm, 'env', '-i', ...variables, ...image.config.Cmd].map(String));
-        Object.assign(this, { uid, gid, variables });
+    constructor(image, options, command = image.config.Cmd) {
+        const [program, ...args] = launcher(image, options);
+        super(program, [...args, ...command]);
+        Object.assign(this, { uid: options.uid, gid: options.gid, variables: variablesOf(image, options.env) });
     }
 
     /* The host's id of process 1. */
@@ -64,10 +71,16 @@ export class Container extends Watched {
         return Number(await run('pgrep', ['-P', String(this.child.pid)]));
     }
 
+    /* The command line that runs what follows it in this container. */
+    async entry() {
+        return ['nsenter', '--target', await this.pid(), '--mount', '--pid', '--root', '--wd', '--setuid', this.uid, '--setgid', this.gid,
+            'env', '-i', ...this.variables].map(String);
+    }
+
     /* As `kubectl exec` or a probe. Rejects unless the command succeeds. */
     async exec(...command) {
-        return run('nsenter', ['--target', await this.pid(), '--mount', '--pid', '--root', '--wd', '--setuid', this.uid, '--setgid', this.gid,
-            'env', '-i', ...this.variables, ...command].map(String));
+        const [program, ...args] = await this.entry();
+        return run(program, [...args, ...command.map(String)]);
     }
 
     /* Signals process 1 if it still runs, and resolves to its exit code. */

@@ -10,3 +10,4 @@ export const compose = parse(fs.readFileSync(composeFile, 'utf8'));
 export const manifests = parseAllDocuments(fs.readFileSync(manifestFile, 'utf8')).map((document) => document.toJS());
 export const pod = manifests.find(({ kind }) => kind === 'StatefulSet').spec.template.spec;
 export const [podContainer] = pod.containers;
+export const [runnerContainer] = manifests.find(({ kind }) => kind === 'Deployment').spec.template.spec.containers;
