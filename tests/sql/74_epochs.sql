@@ -91,8 +91,13 @@ select pg_temp.push_each('names', array_agg(l || n), 'm') from generate_series(1
 select pg_temp.upkeep();
 update queen.log_partitions set last_write_at = now() - interval '1 minute';
 select pg_temp.pop('names', 'w', p_partition => 'none') \g /dev/null
+select exists (select from pg_collation where collname = 'en-x-icu') as has_icu \gset
+\if :has_icu
 alter table queen.log_catalog alter column name type text collate "en-x-icu";
 select is(cardinality(pg_temp.drain('names', 'g', 'all')), 780, 'a seeding goes on under another collation');
+\else
+select skip('this server was built without ICU');
+\endif
 
 select * from finish();
 rollback;
