@@ -2,13 +2,16 @@
 #include "pool/generation.h"
 
 #include "base/logger.h"
+#include "base/program.h"
 #include "base/sizing.h"
 #include "pg/capacity.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Where the instance's data and sockets are, and what all its processes must agree on. */
@@ -43,6 +46,18 @@ static void environment_restore(char **entries)
 void generation_enter(const struct generation *g)
 {
     environment_restore(g->environment);
+}
+
+/* Not always by descriptor: the kernel then names the process by its number, which a worker of
+ * 0.6.0 or before does not correct. */
+void generation_exec_replaced(const struct generation *g, const char *const *argv)
+{
+    char path[PATH_MAX];
+    struct stat held, named;
+    program_sibling(WORKER_PROGRAM, path);
+    if (g->program > 0 && fstat(g->program, &held) == 0 &&
+        (stat(path, &named) != 0 || named.st_ino != held.st_ino))
+        (void)fexecve(g->program, (char *const *)argv, environ);
 }
 
 bool generation_resize(struct generation *g, const char *count, struct err *err)
@@ -130,6 +145,9 @@ bool generation_load(struct generation *out, struct err *err)
         return false;
     (void)setenv("QUEEN_CONFIG", "/dev/null", 1);
     generation_detach(out);
+    char path[PATH_MAX];
+    program_sibling(WORKER_PROGRAM, path);
+    out->program = open(path, O_PATH | O_CLOEXEC); /* a failure shows when the workers start */
     return true;
 }
 
@@ -137,11 +155,15 @@ void generation_copy(struct generation *out, const struct generation *from)
 {
     generation_enter(from);
     *out = *from;
+    if (from->program > 0)
+        out->program = fcntl(from->program, F_DUPFD_CLOEXEC, 1);
     generation_detach(out);
 }
 
 void generation_free(struct generation *g)
 {
+    if (g->program > 0)
+        (void)close(g->program);
     free(g->environment);
     free(g->database_url);
     *g = (struct generation){0};

@@ -1,7 +1,8 @@
 /* A generation: the settings and size of a set of workers that are started together.
  *
  * It holds a complete environment. A worker that replaces a crashed one therefore gets the settings
- * of its siblings, whatever the settings file says by then. */
+ * of its siblings, whatever the settings file says by then. It also holds the worker's program
+ * open, because one that is installed later may need a migration that has not run. */
 #ifndef POOL_GENERATION_H
 #define POOL_GENERATION_H
 
@@ -9,10 +10,13 @@
 
 #include <libpq-fe.h>
 
+#define WORKER_PROGRAM "queen-worker"
+
 struct generation {
     struct settings settings;
     char *database_url; /* owned; settings points here */
     char **environment; /* the array is owned; its strings live as long as the process */
+    int program;        /* descriptor of queen-worker; none unless it is above 0 */
     size_t configured;  /* workers by QUEEN_WORKERS; 0 if it is not set */
     size_t size;        /* workers to run: differs after `queenctl scale` or generation_fit() */
     bool provisional;   /* the size is a default that has not been fitted to the database yet */
@@ -25,6 +29,9 @@ void generation_free(struct generation *g);
 
 /* Makes its environment that of this process, for libpq and for exec. */
 void generation_enter(const struct generation *g);
+
+/* Becomes its worker if another file has taken that program's name. Otherwise it returns. */
+void generation_exec_replaced(const struct generation *g, const char *const *argv);
 
 /* Sets the size from a number that the operator wrote. */
 MUST_CHECK bool generation_resize(struct generation *g, const char *count, struct err *err);

@@ -117,6 +117,8 @@ static pid_t pool_spawn(const struct pool *pool, const struct generation *g,
     }
     generation_enter(g);
     (void)setenv("NOTIFY_SOCKET", pool->notify_address.sun_path, 1);
+    if (strcmp(argv[0], WORKER_PROGRAM) == 0)
+        generation_exec_replaced(g, argv);
     program_sibling(argv[0], path);
     (void)execv(path, (char *const *)argv);
     logger_error("pool", "cannot run %s: %s", path, strerror(errno));
@@ -130,7 +132,7 @@ static void pool_fill(struct pool *pool, const struct generation *g, enum child_
         struct child *child = pool_find(pool, 0);
         if (child == NULL)
             return;
-        pid_t pid = pool_spawn(pool, g, (const char *[]){"queen-worker", NULL}, -1);
+        pid_t pid = pool_spawn(pool, g, (const char *[]){WORKER_PROGRAM, NULL}, -1);
         if (pid > 0)
             *child = (struct child){pid, state};
     }

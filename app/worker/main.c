@@ -29,6 +29,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -274,6 +275,7 @@ int main(int argc, char **argv)
     program_options(
         argc, argv, "queen-worker",
         "Serves the HTTP API over FastCGI, on a listening socket that is its descriptor 0.");
+    (void)prctl(PR_SET_NAME, "queen-worker"); /* the pool may have started it by a descriptor */
     logger_init("queen-worker", LOGGER_INFO);
     int signals = worker_block_signals();
     if (!logger_load_settings(&p.w.settings, &err) || !worker_start(&p, &err) ||
