@@ -68,6 +68,16 @@ share_requests() {
     requests=$((class + 2 * spare))
 }
 
+# is_at_least VERSION HAS
+is_at_least() {
+    printf '%s\n' "$1" "$2" | sort -CV
+}
+
+# Whether nginx has keepalive_min_timeout. Its forks have other names, and lack it.
+spares_busy_connections() {
+    [[ $(nginx -v 2>&1) =~ ' nginx/'([0-9.]+) ]] && is_at_least 1.27.4 "${BASH_REMATCH[1]}"
+}
+
 # Sets features: the names of the template's optional lines that apply, and ssl: the parameters of listen for TLS.
 find_features() {
     local built module access_log=${QUEEN_ACCESS_LOG:-}
@@ -79,9 +89,10 @@ find_features() {
     if [ -n "$certificate" ]; then features+=(TLS); fi
     # nginx 1.25.1 replaced the parameter http2 of listen by a directive.
     ssl=' ssl http2'
-    if [[ $certificate && $built =~ /([0-9.]+) ]] && printf '%s\n' 1.25.1 "${BASH_REMATCH[1]}" | sort -CV; then
+    if [[ $certificate && $built =~ /([0-9.]+) ]] && is_at_least 1.25.1 "${BASH_REMATCH[1]}"; then
         features+=(HTTP2) ssl=' ssl'
     fi
+    if spares_busy_connections; then features+=(SPARE); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
     if [[ ${access_log,,} =~ ^(true|1|yes|on)$ ]]; then features+=(ACCESSLOG); fi
 }
@@ -113,17 +124,22 @@ render() {
     nginx -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
 }
 
-# nginx closes idle client connections when it reloads, so it is left alone if nothing changed.
+# directives FILE: without comment lines, except the one with the certificate's checksum.
+directives() {
+    sed '/^ *# Its checksum /b; /^ *\(#\|$\)/d' "$1"
+}
+
+# nginx closes idle client connections when it reloads, so it is left alone if no directive changed.
 # The note of a change is a file, so that the next reload finishes one that was killed.
 reload() {
     local file changed=$staging/changed
     for file in nginx.conf nginx/queen-{http,server,dashboard}.conf; do
-        cmp -s "$staging/$file" "$run/$file" || touch "$changed"
+        [ "$(directives "$staging/$file")" = "$(directives "$run/$file")" ] || touch "$changed"
         mv "$staging/$file" "$run/$file"
     done
     if [ -e "$changed" ] && [ -s "$run/nginx.pid" ]; then
         kill -HUP "$(cat "$run/nginx.pid")"
-        echo 'nginx: new configuration'
+        echo "nginx: new configuration$(spares_busy_connections || echo ' (it closes idle keep-alive connections, so a few requests may fail)')"
     fi
     rm -f "$changed"
 }
