@@ -7,7 +7,7 @@
 #   reload  gives it the current programs and settings file, without an outage
 #   upgrade gives it newly installed programs: by a reload if possible, else by a restart
 #   down    stops everything of it, also what is left after a crash
-#   status  what runs; exit 0 when it is healthy
+#   status  what runs; exit 0 when it is healthy, 4 when it serves but an upgrade is unfinished, else 3
 #   alive   exit 0 when it is starting or its workers answer, even without a database
 #   purge   removes the run directory of a stopped one, with its data
 #
@@ -538,6 +538,14 @@ alive() {
     answering || die "no worker answers: $(url)"
 }
 
+# Says so if an upgrade is unfinished. queenctl gets no settings, because a wrong one may be the cause.
+upgrade_is_unfinished() {
+    local program=("$here/queenctl") said
+    installed || program=("${AS_USER[@]}" "$RUN/bin/queenctl.program")
+    said=$(env -i PATH="$PATH" QUEEN_CONFIG=/dev/null QUEEN_RUN_DIR="$RUN" "${program[@]}" status --upgrade 2>/dev/null) && return 1
+    [ -n "$said" ] && echo "$said"
+}
+
 status() {
     if ! place_find "$place"; then
         echo "no instance in $place"
@@ -555,8 +563,10 @@ status() {
     done
     if healthy; then
         echo "healthy: $(url) (run directory $RUN)"
+        ! upgrade_is_unfinished || return 4
     else
         echo "not healthy: $(url) (run directory $RUN)"
+        upgrade_is_unfinished || [ ! -e "$RUN/$RESTART_MARKER" ] || echo "upgrade: NOT finished. It has stopped Queen. Run queen upgrade."
         explain_token_keys
         return 3
     fi

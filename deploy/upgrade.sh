@@ -4,8 +4,21 @@
 # Nothing is stopped until the settings are checked and the database is migrated, because a start needs both.
 # shellcheck disable=SC2154 # here, place, programs and starter
 
-keep_running() {
-    die "Queen was not restarted, and its old programs keep running. Correct the error above, and then run queen upgrade"
+KEPT_RUNNING='Queen was not restarted, and its old programs keep running. Correct the error above, and then run queen upgrade'
+MIGRATION_FAILED=4 # the exit code for the package's postinst, which then fails
+
+# migration_failed OUTPUT. A restricted role is expected to fail: its owner needs the installed package to migrate.
+migration_failed() {
+    [[ -n ${DPKG_MAINTSCRIPT_PACKAGE:-} && $1 != *'queenctl migrate as its owner'* ]] || die "$KEPT_RUNNING"
+    echo "$KEPT_RUNNING" >&2
+    exit $MIGRATION_FAILED
+}
+
+# Shows each line at once, because a migration may wait for a long time.
+migrate() {
+    local said
+    { said=$("$here/queenctl" migrate --allow-newer 2>&1 >&3 | while IFS= read -r line; do echo "$line" >&2 && echo "$line"; done); } 3>&1 ||
+        migration_failed "$said"
 }
 
 # False if a restart is needed. The pool runs the steps of a start with the instance's own environment, which this
@@ -17,7 +30,8 @@ reload_programs() {
         return 0
     fi
     echo "$said" >&2
-    [[ ! $said =~ 'not reloaded: '('queenctl migrate'|'front-end.sh check')' failed' ]] || keep_running
+    [[ $said != *'not reloaded: queenctl migrate failed'* ]] || migration_failed "$said"
+    [[ $said != *'not reloaded: front-end.sh check failed'* ]] || die "$KEPT_RUNNING"
     return 1
 }
 
@@ -47,7 +61,7 @@ upgrade() {
     echo "Queen needs a restart to finish the upgrade." >&2
     settings_refuse_wrong "$programs/queenctl" "$place"
     [ "$starter" != script ] || refuse_other_environment
-    cluster_is_needed || "$here/queenctl" migrate --allow-newer || keep_running
+    cluster_is_needed || migrate
     refuse_restart
     if [ "$starter" = systemd ]; then
         exec 9>&- # the units wait for the lock

@@ -17,6 +17,7 @@ int grant_command(const struct settings *settings, int argc, char **argv);
 int pg_client_command(const struct settings *settings, int argc, char **argv);
 
 int status_run(const struct settings *settings, bool json);
+int status_upgrade_run(const struct settings *settings);
 int registry_run(const struct settings *settings);
 int shm_remove_run(const struct settings *settings, bool force);
 

@@ -1,7 +1,8 @@
-/* The checks of this host: processes, file limits, the socket, disk space and the port. */
+/* The checks of this host: upgrade, processes, file limits, the socket, disk space, the port. */
 #include "ctl/doctor_host.h"
 
 #include "ctl/security.h"
+#include "ctl/upgrade_check.h"
 #include "shm/liveness.h"
 #include "shm/space.h"
 
@@ -237,9 +238,20 @@ static void authentication_check(struct findings *f, const struct settings *s)
                 s->port);
 }
 
+static void programs_check(struct findings *f, const struct settings *s)
+{
+    struct err err;
+    f->check = "upgrade";
+    if (upgrade_check(s, &err))
+        finding(f, SEVERITY_OK, "none is pending");
+    else
+        finding(f, SEVERITY_ERROR, "%s", err.text);
+}
+
 int doctor_host(struct findings *f, const struct settings *s)
 {
     pid_t worker = 0;
+    programs_check(f, s);
     int workers = processes_check(f, s, &worker);
     file_limit_check(f, s, worker);
     socket_check(f, s);

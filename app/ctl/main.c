@@ -58,6 +58,8 @@ static int migrate_command(const struct settings *settings, int argc, char **arg
 
 static int status_command(const struct settings *settings, int argc, char **argv)
 {
+    if (argc == 2 && strcmp(argv[1], "--upgrade") == 0)
+        return status_upgrade_run(settings);
     return at_most("--json", argc, argv) ? status_run(settings, argc == 2) : CTL_USAGE;
 }
 
@@ -224,8 +226,10 @@ static const struct command commands[] = {
      "That includes its groups, dead letters, timers and schedules. A protected queue needs "
      "--override.",
      remote_command},
-    {TASK_CHECK, "status", "[--json]",
-     "Show processes, counters, the ack registry and the database.", status_command},
+    {TASK_CHECK, "status", "[--json | --upgrade]",
+     "Show processes, counters, the ack registry and the database.\n"
+     "--upgrade shows only whether an upgrade is unfinished, which gives exit code 1.",
+     status_command},
     {TASK_CHECK, "doctor", "[--older-than SECONDS]",
      "Check this host and the database, and say what to change.\n"
      "Errors give exit code 1. Open transactions are reported from an age of SECONDS (60).",

@@ -2,6 +2,7 @@
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
+#include "ctl/upgrade_check.h"
 #include "shm/board.h"
 #include "shm/registry.h"
 #include "shm/shm_json.h"
@@ -101,8 +102,20 @@ static void board_put_stats(struct buf *out, struct shm *shm)
     number_put(out, "shards_emptied", s.shards_emptied);
 }
 
-static void status_json(struct buf *out, const struct database_state *db, struct shm *shm)
+/* False if it has written that an upgrade is unfinished. */
+static bool upgrade_put(struct buf *out, const struct settings *settings)
 {
+    struct err err;
+    if (upgrade_check(settings, &err))
+        return true;
+    buf_printf(out, "upgrade: %s\n", err.text);
+    return false;
+}
+
+static void status_json(struct buf *out, const struct settings *settings,
+                        const struct database_state *db, struct shm *shm)
+{
+    struct err ignored;
     struct json_object *status = json_tree_new();
     struct json_object *database = json_tree_add_object(status, "database");
     json_tree_add_bool(database, "reachable", db->reachable);
@@ -110,6 +123,7 @@ static void status_json(struct buf *out, const struct database_state *db, struct
     if (!db->reachable)
         json_tree_add_text(database, "error", db->text);
     shm_json_add(shm, status);
+    json_tree_add_bool(status, "upgradeUnfinished", !upgrade_check(settings, &ignored));
     json_tree_write(out, status);
     buf_putc(out, '\n');
 }
@@ -153,15 +167,28 @@ int status_run(const struct settings *settings, bool json)
     struct database_state db;
     struct buf out = {0};
     struct shm *shm = shm_of(settings);
-    if (shm == NULL)
-        return CTL_FAILED;
-    database_look(settings, &db);
-    if (json)
-        status_json(&out, &db, shm);
-    else
-        status_text(&out, &db, shm);
-    shm_detach(shm);
-    return print_all(&out, db.reachable ? CTL_OK : CTL_DEGRADED);
+    int code = CTL_FAILED;
+    if (shm != NULL) {
+        database_look(settings, &db);
+        if (json)
+            status_json(&out, settings, &db, shm);
+        else
+            status_text(&out, &db, shm);
+        shm_detach(shm);
+        code = db.reachable ? CTL_OK : CTL_DEGRADED;
+    }
+    if (!json)
+        (void)upgrade_put(&out, settings);
+    return out.n > 0 ? print_all(&out, code) : code;
+}
+
+int status_upgrade_run(const struct settings *settings)
+{
+    struct buf out = {0};
+    if (!upgrade_put(&out, settings))
+        return print_all(&out, CTL_FAILED);
+    BUF_PUT_LITERAL(&out, "upgrade: none is pending\n");
+    return print_all(&out, CTL_OK);
 }
 
 int registry_run(const struct settings *settings)

@@ -18,6 +18,14 @@ groups:
           summary: "{{ $labels.instance }} has no live {{ $labels.kind }}."
           runbook_url: docs/troubleshooting.md#queenprocessmissing
 
+      - alert: QueenUpgradeUnfinished
+        expr: queen_upgrade_unfinished == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not finished an upgrade for ten minutes."
+          runbook_url: docs/troubleshooting.md#queenupgradeunfinished
+
       - alert: QueenDatabaseUnreachable
         expr: queen_file_buffer_db_healthy == 0 or sum without (cause) (queen_database_lanes_without_connection) > 0
         for: 1m

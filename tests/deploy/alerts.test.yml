@@ -31,6 +31,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: queen_upgrade_unfinished{instance="a", job="queen"}
+        values: 0x15 1x25
+    alert_rule_test:
+      - {alertname: QueenUpgradeUnfinished, eval_time: 20m, exp_alerts: []}
+      - alertname: QueenUpgradeUnfinished
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: a, job: queen, severity: warning}
+            exp_annotations:
+              summary: a has not finished an upgrade for ten minutes.
+              runbook_url: docs/troubleshooting.md#queenupgradeunfinished
+
+  - interval: 1m
+    input_series:
       - series: queen_file_buffer_db_healthy{instance="a", job="queen"}
         values: 1x20 0x20
     alert_rule_test:

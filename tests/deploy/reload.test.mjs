@@ -6,7 +6,7 @@ import { Client } from '../lib/http.mjs';
 import { checkout, run, signal, startInstance } from '../lib/instance.mjs';
 import { unique, until } from '../lib/queen.mjs';
 import { sized } from '../lib/soak.mjs';
-import { assertRoundTrip, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
+import { assertRoundTrip, curl, installAgain, makeCertificate, REFUSE_MIGRATION, scratchDirectory } from './lib/setup.mjs';
 
 describe('changing a running instance', () => {
     let dir, instance, client;
@@ -37,7 +37,7 @@ describe('changing a running instance', () => {
     }
 
     /* No client retries, so one failed request fails the test. Resolves to the number of requests. */
-    async function underLoad(change) {
+    async function underLoad(change, clients = sized(4, 16)) {
         let running = true, requests = 0;
         const loop = async (queue) => {
             for (let n = 0; running; n++, requests += 4) {
@@ -50,7 +50,7 @@ describe('changing a running instance', () => {
                 assert.equal((await client.request('GET', '/status')).status, 200);
             }
         };
-        const loops = Promise.allSettled(Array.from({ length: sized(4, 16) }, () => loop(unique())));
+        const loops = Promise.allSettled(Array.from({ length: clients }, () => loop(unique())));
         try {
             await until(() => requests > 100, 'load');
             await change();
@@ -109,6 +109,22 @@ describe('changing a running instance', () => {
         assert.deepEqual(instance.pids().worker, worker);
     });
 
+    it('shows a new build whose migration has failed, until a reload succeeds', async () => {
+        const status = () => run(`${checkout}/deploy/queen.sh`, ['status'], { env: instance.env }), env = { QUEEN_BUILD_DIR: `${dir}/build` };
+        fs.cpSync(`${instance.runDir}/bin`, `${dir}/build/bin`, { recursive: true, filter: (file) => !file.endsWith('/queenctl') });
+        fs.renameSync(`${dir}/build/bin/queenctl.program`, `${dir}/build/bin/queenctl`);
+        installAgain(`${dir}/build/bin`, 'newer', ['worker']);
+        await instance.psql(REFUSE_MIGRATION);
+        try {
+            await assert.rejects(makeReload(env), /no room/);
+            await assert.rejects(status(), /upgrade: NOT finished.* build of queen-worker is running. Run make reload/);
+        } finally {
+            await instance.psql('drop event trigger refuse');
+        }
+        await makeReload(env);
+        assert.doesNotMatch(await status(), /upgrade:/);
+    });
+
     it('notices another database in QUEEN_DATABASE_URL_FILE', async () => {
         fs.writeFileSync(`${dir}/url`, `host=${instance.runDir}/postgres user=queen dbname=queen`);
         configure(`QUEEN_DATABASE_URL_FILE=${dir}/url`);
@@ -142,6 +158,21 @@ describe('changing a running instance', () => {
         await assert.rejects(instance.queenctl('reload'), /reloaded in part/);
         fs.writeFileSync(file, pid);
         assert.match(await instance.queenctl('reload'), /nginx: new configuration/);
+    });
+
+    it('keeps idle client connections if only the comments of the nginx configuration differ', async () => {
+        const { nginx } = instance.pids();
+        for (const file of ['nginx.conf', 'nginx/queen-http.conf']) fs.appendFileSync(`${instance.runDir}/${file}`, '\n  # of an earlier release\n');
+        await underLoad(async () => assert.doesNotMatch(await instance.queenctl('reload'), /nginx/));
+        assert.deepEqual(instance.pids().nginx, nginx);
+    });
+
+    it('fails no request when nginx reloads, or says that it may', async () => {
+        const reload = () => instance.queenctl('reload');
+        const [version] = (await run('sh', ['-c', 'nginx -v 2>&1'], { env: { PATH: `${process.env.PATH}:/usr/sbin` } })).match(/[\d.]+/);
+        configure('QUEEN_MAX_BODY_BYTES=1000000');
+        if (version.localeCompare('1.27.4', 'en', { numeric: true }) < 0) assert.match(await reload(), /nginx: new configuration.*closes idle/);
+        else await underLoad(async () => assert.match(await reload(), /^nginx: new configuration$/m), 64);
     });
 
     it('reloads nginx with a rate limit for each client, and lets it outlast the longest poll', async () => {

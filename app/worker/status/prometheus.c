@@ -3,10 +3,13 @@
 #include "worker/status/prometheus.h"
 
 #include "base/logger.h"
+#include "base/version.h"
 #include "pg/result.h"
+#include "schema_version.h"
 #include "shm/maintenance.h"
 #include "shm/refusals.h"
 #include "shm/registry.h"
+#include "shm/upgrade.h"
 #include "worker/status/host.h"
 #include "worker/status/prometheus_routes.h"
 
@@ -76,6 +79,24 @@ static void processes_put(struct exposition *e, struct shm *shm)
     sample_put(e, "queen_processes{kind=\"keeper\"}", "gauge", help, live[SLOT_KEEPER]);
 }
 
+/* The revision makes a build that changes only SQL functions differ from the running workers. */
+static void upgrade_put(struct buf *out, struct shm *shm, bool schema_outdated)
+{
+    struct exposition e = {.out = out};
+    struct upgrade upgrade = {0};
+    struct slot_info slot;
+    for (uint32_t i = 0; slot_read(shm, i, &slot); i++)
+        if (slot.kind != SLOT_FREE && slot.alive)
+            upgrade_note(&upgrade, slot.pid);
+    sample_put(&e,
+               "queen_build_info{version=\"" QUEEN_VERSION "\",sql_revision=\"" QUEEN_SQL_REVISION
+               "\"}",
+               "gauge", "The build of the worker that answers.", 1);
+    sample_put(&e, "queen_upgrade_unfinished", "gauge",
+               "Whether the running programs or the schema lag behind the installed programs.",
+               schema_outdated || upgrade_is_unfinished(&upgrade));
+}
+
 static void refusals_put(struct exposition *e, const struct shm *shm)
 {
     family_begin(e, "queen_refusals_total", "counter", "Requests not served because of the load.");
@@ -125,7 +146,9 @@ static void host_put(struct worker *w, struct buf *out)
 /* Scrapers wait for ten seconds as a rule; the host's figures must not be late for the rest. */
 enum { DATABASE_DEADLINE_MS = 2000 };
 
-PG_STATEMENT(database_statement, "metrics_prometheus", "select queen.metrics_prometheus_v1()");
+PG_STATEMENT(database_statement, "metrics_prometheus",
+             "select queen.metrics_prometheus_v1(), coalesce(max(number), 0)"
+             " from queen.schema_migrations");
 
 struct scrape {
     struct pg_job job;
@@ -144,6 +167,9 @@ static void scrape_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct scrape *scrape = TABLE_OWNER(job, struct scrape, job);
     struct buf body = {0};
     host_put(scrape->w, &body);
+    upgrade_put(&body, scrape->w->shm,
+                outcome->status == PG_DONE &&
+                    pg_get_int4(outcome->result, 0, 1) < QUEEN_SCHEMA_VERSION);
     if (outcome->status == PG_DONE)
         buf_put_slice(&body, pg_get_bytes(outcome->result, 0, 0));
     else if (outcome->status == PG_REFUSED)

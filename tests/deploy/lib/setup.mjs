@@ -61,3 +61,17 @@ export async function assertRoundTrip(base, queue, ...options) {
     assert.deepEqual(data, { queue });
     assert.match((await post('ack', { transactionId, partitionId, leaseId, status: 'completed' })).text, /"success":true/);
 }
+
+/* Replaces the programs' files as an installation does. Appended text makes them another build that works alike. */
+export function installAgain(directory, text, programs = ['worker', 'flusher', 'keeper']) {
+    for (const file of programs.map((name) => `${directory}/queen-${name}`)) {
+        fs.copyFileSync(file, `${file}.new`);
+        fs.appendFileSync(`${file}.new`, text);
+        fs.renameSync(`${file}.new`, file);
+    }
+}
+
+/* Gives the next migration a function to create, and makes that fail until the event trigger `refuse` is dropped. */
+export const REFUSE_MIGRATION = `update queen.schema_functions set checksum = 'other' where name = 'push.sql';
+    create function public.refuse() returns event_trigger language plpgsql as $$ begin raise 'no room'; end $$;
+    create event trigger refuse on ddl_command_start when tag in ('create function') execute function public.refuse()`;

@@ -1,0 +1,62 @@
+/* Finds the instance's processes in /proc, and describes what they lack of an upgrade. */
+#include "ctl/upgrade_check.h"
+
+#include "base/buf.h"
+#include "base/settings_file.h"
+#include "base/version.h"
+#include "shm/shm.h"
+#include "shm/upgrade.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool process_maps(pid_t pid, const char *segment)
+{
+    char path[32], line[512];
+    (void)snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
+    FILE *maps = fopen(path, "re");
+    if (maps == NULL)
+        return false;
+    bool found = false;
+    while (!found && fgets(line, sizeof line, maps) != NULL)
+        found = strstr(line, segment) != NULL;
+    (void)fclose(maps);
+    return found;
+}
+
+static struct upgrade upgrade_of_segment(const char *segment)
+{
+    struct upgrade upgrade = {0};
+    DIR *processes = opendir("/proc");
+    if (processes == NULL)
+        return upgrade;
+    for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (pid > 0 && process_maps(pid, segment))
+            upgrade_note(&upgrade, pid);
+    }
+    (void)closedir(processes);
+    return upgrade;
+}
+
+bool upgrade_check(const struct settings *settings, struct err *err)
+{
+    char segment[SHM_NAME_SIZE];
+    if (!shm_name(settings, segment, err))
+        return true; /* without a run directory, nothing runs */
+    struct upgrade upgrade = upgrade_of_segment(segment);
+    struct buf names = {0};
+    for (size_t i = 0; i < UPGRADE_PROGRAMS; i++)
+        if (upgrade_lacks(&upgrade, i))
+            buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", upgrade_programs[i]);
+    bool finished =
+        names.n == 0 ||
+        err_set(err,
+                "NOT finished. Version " QUEEN_VERSION " is installed, but another "
+                "build of %.*s is running. Run %s, which finishes it or says why not.",
+                (int)names.n, names.p, settings_file_installed() ? "queen upgrade" : "make reload");
+    buf_free(&names);
+    return finished;
+}

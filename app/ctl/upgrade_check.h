@@ -1,0 +1,12 @@
+/* Whether this host's instance has an unfinished upgrade, for queenctl status and doctor. */
+#ifndef CTL_UPGRADE_CHECK_H
+#define CTL_UPGRADE_CHECK_H
+
+#include "base/err.h"
+#include "base/settings.h"
+
+/* False if it has one. err then names the programs, and says what to run.
+ * It attaches no shared memory, because that of another release may have another layout. */
+MUST_CHECK bool upgrade_check(const struct settings *settings, struct err *err);
+
+#endif
