@@ -6,7 +6,8 @@ set -uo pipefail
 # shellcheck source=tests/package/api.sh
 . /tests/api.sh
 export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
-CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor from_release from_release_restricted from_release_spawn_fcgi)
+CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor
+    from_release from_release_failing back_to_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
 SITE=/etc/nginx/sites-available/default
 
@@ -113,6 +114,16 @@ install_release() {
     rm -rf /var/lib/queen /run/queen /dev/shm/queen.*
     dpkg -i /release.deb
     await healthy
+}
+
+schema_version() {
+    queenctl pg psql -Atc 'select max(number) from queen.schema_migrations'
+}
+
+install_release_again() {
+    cp /release.deb "/queen_$(dpkg-deb -f /release.deb Version)_test.deb"
+    (cd / && manual operations.md 'Going back' 1)
+    await serves_version_of /release.deb
 }
 
 case_install() {
@@ -356,6 +367,60 @@ case_from_release() {
     consume old
 }
 
+case_from_release_failing() {
+    install_release
+    queenctl pg psql <<'END'
+update queen.schema_functions set checksum = 'other' where name = 'push.sql';
+create function public.refuse() returns event_trigger language plpgsql as $$ begin raise 'no room'; end $$;
+create event trigger refuse on ddl_command_start when tag in ('create function') execute function public.refuse();
+END
+    fails 'no room.*dpkg --configure queen' dpkg -i /first.deb
+    serves_version_of /release.deb
+    round_trip not-migrated
+    fails $'\nhealthy.*upgrade: NOT finished.*Run queen upgrade' queen status
+    fails 'error: +upgrade: NOT finished' queenctl doctor
+    install_release_again
+    says $'\nhealthy' queen status
+    round_trip back
+    fails 'no room' dpkg -i /first.deb
+    queenctl pg psql -c 'drop event trigger refuse'
+    dpkg --configure queen
+    await serves_version_of /first.deb
+    await queen status
+    says 'queen_upgrade_unfinished 0' curl -fsS http://127.0.0.1:6632/metrics/prometheus >/dev/null
+    round_trip migrated
+}
+
+case_back_to_release() {
+    local old new
+    install_release
+    push before
+    old=$(schema_version)
+    # shellcheck disable=SC2016
+    bash -exc "$(sed -n 's/.*keep the old package and run `\(.*\)`\.$/\1/p' /docs/operations.md)"
+    dpkg -i /first.deb
+    await serves_version_of /first.deb
+    new=$(schema_version)
+    push kept
+    push lost
+    for _ in 1 2; do install_release_again; done
+    consume kept
+    systemctl restart queen.target
+    round_trip restarted
+    [ "$(schema_version)" = "$new" ]
+    for _ in 1 2; do
+        manual operations.md 'Going back' 2
+        await healthy
+        [ "$(schema_version)" = "$old" ]
+        consume before
+        is_empty lost
+    done
+    push again
+    dpkg -i /first.deb
+    await serves_version_of /first.deb
+    consume again
+}
+
 # The hosts' role cannot migrate, and the package is installed before the owner has done it.
 case_from_release_restricted() {
     local pool section='A database role with least privilege'
@@ -367,8 +432,9 @@ case_from_release_restricted() {
     systemctl restart queen.target
     round_trip restricted
     pool=$(main_pid queen-workers)
-    dpkg -i /first.deb
+    says 'the upgrade is not finished' dpkg -i /first.deb
     round_trip not-migrated
+    fails 'upgrade: NOT finished' queen status
     fails 'queenctl migrate as its owner.*was not restarted.*run queen upgrade' queen upgrade
     [ "$(main_pid queen-workers)" = "$pool" ]
     serves_version_of /release.deb
