@@ -48,6 +48,11 @@ describe('monitoring', () => {
         }
     });
 
+    it('names the build, with the revision of its SQL functions', async () => {
+        const { version } = (await c.queen.get('/health')).json;
+        assert.equal(await sample(`build_info{version="${version}",sql_revision="${Number.parseInt(read('sql/revision'), 10)}"}`), 1);
+    });
+
     it('marks paused queues and groups', async () => {
         const paused = async () => (await scrape()).match(/^queen_\w+_paused.*/gm);
         const group = 'queen_group_paused{queue="orders",group="bill\\"ing"} 1';
