@@ -161,7 +161,7 @@ begin
             raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
         end if;
         if p_positions is not null then
-            perform queen.positions_apply_v1(p_positions);
+            perform queen.positions_apply_v1(p_positions, p_leases);
         end if;
 
         if v_timers @> '[{"status": "absent"}]' then

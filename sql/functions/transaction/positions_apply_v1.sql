@@ -1,19 +1,22 @@
 -- positions_apply_v1: moves the cursors that transaction_lock_v1 has locked, and ends their leases as a seek does.
 --
+-- Parameters: p_leases  as of positions_settle_v1
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
+--             A position that settles jobs moves no cursor. Each cursor gets the metadata of its last position, of either kind.
 -- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read), those of jobs_seek_v1
 -- Locks:      those of positions_settle_v1 and jobs_seek_v1
-create or replace function queen.positions_apply_v1(p_positions jsonb)
+create or replace function queen.positions_apply_v1(p_positions jsonb, p_leases text[] default '{}')
 returns void
 language plpgsql
 as $$
 declare
     v_now constant timestamptz := clock_timestamp();
+    v_moves jsonb;
     v_back record;
 begin
-    p_positions := queen.positions_settle_v1(p_positions);
+    v_moves := queen.positions_settle_v1(p_positions, p_leases);
     perform queen.jobs_seek_v1(c, g.id, coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))
-    from queen.positions_rows_v1(p_positions) as r
+    from queen.positions_rows_v1(v_moves) as r
     join queen.log_cursor_v1(r.partition_id, r.consumer_group) as c on c.jobs_floor is not null
     cross join lateral queen.log_group_v1(r.queue_id, r.consumer_group) as g
     cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
@@ -28,7 +31,7 @@ begin
                 last_change = nextval('queen.log_cursor_changes'),
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null, skips = null, generation = c.generation + 1
-            from queen.positions_rows_v1(p_positions) as r
+            from queen.positions_rows_v1(v_moves) as r
             cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
             cross join lateral queen.log_subscription_start_v1(m) as s
             cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as earlier
@@ -43,5 +46,11 @@ begin
     loop
         perform queen.log_work_add_v1(v_back.queue_id, v_back.id, v_back.partition_ids);
     end loop;
+    if v_moves is distinct from p_positions then
+        update queen.log_consumers c set position_metadata = r.metadata
+        from queen.positions_rows_v1(p_positions) as r
+        cross join lateral queen.log_cursor_row_v1(r.partition_id, r.consumer_group) as seen
+        where c.ctid = seen.place and r.next_offset is not null and c.position_metadata is distinct from r.metadata;
+    end if;
 end
 $$;

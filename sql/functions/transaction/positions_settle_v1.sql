@@ -1,14 +1,18 @@
--- positions_settle_v1: applies the positions that directly follow a leased job. To its consumer, that job is a partition of its own.
+-- positions_settle_v1: applies the positions that directly follow a consumer's own job. To its consumer, that job is a partition of its own.
 --
+-- Parameters: p_leases  the lease ids that the transaction names
 -- Returns:    the other positions
--- Algorithm:  such a position completes the jobs of that lease up to it. Moving the cursor would repeat those of other consumers.
+-- Algorithm:  the job is the consumer's own if its lease is one of p_leases or, if there are none, is live. The position then completes
+--             the jobs up to it that this lease still holds. Moving the cursor would repeat those of other consumers.
+--             Leases count as of the statement's start, so one that transaction_lock_v1 has found live is live here too.
 -- Tables:     queues, log_groups, log_catalog (read), those of job_ack_v1
 -- Locks:      those of job_ack_v1; the caller holds the cursors
-create or replace function queen.positions_settle_v1(p_positions jsonb)
+create or replace function queen.positions_settle_v1(p_positions jsonb, p_leases text[] default '{}')
 returns jsonb
 language plpgsql
 as $$
 declare
+    c_now constant timestamptz := statement_timestamp();
     v_lease record;
     v_settled bigint[] := '{}';
 begin
@@ -20,10 +24,12 @@ begin
         cross join lateral queen.log_group_v1(q.id, e.entry ->> 'group') as g
         cross join lateral queen.job_row_v1(g.id, k.id, (e.entry ->> 'offset')::bigint - 1) as j
         where e.entry ->> 'partition' = 'Default' and j.leased_at is not null
+          and case when p_leases = '{}' then j.due_at >= c_now else j.worker_id = any (p_leases) end
         group by 1, 2, 3
     loop
         perform from (select array_agg(j."offset") as offsets, array_agg('completed'::text) as statuses
-                      from queen.jobs_leased_v1(v_lease.worker_id) as j where j."offset" <= v_lease.upto having count(*) > 0) as l,
+                      from queen.jobs_leased_v1(v_lease.worker_id) as j
+                      where j."offset" <= v_lease.upto and j.due_at >= c_now having count(*) > 0) as l,
                      queen.job_ack_v1(v_lease.partition_id, v_lease.consumer_group, '', l.offsets, null, l.statuses, null, null);
         v_settled := v_settled || v_lease.places;
     end loop;

@@ -59,6 +59,7 @@ const JOB_CASES = {
     run: ['a retry'],
     kill: ['during an ack'],
     seek: ['rows deleted', 'rows kept'],
+    position: ['completes under a named lease', 'completes under an unnamed lease', 'seek without a lease', 'seek after an expired lease'],
     clear: ['rows deleted'],
     'remove group': ['rows deleted'],
     retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'row deleted', 'copy deleted'],

@@ -197,6 +197,24 @@ export function lateTransaction(t) {
     return marks.some(({ offset }) => !held(delivery).some((message) => message.offset === offset)) && sendTransaction(t, delivery, marks, false);
 }
 
+/* Just after a recent delivery. Which of the two partitions Default means is left to jobs/states.test.mjs. */
+export async function position(t) {
+    const { model, random } = t;
+    const delivery = random.pick(t.deliveries.filter(({ cursor }) => cursor.log !== model.ordered).slice(-RECENT));
+    if (!delivery) return false;
+    const { cursor } = delivery, offset = random.pick(delivery.messages).offset + 1, isJob = cursor instanceof JobCursor;
+    if (offset <= cursor.log.start || (isJob && model.options.leaseScope !== 'message')) return false;
+    const own = isJob && random.chance(0.5) ? random.pick([delivery, ...liveDeliveries(t).filter((other) => other.cursor === cursor).slice(-2)]) : null;
+    const commits = !own || held(own).length > 0, metadata = `p${model.nextEvent()}`;
+    if (commits) model.position(cursor, offset, own?.lease);
+    const { success } = await t.call('POST', '/transaction', {
+        positions: [{ queue: t.queue, consumerGroup: cursor.group, partition: cursor.log.name, offset, metadata }], requiredLeases: own ? [own.lease.id] : [],
+    });
+    const { partitions } = (await t.call('GET', `/consumer-groups/${cursor.group}`))[t.queue];
+    t.expect(`position ${cursor.name} ${offset}${own ? ` under L${own.lease.grantedAt}` : ''}: committed, metadata kept`,
+        [success, partitions.some((partition) => partition.metadata === metadata)], [commits, commits]);
+}
+
 export async function extend(t, { lease } = t.random.pick(t.deliveries.slice(-RECENT)) ?? {}, hours = t.random.pick([0.5, 2.5, 30.5])) {
     if (!lease) return false;
     const { renewed } = await t.call('POST', `/lease/${lease.id}/extend`, { seconds: hours * HOUR });

@@ -14,7 +14,7 @@ import * as unique from './steps_unique.mjs';
 
 export const JOB_WEIGHTS = {
     push: 14, pushAgain: 2, pushUnique: 8, tick: 2, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
-    changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
+    changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, position: 6, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
     cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8, reportProgress: 6, showHistory: 12,
 };
 const STEPS = { ...consume, ...history, ...operate, ...routes, ...unique };
