@@ -221,7 +221,7 @@ tags:
       A worker learns of a new limit before `configure` answers, unless it cannot reach the database in time. Until it does, PostgreSQL still enforces the limit.
       But a push to several queues may then be stored in part: the items for the full queue are reported as `failed`.
 
-      A configure call for a limited queue takes a second, so that every worker knows the limit when it returns.
+      A configure call that sets a new limit takes a second, so that every worker knows the limit when it returns.
 
       ## Priorities
 
@@ -6193,6 +6193,9 @@ components:
         deliverAt: {type: [string, 'null'], format: date-time}
     Position:
       type: object
+      description: |
+        Moves a group's cursor, as a seek does. On a job queue, a position directly after a running job moves nothing. It completes that job and the earlier ones of its lease.
+        If the transaction names any leases, that lease must be among them; otherwise the position is a seek. A seek keeps the delivered but unfinished jobs before its offset.
       required: [queue, consumerGroup, offset]
       properties:
         queue: {$ref: '#/components/schemas/Name'}

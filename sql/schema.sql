@@ -68,6 +68,14 @@ create index queues_task on queues (task);
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
 
+-- A change of a queue that some worker may not know yet. A call that has waited for all workers deletes it.
+create table queen.queue_changes (
+    id uuid not null default gen_random_uuid(),
+    queue_hash bigint not null,  -- of the stored name; a collision only makes a call wait
+    primary key (id)
+);
+create index queue_changes_queue on queue_changes (queue_hash);
+
 
 -- == Partitions and messages ==
 

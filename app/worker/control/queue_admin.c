@@ -11,7 +11,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
-#include "worker/core/queue_list.h"
+#include "worker/call/confirm.h"
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
@@ -19,12 +19,9 @@ PG_STATEMENT(configure_statement, "configure",
              ", array_to_string(changed, ','), array_to_string(weakened, '; ')"
              ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
              ", 'encryptionEnabled' = any (changed), queen.encryption_key_seen_v1()"
-             ", answer -> 'options' -> 'maxSize' <> '0'"
-             " and queen.options_enforce_v1(answer -> 'options', 'maxSize')"
              ", case when 'paused' = any (changed)"
              " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"
-             ", queen.queue_spread_v1($1), queen.spread_in_effect_v1("
-             "(answer -> 'options' ->> 'spread')::int, answer -> 'options' ->> 'leaseScope')"
+             ", coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"
              " from queen.configure_v2($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
@@ -36,10 +33,8 @@ enum {
     CONFIGURE_ENCRYPTED,
     CONFIGURE_ENCRYPTION_CHANGED,
     CONFIGURE_KEY_SEEN,
-    CONFIGURE_LIMITED,
     CONFIGURE_PAUSED,
-    CONFIGURE_OLD_SPREAD, /* a stable function sees the queue as the statement found it */
-    CONFIGURE_SPREAD,
+    CONFIGURE_PENDING,
 };
 
 static void configure_build(struct pg_job *job, struct pg_params *params)
@@ -74,15 +69,6 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
     audit_done(call->audit, count);
 }
 
-/* Another call may have made the same change a moment ago, which other workers do not know yet. */
-static bool configure_spread_is_new(const struct admin_call *call, const PGresult *r)
-{
-    int32_t spread = pg_get_int4(r, 0, CONFIGURE_SPREAD);
-    return spread != pg_get_int4(r, 0, CONFIGURE_OLD_SPREAD) ||
-           !queue_list_is_settled(call->w->spread_queues) ||
-           spread != queue_list_spread(call->w->spread_queues, call->text[0]);
-}
-
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
@@ -95,13 +81,13 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
         request_warn(call->r,
                      "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted%s",
                      key_in_use ? " on this host, so it refuses messages for the queue" : "");
-    if (pg_get_bool(r, 0, CONFIGURE_LIMITED) || configure_spread_is_new(call, r) ||
-        (key_in_use && (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))) {
-        queue_list_confirm(call->w, call->r, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
-        return 0;
-    }
+    struct slice pending = pg_get_bytes(r, 0, CONFIGURE_PENDING);
+    /* SQL records no change of encryption before the first poll of a worker with a key. */
+    if (pending.n == 0 && worker_has_key(call->w) && !pg_get_bool(r, 0, CONFIGURE_KEY_SEEN) &&
+        (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))
+        pending = SLICE_LITERAL("{}");
     buf_put_slice(body, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
-    return 200;
+    return confirm_changes(call, pending, body);
 }
 
 /* Reads the queue's name, and the JSON that SQL takes the options from. */
@@ -176,12 +162,12 @@ void configure_handle(const struct route_call *c)
     admin_call_start(call);
 }
 
-PG_STATEMENT(
-    delete_statement, "queue_delete",
-    "select existed, messages, timers, queen.queue_spread_v1($1) <> queen.spread_default_v1()"
-    " from queen.queue_delete_v2($1, $2, $3, $4)",
-    PG_TEXT, PG_BYTEA, PG_BYTEA, PG_BYTEA);
-enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS, DELETE_CHANGES_SPREAD };
+PG_STATEMENT(delete_statement, "queue_delete",
+             "select existed, messages, timers, "
+             "coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"
+             " from queen.queue_delete_v2($1, $2, $3, $4)",
+             PG_TEXT, PG_BYTEA, PG_BYTEA, PG_BYTEA);
+enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS, DELETE_PENDING };
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
 {
@@ -219,10 +205,7 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     if (!existed)
         BUF_PUT_LITERAL(body, ",\"message\":\"Queue not found, nothing was deleted\"");
     buf_putc(body, '}');
-    if (!pg_get_bool(r, 0, DELETE_CHANGES_SPREAD))
-        return 200;
-    queue_list_confirm(call->w, call->r, buf_slice(body)); /* a push may create it again */
-    return 0;
+    return confirm_changes(call, pg_get_bytes(r, 0, DELETE_PENDING), body);
 }
 
 void queue_handle_delete(const struct route_call *c)

@@ -18,7 +18,6 @@ struct listed_queue {
 
 struct queue_list {
     uint64_t trusted_until_ms;    /* 0 before the first answer */
-    uint64_t changed_ms;          /* when an answer last replaced the entries */
     int64_t digest;               /* 0 before the first answer */
     struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
@@ -83,7 +82,6 @@ static void poll_update_list(struct queue_list *list, int which, const PGresult 
             list->digest = pg_get_int8(result, row, POLL_DIGEST);
             list->entries = mem_realloc(list->entries, (size_t)rows * sizeof *list->entries);
             list->count = 0;
-            list->changed_ms = clock_mono_ms();
             replaced = true;
         }
         if (!pg_is_null(result, row, POLL_NAME))
@@ -166,12 +164,6 @@ bool queue_lists_refused(const struct worker *w)
     return w->queue_lists->refused;
 }
 
-bool queue_list_is_settled(const struct queue_list *list)
-{
-    return queue_list_age(list) == LIST_CURRENT &&
-           (list->changed_ms == 0 || clock_mono_ms() > list->changed_ms + QUEUE_LIST_TRUST_MS);
-}
-
 static const struct listed_queue *queue_list_find(const struct queue_list *list, struct slice queue)
 {
     if (list->count == 0)
@@ -212,25 +204,4 @@ enum queue_list_age queue_list_age(const struct queue_list *list)
 bool queue_list_key_is_elsewhere(const struct worker *w)
 {
     return !worker_has_key(w) && w->encrypted_queues->digest != 0; /* see queues_need_key_v1 */
-}
-
-struct confirmation {
-    struct loop_timer timer;
-    struct request *r;
-    struct buf body;
-};
-
-static void confirmation_send(struct loop_timer *timer)
-{
-    struct confirmation *confirmation = TABLE_OWNER(timer, struct confirmation, timer);
-    request_answer(confirmation->r, 200, NULL, (struct slice){0}, &confirmation->body);
-}
-
-void queue_list_confirm(struct worker *w, struct request *r, struct slice body)
-{
-    struct confirmation *confirmation = arena_alloc(request_arena(r), sizeof *confirmation);
-    *confirmation = (struct confirmation){.timer.fire = confirmation_send, .r = r};
-    buf_put_slice(&confirmation->body, body);
-    /* One more, because the clock rounds down. */
-    loop_timer_set(w->loop, &confirmation->timer, clock_mono_ms() + QUEUE_LIST_TRUST_MS + 1);
 }

@@ -1,8 +1,8 @@
 /* The queues that have some option, known without a statement per push.
  *
  * Each worker polls the list, which is current for QUEUE_LIST_TRUST_MS from the moment it asked. A
- * configure call that adds a queue delays its answer by the same time. After that answer, every
- * worker on every host either has the queue in its list or knows that its list is old.
+ * call that changes it delays its answer by the same time (call/confirm.h). After that answer,
+ * every worker on every host either has the change in its list or knows that its list is old.
  * A request that stores messages therefore waits until queue_lists_cover() it. */
 #ifndef WORKER_QUEUE_LIST_H
 #define WORKER_QUEUE_LIST_H
@@ -21,9 +21,6 @@ bool queue_lists_cover(const struct worker *w, const struct request *r);
 /* Whether PostgreSQL has refused the last poll for good, so that waiting for one is useless. */
 bool queue_lists_refused(const struct worker *w);
 
-/* Whether the list is current, and has been unchanged for so long that all workers have it. */
-bool queue_list_is_settled(const struct queue_list *list);
-
 /* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);
 
@@ -41,8 +38,5 @@ enum queue_list_age queue_list_age(const struct queue_list *list);
 
 /* On a worker without an encryption key: whether the last answer said that some host has one. */
 bool queue_list_key_is_elsewhere(const struct worker *w);
-
-/* Answers a configure call with 200 and this body, after the delay. */
-void queue_list_confirm(struct worker *w, struct request *r, struct slice body);
 
 #endif

@@ -13,8 +13,8 @@
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
+#include "worker/call/confirm.h"
 #include "worker/core/listing.h"
-#include "worker/core/queue_list.h"
 #include "worker/queue_file/contents.h"
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
@@ -31,15 +31,18 @@ PG_STATEMENT(look_statement, "apply_look",
              " where options is null) as s",
              PG_TEXT_ARRAY);
 
-PG_STATEMENT(write_statement, "apply_write",
-             "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"
-             " coalesce(new_value, 'null') from (select *, (schedule).* from queen.queues_apply_v1("
-             "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
-             " with ordinality) as a"
-             " order by queue_name collate \"C\", ordinality",
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY,
-             PG_INT4_ARRAY, PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
+PG_STATEMENT(
+    write_statement, "apply_write",
+    "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"
+    " coalesce(new_value, 'null') from (select *, (schedule).* from ("
+    "select * from queen.queues_apply_v1("
+    "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+    " with ordinality union all select '', 'pending',"
+    " coalesce(queen.queue_changes_pending_v1($1)::text, ''), null, null, null, 0) as u) as a"
+    " order by queue_name collate \"C\", ordinality",
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+    PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4_ARRAY,
+    PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 struct apply_call {
@@ -163,9 +166,12 @@ static void row_audit(struct apply_call *apply, const PGresult *r, int row)
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     struct apply_call *apply = apply_of(&call->pg.job);
+    struct slice pending = {0};
     buf_printf(body, "{\"dryRun\":%s,\"changes\":[", apply->dry_run ? "true" : "false");
     for (int row = 0; row < PQntuples(r); row++)
-        if (!row_is(r, row, "warning") && !row_is(r, row, "audit"))
+        if (row_is(r, row, "pending"))
+            pending = pg_get_bytes(r, row, ROW_SUBJECT);
+        else if (!row_is(r, row, "warning") && !row_is(r, row, "audit"))
             row_write(apply, r, row, body);
     BUF_PUT_LITERAL(body, "],\"warnings\":[");
     for (int row = 0; row < PQntuples(r); row++)
@@ -180,8 +186,7 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
     for (size_t i = 0; i < apply->file.queue_count; i++)
         wake_send(call->w, table_hash(apply->file.queues[i].name, (struct slice){0}), 0, 0);
     timer_tell_keeper(call->w, clock_mono_ms());
-    queue_list_confirm(call->w, call->r, buf_slice(body));
-    return 0;
+    return confirm_changes(call, pending, body);
 }
 
 /* Who stored it does not count. A payload that lacks the current encryption does. */

@@ -19,7 +19,7 @@
 --             A job queue of 0.4.0 keeps that release's profile until a call sends spread: null. spread: 0 asks for order.
 --             A protected queue keeps its options, unless an admin sends override. That may stand among the
 --             options too, because the client libraries can send nothing beside them.
--- Tables:     queues (insert, update), group_usage (read)
+-- Tables:     queues (insert, update), queue_changes (insert), group_usage (read)
 -- Locks:      the queues row FOR UPDATE
 create or replace function queen.configure_v2(p_queue text, p_body jsonb, p_admin boolean, p_literal boolean default false,
                                               out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
@@ -43,6 +43,7 @@ declare
     v_spreads boolean;
     v_dormant boolean;
     v_id uuid;
+    v_is_new boolean;
 begin
     if v_mode not in ('merge', 'replace', 'create') then
         raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64) using errcode = '22023';
@@ -53,7 +54,8 @@ begin
     while v_old is null loop -- again if the queue was deleted between the two statements
         insert into queen.queues (id, name, namespace, task, lease_time) values (queen.uuid_v7_v1(), p_queue, '', '', 300)
         on conflict (name) do nothing;
-        if found or queen.schedule_queue_adopt_v1(p_queue) then
+        v_is_new := found;
+        if v_is_new or queen.schedule_queue_adopt_v1(p_queue) then
             v_mode := 'replace';
             v_profile := to_jsonb(queen.host_default_v1('profile'));
         elsif v_mode = 'create' then
@@ -113,6 +115,8 @@ begin
         execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = $2',
                        (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
         using v_new, v_id;
+        perform queen.queue_change_add_v1(p_queue)
+        where queen.configure_is_listed_v1(jsonb_populate_record(null::queen.queues, v_old), jsonb_populate_record(null::queen.queues, v_new), v_is_new);
     end if;
 
     answer := jsonb_build_object('configured', true, 'queueId', v_id, 'partitionId', null,

@@ -9,7 +9,7 @@
 --             this queue would wait for it, and others behind them. So all but a small queue
 --             is left to log_deleted_purge_v1.
 -- Tables:     queues, log_groups, consumer_groups_metadata, log_timers, schedules (delete), queue_deletions (insert, delete),
---             those of log_deleted_queue_v1 and log_deleted_attached_v1
+--             queue_changes (insert), those of log_deleted_queue_v1 and log_deleted_attached_v1
 -- Locks, in order: its log_timers ascending by timer_key, its schedules by key, the queues row FOR UPDATE (no partition is
 --             created meanwhile), its log_groups, those of the two functions.
 create or replace function queen.queue_delete_v2(p_queue text, p_subject bytea, p_address bytea, p_request_id bytea,
@@ -18,6 +18,7 @@ language plpgsql
 as $$
 declare
     v_id uuid;
+    v_spread int;
     v_schedules bigint;
 begin
     perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
@@ -27,13 +28,14 @@ begin
     delete from queen.schedules s where s.queue = p_queue and queen.storage_pace_v1(length(s.payload));
     get diagnostics v_schedules = row_count;
     timers := timers + v_schedules;
-    delete from queen.queues q where q.name = p_queue returning q.id into v_id;
+    delete from queen.queues q where q.name = p_queue returning q.id, queen.spread_in_effect_v1(q.spread, q.lease_scope) into v_id, v_spread;
     existed := v_id is not null or timers > 0;
     if v_id is null then
         perform queen.await_standby_v1();
         messages := 0;
         return;
     end if;
+    perform queen.queue_change_add_v1(p_queue) where v_spread <> queen.spread_default_v1(); -- a push may create it again
     insert into queen.queue_deletions (queue_id, queue, subject, address, request_id)
     select v_id, p_queue, coalesce(p_subject, ''), coalesce(p_address, ''), p_request_id where p_request_id is not null;
     if not exists (select from queen.log_catalog_page_v1(v_id, '', 1, 100)) then

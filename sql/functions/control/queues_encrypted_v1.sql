@@ -4,7 +4,8 @@
 -- Returns:    no row if that list is current; otherwise the new digest with each stored name, or with
 --             one NULL if the list is empty
 -- Algorithm:  in every release, only workers with a key call this. So the first call records that a key is in use.
--- Tables:     queues (read), system_state (read, insert)
+--             That changes every encrypted queue for the workers without a key.
+-- Tables:     queues (read), system_state (read, insert), queue_changes (insert)
 -- Locks:      the new row of system_state, once
 create or replace function queen.queues_encrypted_v1(p_digest bigint)
 returns table (digest bigint, name text)
@@ -13,6 +14,7 @@ as $$
 begin
     if not queen.encryption_key_seen_v1() then
         insert into queen.system_state (key, value) values ('encryption_key', '{}') on conflict do nothing;
+        perform queen.queue_change_add_v1(q.name) from queen.queues q where found and q.encryption_enabled;
     end if;
     return query
     select d.digest, q.name
