@@ -1,7 +1,7 @@
 // When configure, apply and the deletion of a queue wait until every worker knows a change.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { signal } from '../../lib/instance.mjs';
+import { configureAndDie } from '../../lib/internals/host_knowledge.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
@@ -56,14 +56,13 @@ for (const [route, send] of Object.entries({ configure, apply })) {
             await Promise.all([1, 2].map(() => waits(() => send(queue, options), what)));
         }));
 
-        it('waits in place of a caller whose worker was killed', async () => {
-            const queue = unique(), start = performance.now(), first = send(queue, OPTIONS[1]).catch(() => null);
-            await until(() => exists(queue), 'the change is stored');
-            signal(c.instance.pids().worker, 'SIGKILL');
-            await first;
-            await until(async () => (await send(queue, OPTIONS[1])).status === 200, 'a new worker answers');
-            assert.ok(performance.now() - start >= TRUST_MS);
-            await answersAtOnce(send(queue, OPTIONS[1]), 'the next repeat');
+        it('waits once in place of a caller that died', async () => {
+            const made = await forEachOption(async (queue, options, what) => {
+                await configureAndDie(c.instance, queue, options);
+                return { queue, options, what };
+            });
+            await Promise.all(made.map(({ queue, options, what }) => waits(() => send(queue, options), what)));
+            await Promise.all(made.map(({ queue, options, what }) => answersAtOnce(send(queue, options), what)));
         });
     });
 }

@@ -9,6 +9,10 @@ const PREFIXES = { readyPartitions: 'log_pop_ready_v', queueLoad: 'queue_load', 
 export const storeOptions = (instance, queue, options) => instance.psql(
     `update queen.queues set ${Object.entries(options).map(([name, value]) => `${COLUMNS[name]} = ${literal(value)}`)} where name = ${literal(queue)}`);
 
+/* What a call of configure leaves if its worker dies after the commit. */
+export const configureAndDie = (instance, queue, options) =>
+    instance.psql(`select from queen.configure_v2(${literal(queue)}, ${literal(JSON.stringify({ options }))}, false)`);
+
 /* A question of PREFIXES fails until the result is called. */
 export async function hideFunctions(instance, question) {
     const rename = (prefix, name) => instance.psql(`do $$ declare f record; begin
