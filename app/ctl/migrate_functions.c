@@ -4,13 +4,11 @@
 #include "base/buf.h"
 #include "ctl/sql_files.h"
 #include "pg/sql.h"
+#include "wire/json_write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define CANNOT_BE_REPLACED "42P13"
-#define HAS_DEPENDENTS     "2BP01"
 
 enum { RECORDED_NAME, RECORDED_CHECKSUM, RECORDED_REVISION };
 
@@ -85,109 +83,99 @@ void functions_plan_free(struct functions_plan *plan)
     plan->recorded = NULL;
 }
 
-/* One row for each function that has the file's name. */
-static PGresult *signatures_read(PGconn *pg, const char *file_name, struct err *err)
-{
-    return sql_rows(pg,
-                    "select format('queen.%I(%s)', proname, oidvectortypes(proargtypes))"
-                    " from pg_proc where proname = left($1, -4)::name"
-                    " and pronamespace = 'queen'::regnamespace order by oid",
-                    1, &file_name, err);
-}
+#define SIGNATURES                                                                                 \
+    "array(select format('queen.%I(%s)', proname, oidvectortypes(proargtypes)) from pg_proc"       \
+    " where proname = left(v_name, -4)::name and pronamespace = 'queen'::regnamespace order by "   \
+    "oid)"
 
-static bool failed_with(const PGresult *r, const char *sqlstate)
-{
-    const char *found = PQresultErrorField(r, PG_DIAG_SQLSTATE);
-    return found != NULL && strcmp(found, sqlstate) == 0;
-}
+/* The server goes through the files itself, because the step may hold every table meanwhile, and a
+ * round trip for each would stop the hosts for seconds. A file without text is obsolete.
+ *
+ * With other parameters, a file makes a second function, and calls could match both. With another
+ * result, it fails. Either way the old function must go, but never with CASCADE: dependents are a
+ * user's. So is a function that has the name of a file which is not recorded yet.
+ *
+ * Bodies are not checked while they are created, so file order is no dependency order. An error
+ * keeps its SQLSTATE, by which a step knows that it was refused a lock. */
+static const char change_sql[] =
+    "do $$ declare"
+    " v_revision constant int := current_setting('queen.function_revision');"
+    " v_name text; v_checksum text; v_text text; v_old text[]; v_conflicts boolean; v_detail text;"
+    " begin"
+    " set local check_function_bodies = off;"
+    " for v_name, v_checksum, v_text in select *"
+    "  from json_to_recordset(current_setting('queen.function_files')::json)"
+    "  as f (name text, checksum text, sql text)"
+    " loop"
+    "  delete from queen.schema_functions where name = v_name;"
+    "  v_old := case when found then " SIGNATURES " else '{}' end;"
+    "  v_conflicts := false;"
+    "  if v_text is not null then"
+    "   begin execute v_text;"
+    "   exception when invalid_function_definition then v_conflicts := true; end;"
+    "   insert into queen.schema_functions (name, checksum, revision)"
+    "   values (v_name, v_checksum, v_revision);"
+    "  end if;"
+    "  if v_old <> '{}' and (v_text is null or v_conflicts or v_old <> " SIGNATURES ") then"
+    "   if cardinality(v_old) > 1 then"
+    "    raise 'this release drops a function whose name another one shares. Rename the one that is"
+    " not Queen''s, then run queenctl migrate again: % and %', v_old[1], v_old[2];"
+    "   end if;"
+    "   begin execute 'drop function ' || v_old[1];"
+    "   exception when dependent_objects_still_exist then"
+    "    get stacked diagnostics v_detail = pg_exception_detail;"
+    "    raise 'this release drops a function that other objects use. Change or drop them, then run"
+    " queenctl migrate again: %', v_detail;"
+    "   end;"
+    "  end if;"
+    "  if v_conflicts then execute v_text; end if;"
+    " end loop;"
+    " exception when others or query_canceled then"
+    "  get stacked diagnostics v_detail = pg_exception_detail;"
+    "  raise '%', concat_ws(': ', v_name, sqlerrm, nullif(v_detail, '')) using errcode = sqlstate;"
+    " end $$";
 
-/* Drops Queen's function among the signatures. Never with CASCADE: dependents are a user's. */
-static bool function_drop(PGconn *pg, const PGresult *signatures, struct err *err)
+/* Adds a file to the JSON array of change_sql. text: NULL for an obsolete one. */
+static void change_add(struct buf *files, const char *name, const char *text)
 {
-    if (PQntuples(signatures) == 0)
-        return true;
-    const char *signature = PQgetvalue(signatures, 0, 0);
-    if (PQntuples(signatures) > 1)
-        return err_set(err,
-                       "this release drops a function whose name another one shares. Rename the "
-                       "one that is not Queen's, then run queenctl migrate again: %s and %s",
-                       signature, PQgetvalue(signatures, 1, 0));
-    struct buf sql = {0};
-    buf_printf(&sql, "drop function %s", signature);
-    buf_putc(&sql, '\0');
-    PGresult *r = PQexec(pg, sql.p);
-    buf_free(&sql);
-    const char *dependents = PQresultErrorField(r, PG_DIAG_MESSAGE_DETAIL);
-    bool dropped = PQresultStatus(r) == PGRES_COMMAND_OK;
-    if (failed_with(r, HAS_DEPENDENTS) && dependents != NULL)
-        (void)err_set(err,
-                      "this release drops a function that other objects use. Change or drop them, "
-                      "then run queenctl migrate again: %s",
-                      dependents);
-    else if (!dropped)
-        (void)err_set(err, "%s", PQerrorMessage(pg));
-    PQclear(r);
-    return dropped;
-}
-
-/* With other parameters, the file makes a second function, and calls could match both. With
- * another result, it fails. Either way the old function must go. */
-static bool function_replace(PGconn *pg, const struct sql_file *file, const PGresult *old,
-                             struct err *err)
-{
-    if (!sql_run(pg, "savepoint replace", 0, NULL, err))
-        return false;
-    PGresult *r = PQexec(pg, file->text);
-    bool conflicts = failed_with(r, CANNOT_BE_REPLACED);
-    bool done = PQresultStatus(r) == PGRES_COMMAND_OK;
-    PQclear(r);
-    if (conflicts) {
-        done = sql_run(pg, "rollback to replace", 0, NULL, err) && function_drop(pg, old, err) &&
-               sql_run(pg, file->text, 0, NULL, err);
-    } else if (done) {
-        PGresult *now = signatures_read(pg, function_file_name(file), err);
-        done = now != NULL && (PQntuples(now) == PQntuples(old) || function_drop(pg, old, err));
-        PQclear(now);
-    } else {
-        return err_set(err, "%s", PQerrorMessage(pg));
+    buf_printf(files, "%s{\"name\":", files->n > 1 ? "," : "");
+    json_write_string(files, slice_of(name));
+    if (text != NULL) {
+        char checksum[SQL_CHECKSUM_SIZE];
+        sql_file_checksum(text, checksum);
+        buf_printf(files, ",\"checksum\":\"%s\",\"sql\":", checksum);
+        json_write_string(files, slice_of(text));
     }
-    return done && sql_run(pg, "release replace", 0, NULL, err);
+    buf_putc(files, '}');
 }
 
-/* A function that has the name of a new file is a user's, and stays. */
-static bool function_apply(PGconn *pg, const struct sql_file *file, const PGresult *recorded,
-                           struct err *err)
+/* Ends the array, and frees it. */
+static bool changes_send(PGconn *pg, struct buf *files, struct err *err)
 {
-    const char *name = function_file_name(file);
-    bool done;
-    if (recorded_row(name, recorded) < 0) {
-        done = sql_run(pg, file->text, 0, NULL, err);
-    } else {
-        PGresult *old = signatures_read(pg, name, err);
-        done = old != NULL && function_replace(pg, file, old, err);
-        PQclear(old);
-    }
-    char checksum[SQL_CHECKSUM_SIZE];
-    sql_file_checksum(file->text, checksum);
+    buf_put(files, "]", sizeof "]");
     char revision[16];
     (void)snprintf(revision, sizeof revision, "%d", sql_revision);
-    const char *params[] = {name, checksum, revision};
-    done = done && sql_run(pg,
-                           "insert into queen.schema_functions (name, checksum, revision)"
-                           " values ($1, $2, $3) on conflict (name) do update"
-                           " set checksum = $2, revision = $3, applied_at = clock_timestamp()",
-                           3, params, err);
-    return done || err_prefix(err, "%s", name);
+    const char *params[] = {files->p, revision};
+    /* The error's context would only name a line of change_sql. */
+    PGContextVisibility context = PQsetErrorContextVisibility(pg, PQSHOW_CONTEXT_NEVER);
+    bool done = sql_run(pg,
+                        "select set_config('queen.function_files', $1, true) is null,"
+                        " set_config('queen.function_revision', $2, true)",
+                        2, params, err) &&
+                sql_run(pg, change_sql, 0, NULL, err);
+    (void)PQsetErrorContextVisibility(pg, context);
+    buf_free(files);
+    return done || err_prefix(err, "functions");
 }
 
-/* Bodies are not checked while they are created, so file order is no dependency order. */
 bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err)
 {
-    bool done = sql_run(pg, "set local check_function_bodies = off", 0, NULL, err);
-    for (const struct sql_file *file = sql_files; file->path != NULL && done; file++)
+    struct buf files = {0};
+    buf_putc(&files, '[');
+    for (const struct sql_file *file = sql_files; file->path != NULL; file++)
         if (file_is_changed(file, plan->recorded))
-            done = function_apply(pg, file, plan->recorded, err);
-    return done || err_prefix(err, "functions");
+            change_add(&files, function_file_name(file), file->text);
+    return changes_send(pg, &files, err);
 }
 
 bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err)
@@ -197,25 +185,19 @@ bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err)
                         : err_set(err, "this release lacks %s", file_name);
 }
 
-static bool obsolete_drop(PGconn *pg, const char *name, struct err *err)
-{
-    PGresult *old = signatures_read(pg, name, err);
-    bool done = old != NULL && function_drop(pg, old, err) &&
-                sql_run(pg, "delete from queen.schema_functions where name = $1", 1, &name, err);
-    PQclear(old);
-    return done;
-}
-
 bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan, struct err *err)
 {
+    struct buf files = {0};
+    buf_putc(&files, '[');
     for (int row = 0; row < PQntuples(plan->recorded); row++) {
         const char *name = PQgetvalue(plan->recorded, row, RECORDED_NAME);
-        if (file_is_obsolete(name) && !obsolete_drop(pg, name, err))
-            return false;
+        if (file_is_obsolete(name))
+            change_add(&files, name, NULL);
     }
     /* A set that differs only by what it lacks must count as newer too. */
-    char revision[16];
-    (void)snprintf(revision, sizeof revision, "%d", sql_revision);
-    const char *params[] = {revision};
-    return sql_run(pg, "update queen.schema_functions set revision = $1", 1, params, err);
+    return changes_send(pg, &files, err) &&
+           sql_run(pg,
+                   "update queen.schema_functions"
+                   " set revision = current_setting('queen.function_revision')::int",
+                   0, NULL, err);
 }

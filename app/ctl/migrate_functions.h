@@ -22,8 +22,8 @@ struct functions_plan {
 MUST_CHECK bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err);
 void functions_plan_free(struct functions_plan *plan);
 
-/* Applies the changed files. A function is replaced in place, which keeps its grants, unless its
- * parameters or its result have changed. Then the old one is dropped. */
+/* Applies the changed files, in two round trips. A function is replaced in place, which keeps its
+ * grants, unless its parameters or its result have changed. Then the old one is dropped. */
 MUST_CHECK bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err);
 
 /* Applies one file that migrate itself needs. functions_apply() must follow in the transaction. */

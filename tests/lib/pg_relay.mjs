@@ -3,7 +3,8 @@
 // relay.cut(statement, 'before', n): the next n executions of the prepared statement never reach the server;
 // 'during': the connection breaks while the server works on them, which it does not notice; 'after': the
 // server has committed them, its answer is lost. Resolves .hits as they happen.
-// relay.bytesPerSecond slows down the answers of each connection.
+// relay.bytesPerSecond slows down the answers of each connection, and relay.latencyMs delays each of them.
+// relay.mostRoundTrips is the number of round trips in the longest transaction so far.
 import net from 'node:net';
 
 const READY = Buffer.from([0x5a, 0, 0, 0, 5, 0x49]); // ReadyForQuery, idle: the transaction is over
@@ -24,6 +25,8 @@ class PgRelay {
         this.fault = null;
         this.hits = 0;
         this.bytesPerSecond = Infinity;
+        this.latencyMs = 0;
+        this.mostRoundTrips = 0;
         this.server = net.createServer((client) => this.serve(client));
         this.sockets = new Set();
     }
@@ -36,6 +39,7 @@ class PgRelay {
     serve(client) {
         const upstream = net.connect(this.socketPath);
         let dying = null; // what the server has answered since the fault struck
+        let asked = false, roundTrips = 0;
         const end = () => {
             client.destroy();
             upstream.destroy();
@@ -49,6 +53,7 @@ class PgRelay {
             socket.on('error', end);
         }
         client.on('data', (data) => {
+            asked = true;
             if (this.fault && this.fault.times > 0 && data.includes(this.fault.name)) {
                 this.fault.times--;
                 this.hits++;
@@ -59,6 +64,11 @@ class PgRelay {
             upstream.write(data);
         });
         upstream.on('data', (data) => {
+            // Blocks the process, because timers are too coarse.
+            if (asked && this.latencyMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.latencyMs);
+            if (asked) this.mostRoundTrips = Math.max(this.mostRoundTrips, ++roundTrips);
+            asked = false;
+            if (data.subarray(-READY.length).equals(READY)) roundTrips = 0;
             if (dying === null) {
                 client.write(data);
                 if (this.bytesPerSecond === Infinity) return;
