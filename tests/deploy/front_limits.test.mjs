@@ -8,7 +8,7 @@ import { after, describe, it } from 'node:test';
 import { checkout, copyEmptyCluster, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../lib/queen.mjs';
 import { rawConnect } from '../lib/raw_socket.mjs';
-import { RELEASES, skipWithout } from '../lib/release.mjs';
+import { ROLLING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { answerFiles, slowReaders } from '../lib/slow_readers.mjs';
 import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
@@ -171,8 +171,8 @@ describe("an operator's nginx with a path prefix", () => {
         assert.equal(await classOf('/api/v1/push'), '', 'outside the prefix');
     });
 
-    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(RELEASES.at(-2), 'the test of the released nginx files') }, async (t) => {
-        const mixes = RELEASES.slice(-2).map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
+    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(ROLLING_RELEASES[0], 'the test of the released nginx files') }, async (t) => {
+        const mixes = ROLLING_RELEASES.map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
         for (const [httpFile, serverFile] of mixes) {
             await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), await serverFile('queen-server.conf')), unique());
         }

@@ -52,8 +52,8 @@ describe('the schema', () => {
         assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
     });
 
-    it('accepts the calls of its functions, and of those of the last release, which may be running during an upgrade', { skip }, async () => {
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', RUNNING_RELEASES.at(-1), '--', 'sql/functions/*.sql']);
+    it('accepts the calls of its functions, and of those of the last two releases, which may be running during an upgrade', { skip }, async () => {
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES.slice(-2), '--', 'sql/functions/*.sql']);
         const calls = [released, ...functions.map((f) => f.body)].flatMap(callsInSql);
         assert.ok(calls.length > functions.length);
         assert.deepEqual(calls.filter(({ name, count }) => functions.some((f) => f.name === name && (count < f.least || count > f.most))), []);

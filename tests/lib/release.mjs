@@ -9,6 +9,8 @@ import { checkout, run } from './instance.mjs';
 export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf'];
 /* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('6ce9280'));
+/* Those of them that the tests run beside a current host. */
+export const ROLLING_RELEASES = RELEASES.slice(RELEASES.indexOf('3588317c'));
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
 export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|released_broker)\.test\.mjs$/;

@@ -1,4 +1,4 @@
-// A host of either of the last two releases keeps running while the current build migrates its database, and then serves the new schema.
+// A host of an earlier release keeps running while the current build migrates its database, and then serves the new schema.
 // It obeys the pauses and limits that a current host sets. upgrade.test.mjs covers the stored data, and work that passes between both versions.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -9,10 +9,11 @@ import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, ROLLING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const LEASE_SECONDS = 3; // a pop that is answered 503 may have left a lease
+const WITHOUT_JOB_ROWS = '3588317c'; // its hosts do not serve job queues
 
 let old;
 
@@ -181,7 +182,7 @@ async function writeAfter(queue) {
     return queue;
 }
 
-for (const commit of RELEASES.slice(-2)) describe(`a host of ${commit} in a rolling upgrade`, { skip: skipWithout(commit, 'the rolling upgrade test') }, () => {
+for (const commit of ROLLING_RELEASES) describe(`a host of ${commit} in a rolling upgrade`, { skip: skipWithout(commit, 'the rolling upgrade test') }, () => {
     before(async () => {
         const release = await importRelease(commit);
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
@@ -384,7 +385,7 @@ for (const commit of RELEASES.slice(-2)) describe(`a host of ${commit} in a roll
             });
         }
 
-        for (const profile of commit === RELEASES.at(-1) ? [undefined, 'jobs'] : [undefined]) {
+        for (const profile of commit === WITHOUT_JOB_ROWS ? [undefined] : [undefined, 'jobs']) {
             it(`shares waiting consumers with it in ${profile ? 'a job' : 'an ordered'} queue, whichever host pushes or acks`, async (t) => {
                 const queue = `shared-${profile}`;
                 await current.configure(queue, { profile });
@@ -436,7 +437,7 @@ for (const commit of RELEASES.slice(-2)) describe(`a host of ${commit} in a roll
         it('leaves alone a paused schedule, and one that it cannot parse', async () => {
             const queue = 'mixed', keepers = current.instance.pids().keeper;
             await schedules.put(current, queue, 'last day', { cron: '0 0 L 2 ?', payload: 1 });
-            // The last release knows today's grammar, so this schedule is marked as one of a later grammar.
+            // These releases know today's grammar, so this schedule is marked as one of a later grammar.
             const shiftSyntax = (by) => old.instance.psql(`update queen.schedules set cron_syntax = cron_syntax + ${by} where key = 'last day'`);
             await shiftSyntax(1);
             for (const key of ['paused', 'plain']) await schedules.put(current, queue, key);

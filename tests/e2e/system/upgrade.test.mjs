@@ -7,7 +7,7 @@ import { ackOf, HOUR, jobRoutes, workOff } from '../../lib/jobs.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, ROLLING_RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
@@ -409,7 +409,7 @@ const FOURTH_RELEASE_DATA = {
         const { options } = await queen.configure('jobs', { profile: 'jobs' });
         await queen.push('jobs', IDS);
         return async () => {
-            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...options, ...(options.leaseScope && { jobHistory: false }) });
+            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...(options.leaseScope && { jobHistory: false }), ...options });
             assertKept(await post('/api/v1/push', { items: items('jobs') }), IDS.map(() => ({ status: 'duplicate' })));
             assertKept((await queen.configure('jobs', { spread: null })).options, { ...options, spread: 0, leaseScope: 'message' });
             await queen.push('jobs', ['new']);
@@ -437,6 +437,72 @@ const FIFTH_RELEASE_DATA = {
         };
     },
 };
+
+// It is written first, because the timers above switch firing off.
+const SKIPPING_SCHEDULE = 'a schedule that skips its ticks until its last job has ended';
+
+const SIXTH_RELEASE_DATA = {
+    async 'the history, result and progress of jobs'() {
+        const queue = 'reported', jobs = jobRoutes(queen, queue);
+        const next = async (id) => (await take(queue, [id])).messages[0];
+        const show = async (id) => succeeded(await jobs.get(id));
+        const outcomes = ({ history }) => history.map(({ outcome }) => outcome);
+        await queen.configure(queue, { profile: 'jobs', leaseTime: HOUR, retryDelay: 0, encryptionEnabled: true });
+        await queen.push(queue, ['done']);
+        await queen.ack(ackOf(await next('done'), 'failed', { error: 'declined' }));
+        await queen.ack(ackOf(await next('done'), 'completed', { result: PAYLOADS }));
+        await queen.push(queue, ['cancelled', 'running']);
+        await next('cancelled');
+        succeeded(await jobs.cancel('cancelled', { running: true }));
+        const running = await next('running');
+        await post(`/api/v1/jobs/${queue}/running/progress`, { leaseId: running.leaseId, progress: { percent: 40 } });
+        const [done, cancelled] = [await show('done'), await show('cancelled')];
+        assert.deepEqual([outcomes(done), done.history[0].error, done.result, outcomes(cancelled)], [['failed', 'completed'], 'declined', PAYLOADS, ['cancelled']]);
+        return async () => {
+            assertKept([await show('done'), await show('cancelled'), await show('running')], [done, cancelled, { state: 'running', progress: { percent: 40 } }]);
+            await queen.ack(ackOf(running, 'completed', { result: 7 }));
+            const ended = await show('running');
+            assert.deepEqual([outcomes(ended), ended.result], [['completed'], 7]);
+            await queen.nothing(queue);
+        };
+    },
+
+    async 'the unique keys of a ready and a delayed job'() {
+        const queue = 'keyed';
+        const push = (suffix) => post('/api/v1/push', { items: [['ready', 0], ['delayed', HOUR]]
+            .map(([uniqueKey, delaySeconds]) => ({ queue, uniqueKey, delaySeconds, transactionId: uniqueKey + suffix, payload: 1 })) });
+        await queen.configure(queue, { profile: 'jobs' });
+        await push('');
+        return async () => {
+            assertKept(await push('-2'), ['ready', 'delayed'].map((id) => ({ status: 'duplicate', transaction_id: id })));
+            await take(queue, ['ready']);
+            assertKept(await push('-3'), [{ status: 'queued' }, { status: 'duplicate' }]);
+        };
+    },
+
+    async [SKIPPING_SCHEDULE]() {
+        const queue = 'nightly';
+        const skips = async (count) => {
+            await schedules.makeDue(queen.instance, queue, count);
+            return schedules.untilSchedule(queen, queue, 'k', ({ skipped }) => skipped === count);
+        };
+        await queen.configure(queue, { profile: 'jobs' });
+        await schedules.put(queen, queue, 'k', { everySeconds: schedules.NEVER, payload: 1, overlap: 'skip' });
+        await schedules.makeDue(queen.instance, queue, 0);
+        await schedules.fired(queen, queue, 'k', 0);
+        const skipping = await skips(1);
+        return async () => {
+            assertKept(await schedules.show(queen, queue, 'k'), skipping);
+            assert.equal((await skips(2)).lastFiredAt, schedules.past(0));
+            await (await take(queue, [`k@${schedules.past(0)}`])).complete();
+            await schedules.makeDue(queen.instance, queue, 3);
+            await schedules.fired(queen, queue, 'k', 3);
+        };
+    },
+};
+
+// What each release was the first to store.
+const DATA_BY_RELEASE = [DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA, FIFTH_RELEASE_DATA, SIXTH_RELEASE_DATA];
 
 // Written during push maintenance, which keeps it out of the log.
 const UNDRAINED = {
@@ -520,17 +586,16 @@ for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
-        const stored = Object.assign({}, ...[DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA, FIFTH_RELEASE_DATA].slice(0, RELEASES.indexOf(commit) + 1));
+        const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
-        const isPrevious = RELEASES.slice(-2).includes(commit);
         const mustStop = !RUNNING_RELEASES.includes(commit);
         let release, refusals;
 
         before(async () => {
             release = await importRelease(commit);
             queen = new Queen(await release.startInstance({ env: settings }));
-            for (const [name, write] of Object.entries(stored)) checks[name] = await write();
+            for (const name of [SKIPPING_SCHEDULE, ...Object.keys(stored)]) checks[name] ??= await stored[name]?.();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
             if (mustStop) refusals = await migrateWhileRunning();
@@ -579,7 +644,7 @@ for (const commit of RELEASES) {
             });
         }
 
-        if (!isPrevious) return;
+        if (!ROLLING_RELEASES.includes(commit)) return;
         it('a host of that release working on the new schema', async (t) => {
             const functions = () => queen.instance.psql("select md5(string_agg(prosrc, '' order by oid)) from pg_proc where pronamespace = 'queen'::regnamespace");
             const installed = await functions();
