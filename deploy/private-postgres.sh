@@ -59,7 +59,8 @@ find_programs() {
 # app/ctl/pg_tools.c reads this file too. On a full disk, the earlier one stays.
 remember_programs() {
     [[ -n $found && $found != "$(as_user cat "$pg/programs" 2>/dev/null)" ]] || return 0
-    as_user tee "$pg/programs.new" <<<"$found" >/dev/null && as_user mv -f "$pg/programs.new" "$pg/programs" || true
+    as_user tee "$pg/programs.new" <<<"$found" >/dev/null || return 0
+    as_user mv -f "$pg/programs.new" "$pg/programs"
 }
 
 # What `queenctl resources` says: a line for each one that has a limit. Nothing without the program.

@@ -6,9 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { postgresBin } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
-import { isRoot, scratchDirectory } from './lib/setup.mjs';
+import { scratchDirectory } from './lib/setup.mjs';
 
-describe('PostgreSQL on PATH', { skip: !isRoot && 'mounts need root' }, () => {
+const canMount = await run('unshare', ['--mount', 'true']).then(() => true, () => false);
+
+describe('PostgreSQL on PATH', { skip: !canMount && 'mounts need root' }, () => {
     const dir = scratchDirectory(), runDir = `${dir}/run`, links = `${dir}/links`, other = `${dir}/other/99/bin`;
     const bin = postgresBin.replace(/^\/usr(?=\/lib\/postgresql\/)/, dir), SYSTEM_PATH = '/usr/bin:/bin';
     let url;
