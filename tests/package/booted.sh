@@ -408,6 +408,10 @@ case_back_to_release() {
     systemctl restart queen.target
     round_trip restarted
     [ "$(schema_version)" = "$new" ]
+    [ "$new" = "$old" ] || says 'warning: +schema: .* is newer' queenctl doctor
+    queen backup /var/backups/queen-newer.dump
+    systemctl stop queen.target
+    [ "$new" = "$old" ] || fails 'this release cannot use the backup' queen restore /var/backups/queen-newer.dump
     for _ in 1 2; do
         manual operations.md 'Going back' 2
         await healthy
