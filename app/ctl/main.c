@@ -137,7 +137,7 @@ static const struct command commands[] = {
      "QUEUE... [--group GROUP] [--concurrency N] (--post URL | -- COMMAND...)",
      "Run a queue's jobs, by calling a URL or a command.\n"
      "Of several queues, earlier ones go first. --until-empty exits when nothing is left to run.\n"
-     "--group is optional while a queue has at most one. --yes adds another without a question.\n"
+     "--group is optional while a queue has at most one. Adding another gets a warning.\n"
      "The payload is the request body or standard input. Ids, attempt and headers arrive as\n"
      "Queen-Job-* headers or QUEEN_JOB_* variables. A 2xx or exit code 0 completes the job.\n"
      "429 or 503 with Retry-After postpones it. Anything else fails it, and so does\n"

@@ -148,11 +148,6 @@ bool terminal_confirm(bool yes)
     if (!isatty(STDIN_FILENO))
         return terminal_error("nothing was changed; add --yes to go on without a terminal");
     (void)fputs("Continue? [y/N] ", stderr);
-    return terminal_read_consent();
-}
-
-bool terminal_read_consent(void)
-{
     char line[64];
     struct slice reply = slice_trim(slice_of(fgets(line, sizeof line, stdin) != NULL ? line : ""));
     return slice_is_any_case(reply, "y") || slice_is_any_case(reply, "yes") ||

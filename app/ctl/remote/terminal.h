@@ -22,9 +22,6 @@ void terminal_progress(const char *format, ...) PRINTF_LIKE(1, 2);
 /* Asks whether to go on, unless `yes` is set. Without a terminal the answer is no. */
 MUST_CHECK bool terminal_confirm(bool yes);
 
-/* Reads the answer to such a question. */
-MUST_CHECK bool terminal_read_consent(void);
-
 /* False, with the reason printed, if stdout could not be written. */
 MUST_CHECK bool terminal_flush(void);
 

@@ -28,7 +28,6 @@ bool dispatch_open(struct dispatch *dispatch, const struct options *options)
         .slot_count = (size_t)options_number(options, OPT_CONCURRENCY, 1),
         .json = options->value[OPT_JSON] != NULL,
         .until_empty = options->value[OPT_UNTIL_EMPTY] != NULL,
-        .yes = options->value[OPT_YES] != NULL,
     };
     TAILQ_INIT(&dispatch->held);
     TAILQ_INIT(&dispatch->unacked);
@@ -281,7 +280,7 @@ static void dispatch_receive(void *context, struct call *call)
     if (call->kind == CALL_OPTIONS)
         setup_receive_options(dispatch, call);
     else if (call->kind == CALL_GROUPS && call->search.slots == 0)
-        setup_receive_groups(dispatch, call);
+        setup_receive_groups(call);
     else if (call->kind == CALL_STATE)
         dispatch_receive_state(dispatch, call);
     else if (call->kind == CALL_RENEWAL)

@@ -9,7 +9,7 @@
 struct dispatch {
     struct source *sources; /* earlier ones first */
     size_t source_count, slot_count;
-    bool json, until_empty, yes;
+    bool json, until_empty;
     struct consumer consumer;
     struct slots slots;
     struct reach reach;

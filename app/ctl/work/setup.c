@@ -2,16 +2,9 @@
 #include "ctl/work/setup.h"
 
 #include "base/exit_code.h"
-#include "ctl/remote/terminal.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/report.h"
 #include "ctl/work/stop.h"
-
-#include <poll.h>
-#include <stdio.h>
-#include <unistd.h>
-
-enum { QUESTION_TICK_MS = 100 };
 
 bool setup_read(struct dispatch *dispatch)
 {
@@ -97,36 +90,7 @@ void setup_receive_options(struct dispatch *dispatch, const struct call *call)
     }
 }
 
-/* Another thread takes the signals, so a blocking read would outlast Ctrl-C. */
-static bool setup_confirm(void)
-{
-    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
-    (void)fputs("Continue? [y/N] ", stderr);
-    while (poll(&input, 1, QUESTION_TICK_MS) <= 0)
-        if (stop_reached(STOP_DRAIN))
-            return false;
-    return terminal_read_consent();
-}
-
-static void setup_warn_of_group(const struct dispatch *dispatch, struct source *source,
-                                const char *others)
-{
-    const char *warning =
-        answer_format(&source->arena,
-                      "warning: the job queue %s has no group %s, only %s; a new group runs every "
-                      "stored job again, also the finished ones",
-                      source->name, source->group, others);
-    if (dispatch->yes || !TAILQ_EMPTY(&dispatch->held) || !isatty(STDERR_FILENO) ||
-        tcgetpgrp(STDIN_FILENO) != getpgrp()) {
-        report_note("%s", warning);
-        return;
-    }
-    terminal_note("queenctl: %s", warning);
-    if (!setup_confirm())
-        stop_with_failure(CTL_FAILED);
-}
-
-void setup_receive_groups(const struct dispatch *dispatch, const struct call *call)
+void setup_receive_groups(const struct call *call)
 {
     struct source *source = call->search.source;
     source->asked = true;
@@ -153,7 +117,9 @@ void setup_receive_groups(const struct dispatch *dispatch, const struct call *ca
 
     if (source->group != NULL) {
         if (count > 0 && !exists)
-            setup_warn_of_group(dispatch, source, names);
+            report_note("warning: the job queue %s has no group %s, only %s; a new group runs "
+                        "every stored job again, also the finished ones",
+                        source->name, source->group, names);
     } else if (count == 0) {
         source->group = "__QUEUE_MODE__"; /* that of any client which names none */
     } else if (count == 1) {

@@ -10,6 +10,6 @@ bool setup_read(struct dispatch *dispatch);
 
 /* Each takes the answer of a call, and may stop the worker. */
 void setup_receive_options(struct dispatch *dispatch, const struct call *call);
-void setup_receive_groups(const struct dispatch *dispatch, const struct call *call);
+void setup_receive_groups(const struct call *call);
 
 #endif

@@ -49,14 +49,13 @@ describe('the setup of queenctl work', { concurrency: 4 }, () => {
         assert.match((await work([queue], { code: 2 })).err, /--group is required.* senders, sneders/);
     });
 
-    for (const [reply, flag, code, groups] of [['n\n', '', 1, 1], ['\x03', '', 1, 1], ['y\n', '', 0, 2], ['', '--yes', 0, 2]]) {
-        it(`asks about a further group on a terminal: ${flag || JSON.stringify(reply)}`, async (t) => {
+    for (const flag of ['', '--yes']) {
+        it(`only warns of a further group on a terminal that nobody watches ${flag}`, async (t) => {
             const queue = await usedBy('senders');
             const terminal = start(c, ['-qec', `exec queenctl work ${queue} -g other ${flag} --until-empty -- true`, '/dev/null'], { program: 'script' });
             t.after(() => terminal.child.kill());
-            if (reply) await until(() => /only senders.*Continue\?/s.test(terminal.out), () => terminal.out);
-            terminal.child.stdin.write(reply);
-            assert.deepEqual([await exitCode(terminal), (await c.queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json.length], [code, groups]);
+            assert.deepEqual([await exitCode(terminal), (await c.queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json.length], [0, 2]);
+            assert.match(terminal.out, /warning: .* has no group other, only senders/);
         });
     }
 
