@@ -14,6 +14,7 @@ enum column_kind {
     COLUMN_SECONDS,
 };
 
+/* Scripts count the columns of a table, so a new one goes last. */
 struct column {
     const char *title; /* NULL ends the list */
     const char *path;  /* as for answer_get() */

@@ -20,13 +20,13 @@ enum { TIME_COUNT = sizeof times / sizeof *times };
 
 static const struct column job_columns[] = {
     {"ID", "job.transactionId", COLUMN_NAME},
-    {"PARTITION", "job.partition", COLUMN_NAME},
     {"STATE", "job.state", COLUMN_NAME},
     {"ATTEMPTS", "job.attempts", COLUMN_NUMBER},
     {"WHEN", "when", COLUMN_NAME},
-    {"RAN", "ran", COLUMN_NUMBER},
     {"ERROR", "job.lastError", COLUMN_PROSE},
     {"PAYLOAD", "job.data", COLUMN_JSON},
+    {"RAN", "ran", COLUMN_NUMBER},
+    {"PARTITION", "job.partition", COLUMN_NAME},
     {0},
 };
 

@@ -1,6 +1,7 @@
 /* The table of options, and their validation. */
 #include "ctl/remote/options.h"
 
+#include "base/arena.h"
 #include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/usage.h"
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 
 #define COMMON_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(CACERT) | OPT(JSON))
+#define FIRST_OPTIONS  (OPT(ONLY_FAILED_GROUP) - 1)
 
 enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is this plus its id */
 
@@ -78,14 +80,6 @@ static const struct {
     [OPT_CAUSE] = {"cause", .parameter = "cause"},
     [OPT_BY] = {"by", .parameter = "groupBy"},
 };
-
-/* Abbreviations that keep their meaning in a command that also takes the rival option. */
-static const struct {
-    const char *name;
-    enum option_id meant, rival;
-} abbreviations[] = {
-    {"u", OPT_URL, OPT_UNTIL_EMPTY}, {"c", OPT_CACERT, OPT_CAUSE}, {"ca", OPT_CACERT, OPT_CAUSE}};
-enum { ABBREVIATION_COUNT = sizeof abbreviations / sizeof *abbreviations };
 
 static bool options_is_state(const char *value)
 {
@@ -200,19 +194,58 @@ static bool options_keep(uint64_t taken, int id, const char *value, struct optio
     return true;
 }
 
-static bool options_read(uint64_t taken, int argc, char **argv, struct options *out)
+/* The options of the set whose names begin with the text. */
+static uint64_t options_starting(uint64_t set, struct slice text)
 {
-    struct option table[ABBREVIATION_COUNT + OPT_COUNT + 1] = {0};
-    int count = 0;
-    for (int i = 0; i < ABBREVIATION_COUNT; i++)
-        if (options_among(taken, (int)abbreviations[i].rival))
-            table[count++] = (struct option){abbreviations[i].name, required_argument, NULL,
-                                             options_code((int)abbreviations[i].meant)};
+    uint64_t found = 0;
     for (int id = 0; id < OPT_COUNT; id++)
-        if (id < OPT_FROM_ITEM || options_among(taken, id))
-            table[count++] =
-                (struct option){known[id].name, known[id].flag ? no_argument : required_argument,
-                                NULL, options_code(id)};
+        if (options_among(set, id) && strncmp(known[id].name, text.p, text.n) == 0)
+            found |= UINT64_C(1) << id;
+    return found;
+}
+
+/* What an abbreviation fitted in the first release in which it fitted anything. */
+static uint64_t options_first_meant(const struct syntax *syntax, struct slice text)
+{
+    uint64_t found = options_starting(FIRST_OPTIONS | syntax->optional | syntax->required, text);
+    for (int i = 0; found == 0 && i < SYNTAX_ADDITIONS_MAX; i++)
+        found = options_starting(syntax->added[i], text);
+    return found;
+}
+
+static struct option options_entry(const char *name, int id)
+{
+    return (struct option){name, known[id].flag ? no_argument : required_argument, NULL,
+                           options_code(id)};
+}
+
+/* getopt_long() takes the first exact name, so each typed abbreviation becomes a name after the
+ * real ones. */
+static const struct option *options_table(const struct syntax *syntax, int argc, char **argv,
+                                          struct arena *arena)
+{
+    uint64_t taken = options_taken(syntax);
+    struct option *table = arena_alloc(arena, (size_t)(OPT_COUNT + argc) * sizeof *table);
+    struct option *next = table;
+    for (int id = 0; id < OPT_COUNT; id++)
+        if (options_among(FIRST_OPTIONS | taken, id))
+            *next++ = options_entry(known[id].name, id);
+    for (int i = 1; i < argc; i++) {
+        if (strncmp(argv[i], "--", 2) != 0)
+            continue;
+        struct slice text = {argv[i] + 2, strcspn(argv[i] + 2, "=")};
+        uint64_t meant = options_first_meant(syntax, text);
+        for (int id = 0; id < OPT_COUNT; id++)
+            if (meant == UINT64_C(1) << id && options_among(taken, id))
+                *next++ = options_entry(arena_cstr(arena, text), id);
+    }
+    *next = (struct option){0};
+    return table;
+}
+
+static bool options_read(uint64_t taken, const struct option *table, int argc, char **argv,
+                         struct options *out)
+{
     for (int code; (code = getopt_long(argc, argv, ":fg:n:p:y", table, NULL)) != -1;) {
         int id = 0;
         while (id < OPT_COUNT && options_code(id) != code)
@@ -227,11 +260,22 @@ static bool options_read(uint64_t taken, int argc, char **argv, struct options *
     return true;
 }
 
+uint64_t options_taken(const struct syntax *syntax)
+{
+    uint64_t taken = COMMON_OPTIONS | syntax->optional | syntax->required;
+    for (int i = 0; i < SYNTAX_ADDITIONS_MAX; i++)
+        taken |= syntax->added[i];
+    return taken;
+}
+
 bool options_parse(const struct syntax *syntax, int argc, char **argv, struct options *out)
 {
     *out = (struct options){0};
-    uint64_t taken = COMMON_OPTIONS | syntax->optional | syntax->required;
-    if (!options_read(taken, argc, argv, out))
+    uint64_t taken = options_taken(syntax);
+    struct arena arena = {0};
+    bool read = options_read(taken, options_table(syntax, argc, argv, &arena), argc, argv, out);
+    arena_free(&arena);
+    if (!read)
         return false;
     for (int id = 0; id < OPT_COUNT; id++)
         if (out->value[id] != NULL && !options_among(taken, id))

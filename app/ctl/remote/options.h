@@ -17,7 +17,6 @@ enum option_id {
     OPT_GROUP,
     OPT_PARTITION,
     OPT_REASON,
-    OPT_ONLY_FAILED_GROUP,
     OPT_FROM,
     OPT_TO,
     OPT_SEARCH,
@@ -33,7 +32,8 @@ enum option_id {
     OPT_FROM_LINE,
     OPT_DRY_RUN,
     OPT_YES,
-    /* Known only to the commands that take them, so that no abbreviation becomes ambiguous. */
+    /* Every command knows the names above, if only to refuse them. Add new options below. */
+    OPT_ONLY_FAILED_GROUP,
     OPT_FROM_ITEM,
     OPT_NEW_IDS,
     OPT_DELAY,
@@ -75,6 +75,7 @@ enum option_id {
 enum {
     OPTIONS_ANY_NUMBER = INT_MAX, /* as max_arguments */
     OPTIONS_REPEATS_MAX = 100,    /* of all options together */
+    SYNTAX_ADDITIONS_MAX = 6,
 };
 
 struct options {
@@ -95,7 +96,13 @@ struct options {
 struct syntax {
     int min_arguments, max_arguments;
     uint64_t optional, required; /* sets of options, besides those that every command takes */
+    /* The options that the command got after its first release: one set for each release, oldest
+     * first. An abbreviation belongs to the oldest option that it fits, so a new one goes here. */
+    uint64_t added[SYNTAX_ADDITIONS_MAX];
 };
+
+/* The set of all options that the command takes. */
+uint64_t options_taken(const struct syntax *syntax);
 
 /* Prints the reason on failure. */
 MUST_CHECK bool options_parse(const struct syntax *syntax, int argc, char **argv,

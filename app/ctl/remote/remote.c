@@ -10,18 +10,15 @@
 
 #include <locale.h>
 
-#define PAGE    (OPT(LIMIT) | OPT(OFFSET))
-#define LISTING (PAGE | OPT(SEARCH) | OPT(SORT))
-#define CURSOR  (OPT(GROUP) | OPT(PARTITION))
-#define LETTERS (CURSOR | OPT(REASON) | OPT(CAUSE) | OPT(FROM) | OPT(TO))
-#define CHANGE  (OPT(DRY_RUN) | OPT(YES))
-#define INPUT                                                                                      \
-    (OPT(ITEMS) | OPT(FROM_LINE) | OPT(FROM_ITEM) | OPT(ID_PREFIX) | OPT(NEW_IDS) | OPT(UNIQUE_KEY))
+#define PAGE     (OPT(LIMIT) | OPT(OFFSET))
+#define LISTING  (PAGE | OPT(SEARCH) | OPT(SORT))
+#define CURSOR   (OPT(GROUP) | OPT(PARTITION))
+#define LETTERS  (CURSOR | OPT(REASON) | OPT(FROM) | OPT(TO))
+#define CHANGE   (OPT(DRY_RUN) | OPT(YES))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
-#define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE) | OPT(OVERLAP))
+#define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
 #define JOB      (CURSOR | OPT(OFFSET))
-#define JOBS     (CURSOR | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
-#define WAITING  (OPT(WAIT) | OPT(TIMEOUT) | OPT(GROUP))
+#define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
 /* Only pause can ask, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
 
@@ -30,55 +27,61 @@ static const struct remote {
     bool (*run)(struct client *client, const struct options *options);
     struct syntax syntax;
 } remotes[] = {
-    {"queues", NULL, command_queues, {0, 0, LISTING, 0}},
-    {"lag", NULL, command_lag, {0, 1, LISTING | OPT(GROUP) | OPT(WATCH) | OPT(INTERVAL), 0}},
-    {"why", NULL, command_why, {1, 1, CURSOR | PAGE, 0}},
+    {"queues", NULL, command_queues, {0, 0, LISTING, 0, {0}}},
+    {"lag", NULL, command_lag, {0, 1, LISTING | OPT(GROUP) | OPT(WATCH) | OPT(INTERVAL), 0, {0}}},
+    {"why", NULL, command_why, {1, 1, CURSOR | PAGE, 0, {0}}},
     {"push",
      NULL,
      command_push,
-     {1, 2, INPUT | WAITING | OPT(PARTITION) | OPT(MAX_WAIT) | OPT(DELAY) | OPT(AT), 0}},
-    {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0}},
-    {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO)}},
-    {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP)}},
-    {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR}},
-    {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0}},
-    {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0}},
-    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING, 0}},
-    {"export", NULL, command_export, {0, OPTIONS_ANY_NUMBER, 0, 0}},
-    {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0}},
-    {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0}},
-    {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0}},
-    {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0}},
-    {"timers", "show", command_timers_show, {2, 2, 0, 0}},
-    {"timers", "cancel", command_timers_cancel, {2, 2, CHANGE, 0}},
-    {"search", NULL, command_search, {0, 1, CRITERIA | OPT(PARTITION) | OPT(LIMIT), 0}},
-    {"schedule", "list", command_schedule_list, {0, 1, OPT(LIMIT) | OPT(AFTER), 0}},
-    {"schedule", "show", command_schedule_show, {2, 2, 0, 0}},
+     {1,
+      2,
+      OPT(PARTITION) | OPT(ITEMS) | OPT(ID_PREFIX) | OPT(FROM_LINE),
+      0,
+      {OPT(FROM_ITEM) | OPT(NEW_IDS) | OPT(MAX_WAIT), OPT(DELAY) | OPT(AT),
+       OPT(UNIQUE_KEY) | OPT(WAIT) | OPT(TIMEOUT) | OPT(GROUP)}}},
+    {"tail", NULL, command_tail, {1, 1, OPT(PARTITION) | OPT(LINES) | OPT(FOLLOW), 0, {0}}},
+    {"seek", NULL, command_seek, {1, 1, OPT(PARTITION) | CHANGE, OPT(GROUP) | OPT(TO), {0}}},
+    {"unsubscribe", NULL, command_unsubscribe, {1, 1, CHANGE, OPT(GROUP), {0}}},
+    {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR, {0}}},
+    {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
+    {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
+    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING, 0, {0}}},
+    {"export", NULL, command_export, {0, OPTIONS_ANY_NUMBER, 0, 0, {0}}},
+    {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0, {0}}},
+    {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0, {0}}},
+    {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0, {0}}},
+    {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0, {0}}},
+    {"timers", "show", command_timers_show, {2, 2, 0, 0, {0}}},
+    {"timers", "cancel", command_timers_cancel, {2, 2, CHANGE, 0, {0}}},
+    {"search", NULL, command_search, {0, 1, CRITERIA | OPT(PARTITION) | OPT(LIMIT), 0, {0}}},
+    {"schedule", "list", command_schedule_list, {0, 1, OPT(LIMIT) | OPT(AFTER), 0, {0}}},
+    {"schedule", "show", command_schedule_show, {2, 2, 0, 0, {0}}},
     {"schedule",
      "set",
      command_schedule_set,
-     {2, 2, TIMING | OPT(PARTITION) | OPT(HEADERS), OPT(PAYLOAD)}},
-    {"schedule", "delete", command_schedule_delete, {2, 2, CHANGE, 0}},
-    {"schedule", "pause", command_schedule_pause, {2, 2, OPT(DRY_RUN), 0}},
-    {"schedule", "resume", command_schedule_resume, {2, 2, OPT(DRY_RUN), 0}},
-    {"schedule", "run", command_schedule_run, {2, 2, OPT(DRY_RUN) | OPT(TRANSACTION_ID), 0}},
-    {"jobs", "list", command_jobs_list, {1, 1, JOBS, 0}},
-    {"jobs", "show", command_jobs_show, {1, OPTIONS_ANY_NUMBER, JOB, 0}},
-    {"jobs", "run", command_jobs_run, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0}},
+     {2, 2, TIMING | OPT(PARTITION) | OPT(HEADERS), OPT(PAYLOAD), {OPT(OVERLAP)}}},
+    {"schedule", "delete", command_schedule_delete, {2, 2, CHANGE, 0, {0}}},
+    {"schedule", "pause", command_schedule_pause, {2, 2, OPT(DRY_RUN), 0, {0}}},
+    {"schedule", "resume", command_schedule_resume, {2, 2, OPT(DRY_RUN), 0, {0}}},
+    {"schedule", "run", command_schedule_run, {2, 2, OPT(DRY_RUN) | OPT(TRANSACTION_ID), 0, {0}}},
+    {"jobs", "list", command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},
+    {"jobs", "show", command_jobs_show, {1, OPTIONS_ANY_NUMBER, JOB, 0, {0}}},
+    {"jobs", "run", command_jobs_run, {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {0}}},
     {"jobs",
      "cancel",
      command_jobs_cancel,
-     {1, OPTIONS_ANY_NUMBER, JOB | OPT(RUNNING) | OPT(STATE) | CHANGE, 0}},
-    {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0}},
-    {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0}}, /* any other word is a queue */
-    {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0}},
-    {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE | OPT(BY), 0}},
+     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(RUNNING)}}},
+    {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0, {OPT(PARTITION)}}},
+    /* Any other word is a queue. */
+    {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},
+    {"dlq", "list", command_dlq_list, {0, 1, LETTERS | PAGE, 0, {OPT(CAUSE)}}},
+    {"dlq", "reasons", command_dlq_reasons, {0, 1, LETTERS | PAGE, 0, {OPT(CAUSE) | OPT(BY)}}},
     {"dlq",
      "replay",
      command_dlq_replay,
-     {1, 1, LETTERS | CHANGE | OPT(LIMIT) | OPT(ONLY_FAILED_GROUP), 0}},
-    {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0}},
-    {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON) | OPT(END_LEASE), CURSOR}},
+     {1, 1, LETTERS | CHANGE | OPT(LIMIT), 0, {OPT(ONLY_FAILED_GROUP), OPT(CAUSE)}}},
+    {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0, {OPT(CAUSE)}}},
+    {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON), CURSOR, {OPT(END_LEASE)}}},
 };
 
 static int remote_run(const struct remote *remote, int argc, char **argv)
@@ -90,7 +93,7 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
         return CTL_USAGE;
     if (remote->run == command_jobs_progress && options_operand(&options, 0) != NULL)
         job_progress_inherit(&options);
-    bool takes_cause = (remote->syntax.optional & OPT(CAUSE)) != 0;
+    bool takes_cause = (options_taken(&remote->syntax) & OPT(CAUSE)) != 0;
     bool done = client_open(&client, &options) &&
                 (!takes_cause || cause_from_reason(&client, &options)) &&
                 remote->run(&client, &options) && terminal_flush();

@@ -64,12 +64,13 @@ static bool work_check_comments(const struct options *options, char *const *comm
 /* *command is what follows "--", or NULL. */
 static bool work_parse(int argc, char **argv, struct options *options, char ***command)
 {
-    static const struct syntax syntax = {1, OPTIONS_ANY_NUMBER,
-                                         OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) |
-                                             OPT(SECRET_FILE) | OPT(HEADER) | OPT(DEAD_ON) |
-                                             OPT(LATER_ON) | OPT(UNTIL_EMPTY) | OPT(GROUP) |
-                                             OPT(YES) | OPT(KEEP_RESULT) | OPT(PASS_TOKEN),
-                                         0};
+    static const struct syntax syntax = {
+        .min_arguments = 1,
+        .max_arguments = OPTIONS_ANY_NUMBER,
+        .optional = OPT(GROUP) | OPT(CONCURRENCY) | OPT(POST) | OPT(TIMEOUT) | OPT(SECRET_FILE),
+        .added = {OPT(HEADER) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(UNTIL_EMPTY),
+                  OPT(YES) | OPT(KEEP_RESULT) | OPT(PASS_TOKEN)},
+    };
     int own = 1;
     while (own < argc && strcmp(argv[own], "--") != 0)
         own++;

@@ -68,7 +68,7 @@ describe('queenctl', { concurrency: 3 }, () => {
         await end(queue, 'g', 'completed');
         assert.match((await ctl(['jobs', queue])).out, /^x +completed +1 +ended .* ago +\d+m?s /m);
         await c.queen.push(queue, ['y'], 'ada');
-        assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).out, /^ID +PARTITION .*\ny +ada +ready .*\n$/);
+        assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).out, /^ID +STATE +ATTEMPTS +WHEN +ERROR +PAYLOAD +RAN +PARTITION\ny +ready .* ada\n$/);
         assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).err, /^Jobs of all partitions: /);
     });
 
