@@ -73,10 +73,11 @@ static bool apply_send(struct client *client, const struct options *options, con
     client_path(client, "apply");
     client_parameter(client, "dryRun", options->value[OPT_DRY_RUN] ? "true" : NULL);
     client_parameter(client, "override", options->value[OPT_OVERRIDE] ? "true" : NULL);
+    client_allow_repeat(client, options->value[OPT_DRY_RUN] != NULL);
     if (client_send(client, "POST", text))
         return true;
     (void)terminal_error("%s: %s", name, client->error.text);
-    if (options->value[OPT_DRY_RUN] || !client->sent || client->status / 100 == 4)
+    if (!client_take_doubt(client))
         terminal_note("Nothing was changed.%s",
                       client->status == 409 ? " An admin can add --override." : "");
     else

@@ -3,7 +3,6 @@
 
 #include "base/exit_code.h"
 #include "base/settings_file.h"
-#include "base/version.h"
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/proxy.h"
 #include "ctl/remote/terminal.h"
@@ -12,8 +11,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { CONNECT_TIMEOUT_S = 10, REQUEST_TIMEOUT_S = 300, ANSWER_MAX_BYTES = 1 << 30 };
+enum { REQUEST_TIMEOUT_S = 300, ANSWER_MAX_BYTES = 1 << 30 };
 enum { NOTICE_MAX_BYTES = 4096 };
+enum { IDLE_MAX_S = 118, IDLE_BEFORE_CHANGE_MAX_S = 1 }; /* the first is libcurl's default */
 
 static size_t client_receive(const char *bytes, size_t size, size_t count, void *context)
 {
@@ -104,10 +104,9 @@ static bool client_add_header(struct client *client, const char *start, const ch
 
 bool client_open(struct client *client, const struct options *options)
 {
-    *client = (struct client){
-        .curl = curl_easy_init(), .warnings = json_tree_new(), .exit_code = CTL_FAILED};
-    if (client->curl == NULL)
-        return terminal_error("cannot initialise libcurl");
+    *client = (struct client){.warnings = json_tree_new(), .exit_code = CTL_FAILED};
+    channel_open(&client->channel);
+    CURL *curl = client->channel.curl;
     const char *url = client_setting(options, OPT_URL, "QUEENCTL_URL");
     if (url == NULL)
         client_local_url(&client->base);
@@ -126,25 +125,24 @@ bool client_open(struct client *client, const struct options *options)
         return false;
     const char *authorities = client_authorities(options);
     if (authorities != NULL)
-        curl_easy_setopt(client->curl, CURLOPT_CAINFO, authorities);
-    curl_easy_setopt(client->curl, CURLOPT_HTTPHEADER, client->headers);
-    curl_easy_setopt(client->curl, CURLOPT_USERAGENT, "queenctl/" QUEEN_VERSION);
-    curl_easy_setopt(client->curl, CURLOPT_PATH_AS_IS, 1L); /* ".." is a valid name */
-    curl_easy_setopt(client->curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
-    curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)REQUEST_TIMEOUT_S);
-    curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, client_receive);
-    curl_easy_setopt(client->curl, CURLOPT_WRITEDATA, client);
-    curl_easy_setopt(client->curl, CURLOPT_HEADERFUNCTION, client_receive_header);
-    curl_easy_setopt(client->curl, CURLOPT_HEADERDATA, client);
-    curl_easy_setopt(client->curl, CURLOPT_XFERINFOFUNCTION, client_progress);
-    curl_easy_setopt(client->curl, CURLOPT_NOPROGRESS, 0L);
-    proxy_watch(client->curl, &client->port);
+        curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, client->headers);
+    /* Under HTTP/2, a timeout ends only the request, and the next one gets the same connection. */
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); /* ".." is a valid name */
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, (long)REQUEST_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, client_receive);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, client);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, client_receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, client);
+    curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, client_progress);
+    curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     return true;
 }
 
 void client_close(struct client *client)
 {
-    curl_easy_cleanup(client->curl);
+    channel_close(&client->channel);
     curl_slist_free_all(client->headers);
     json_object_put(client->warnings);
     buf_free(&client->base);
@@ -160,12 +158,12 @@ struct slice client_url(const struct client *client)
 
 void client_set_timeout(struct client *client, int64_t ms)
 {
-    curl_easy_setopt(client->curl, CURLOPT_TIMEOUT_MS, (long)ms);
+    curl_easy_setopt(client->channel.curl, CURLOPT_TIMEOUT_MS, (long)ms);
 }
 
 static void client_put_encoded(struct client *client, const char *text)
 {
-    char *encoded = curl_easy_escape(client->curl, text, 0);
+    char *encoded = curl_easy_escape(client->channel.curl, text, 0);
     if (encoded == NULL)
         die("out of memory");
     buf_put_slice(&client->target, slice_of(encoded));
@@ -249,9 +247,14 @@ static bool client_read_answer(struct client *client)
         client->status == 401 ? "; give a valid token with --token or QUEENCTL_TOKEN" : "");
 }
 
+void client_allow_repeat(struct client *client, bool harmless)
+{
+    client->repeatable = harmless;
+}
+
 CURL *client_prepare(struct client *client, const char *method, struct slice body)
 {
-    CURL *curl = client->curl;
+    CURL *curl = client->channel.curl;
     curl_easy_setopt(curl, CURLOPT_URL, arena_cstr(&client->arena, buf_slice(&client->target)));
     curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L); /* forgets the previous body */
     if (body.n > 0) {
@@ -263,15 +266,14 @@ CURL *client_prepare(struct client *client, const char *method, struct slice bod
     client->answer = (struct json_value){0};
     client->status = 0;
     client->warned_protected = client->drained = false;
+    channel_begin(&client->channel, client->repeatable);
     return curl;
 }
 
 bool client_conclude(struct client *client, CURLcode result)
 {
-    CURL *curl = client->curl;
-    long request_bytes = 0;
-    curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &request_bytes);
-    client->sent = request_bytes > 0;
+    CURL *curl = client->channel.curl;
+    result = channel_result(&client->channel, result);
     if (result == CURLE_OK)
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &client->status);
     else
@@ -279,13 +281,20 @@ bool client_conclude(struct client *client, CURLcode result)
                       curl_easy_strerror(result));
     bool done = result == CURLE_OK && client_read_answer(client);
     if (!done && client->status != 204 && client->answer.type == JSON_ABSENT)
-        proxy_explain(curl, result, client->port, &client->error);
+        proxy_explain(&client->channel, result, &client->error);
+    client->in_doubt = !done && !client->repeatable && channel_has_sent(&client->channel) &&
+                       client->status / 100 != 3 && client->status / 100 != 4;
+    client->repeatable = false;
     client->exit_code = client_exit_code(client);
     return done;
 }
 
 bool client_send(struct client *client, const char *method, struct slice body)
 {
+    client->repeatable |= strcmp(method, "GET") == 0;
+    /* A connection that was idle, as during a question, may end just as a change is sent. */
+    curl_easy_setopt(client->channel.curl, CURLOPT_MAXAGE_CONN,
+                     (long)(client->repeatable ? IDLE_MAX_S : IDLE_BEFORE_CHANGE_MAX_S));
     return client_conclude(client, curl_easy_perform(client_prepare(client, method, body)));
 }
 
@@ -299,10 +308,17 @@ bool client_call(struct client *client, const char *method, struct json_object *
     return done || terminal_error("%s", client->error.text);
 }
 
+bool client_take_doubt(struct client *client)
+{
+    bool in_doubt = client->in_doubt;
+    client->in_doubt = false;
+    return in_doubt;
+}
+
 int64_t client_retry_after_s(const struct client *client)
 {
     curl_off_t seconds = 0;
-    curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &seconds);
+    curl_easy_getinfo(client->channel.curl, CURLINFO_RETRY_AFTER, &seconds);
     return seconds > 0 ? seconds : 1;
 }
 

@@ -3,25 +3,24 @@
 #define CTL_REMOTE_CLIENT_H
 
 #include "ctl/remote/answer.h"
+#include "ctl/remote/channel.h"
 #include "ctl/remote/options.h"
 #include "wire/json_tree.h"
-
-#include <curl/curl.h>
 
 struct client {
     struct arena arena;       /* holds the answers; a command that loops frees it in each round */
     struct json_value answer; /* of the last request */
     long status;              /* its HTTP status; 0 if no answer came */
-    bool sent;                /* it may have reached the broker */
+    bool in_doubt;            /* it failed, but may have changed something */
     bool warned_protected;    /* it warned that a protected queue was not changed */
     bool drained;             /* it had the header Queen-Drained */
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
     const char *expected_warning; /* a warning that contains this is not shown */
+    struct channel channel;
 
     /* Private. */
-    CURL *curl;
-    long port; /* of the last attempt to connect */
+    bool repeatable;
     struct curl_slist *headers;
     struct buf base, target, received;
     struct json_object *warnings; /* those already shown, as keys */
@@ -49,16 +48,24 @@ void client_parameter(struct client *client, const char *name, const char *value
 /* Adds the options that correspond to API parameters. */
 void client_filters(struct client *client, const struct options *options);
 
-/* Sends the request. True for a 2xx answer in JSON; otherwise client->error says why. */
+/* Says whether it does no harm to send the next request twice, as with a dry run. */
+void client_allow_repeat(struct client *client, bool harmless);
+
+/* Sends the request, and only once unless it is a GET or a repeat was allowed. True for a 2xx
+ * answer in JSON; otherwise client->error says why. */
 MUST_CHECK bool client_send(struct client *client, const char *method, struct slice body);
 
 /* The same, but prints the error. Releases `body`, which may be NULL. */
 MUST_CHECK bool client_call(struct client *client, const char *method, struct json_object *body);
 
 /* The two halves of client_send(), for a caller that performs the transfer itself. `body` must last
- * until its end. */
+ * until its end. Here a GET is sent only once too, because it may be a pop. */
 CURL *client_prepare(struct client *client, const char *method, struct slice body);
 MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
+
+/* Returns and clears `in_doubt`, for a command that explains an unknown outcome in its own words.
+ */
+bool client_take_doubt(struct client *client);
 
 /* The pause that the last answer asked for; 1 if it named none. */
 int64_t client_retry_after_s(const struct client *client);

@@ -25,7 +25,25 @@ static bool replay_call(struct client *client, const struct options *options, co
     else
         json_tree_add_int(body, "limit", limit < REPLAY_STEP ? limit : REPLAY_STEP);
     client_path(client, "dlq/replay");
+    client_allow_repeat(client, limit == 0);
     return client_call(client, "POST", body);
+}
+
+/* With --limit, a second run would replay as many again. */
+static bool replay_report_stop(struct client *client, const struct options *options,
+                               long long replayed, long long wanted)
+{
+    long long left = wanted - replayed;
+    const char *doubt = "";
+    if (client_take_doubt(client))
+        doubt = answer_format(&client->arena,
+                              "; the outcome is unknown: up to %lld more may have been replayed",
+                              left < REPLAY_STEP ? left : REPLAY_STEP);
+    const char *advice = options->value[OPT_LIMIT] == NULL ? "it is safe to run again"
+                         : *doubt != '\0'
+                             ? "count the rest with dlq list before you run it again"
+                             : answer_format(&client->arena, "continue with --limit %lld", left);
+    return terminal_error("stopped after %lld of %lld%s; %s", replayed, wanted, doubt, advice);
 }
 
 /* Continues from the dry run in client->answer. Its time excludes messages that fail again. */
@@ -35,8 +53,7 @@ static bool replay_steps(struct client *client, const struct options *options, l
     const char *to = answer_text(&client->arena, client->answer, "to");
     while (*replayed < wanted && answer_int(client->answer, "remaining") > 0) {
         if (!replay_call(client, options, to, wanted - *replayed))
-            return terminal_error("stopped after %lld of %lld; it is safe to run again", *replayed,
-                                  wanted);
+            return replay_report_stop(client, options, *replayed, wanted);
         *replayed += answer_int(client->answer, "replayed");
         terminal_progress("Replayed %lld of %lld", *replayed, wanted);
     }

@@ -21,6 +21,7 @@ static bool seek_call(struct client *client, const struct options *options, bool
                     partition);
     else
         client_path(client, "consumer-groups/:/queues/:/seek", group, options->queue);
+    client_allow_repeat(client, dry_run);
     return client_call(client, "POST", body);
 }
 

@@ -73,6 +73,7 @@ static bool end_lease_call(struct client *client, const struct options *options,
     json_tree_add_bool(body, "dryRun", dry_run);
     client_path(client, "consumer-groups/:/queues/:/partitions/:/end-lease",
                 options->value[OPT_GROUP], options->queue, options->value[OPT_PARTITION]);
+    client_allow_repeat(client, dry_run);
     return client_call(client, "POST", body);
 }
 

@@ -211,6 +211,7 @@ static bool jobs_change_state(struct client *client, const struct options *optio
         return client_wrong_usage(client, "--running needs a job id");
     client_path(client, "jobs/:?action=:", options->queue, action);
     client_filters(client, options);
+    client_allow_repeat(client, true);
     if (!client_send(client, "POST", SLICE_LITERAL("{\"dryRun\":true}")))
         return jobs_fail(client);
     long long count = answer_int(client->answer, "count");

@@ -4,26 +4,8 @@
 
 #include "base/settings_file.h"
 
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-
-static curl_socket_t proxy_open_socket(void *context, curlsocktype purpose,
-                                       const struct curl_sockaddr *address)
-{
-    (void)purpose;
-    struct sockaddr_in start; /* an IPv6 address has its port in the same place */
-    memcpy(&start, &address->addr, sizeof start);
-    *(long *)context = ntohs(start.sin_port);
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
-void proxy_watch(CURL *curl, long *port)
-{
-    *port = 0;
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, proxy_open_socket);
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, port);
-}
 
 /* In libcurl's order. NULL if none is set. */
 static const char *proxy_variable(const char *url)
@@ -37,22 +19,20 @@ static const char *proxy_variable(const char *url)
     return *name;
 }
 
-void proxy_explain(CURL *curl, CURLcode result, long port, struct err *error)
+void proxy_explain(const struct channel *channel, CURLcode result, struct err *error)
 {
     const char *url = NULL;
-    curl_easy_getinfo(curl, CURLINFO_EFFECTIVE_URL, &url);
+    curl_easy_getinfo(channel->curl, CURLINFO_EFFECTIVE_URL, &url);
     const char *variable = url != NULL ? proxy_variable(url) : NULL;
     if (variable == NULL)
         return;
-    if (port == 0) /* another handle may have opened the connection */
-        curl_easy_getinfo(curl, CURLINFO_PRIMARY_PORT, &port);
     CURLU *parts = curl_url();
     char *host = NULL, *own_port = NULL;
     if (curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
         curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
         curl_url_get(parts, CURLUPART_PORT, &own_port, CURLU_DEFAULT_PORT) == CURLUE_OK &&
         (result == CURLE_COULDNT_RESOLVE_PROXY ||
-         (port > 0 && port != strtol(own_port, NULL, 10)))) {
+         (channel->port > 0 && channel->port != strtol(own_port, NULL, 10)))) {
         struct err reason = *error;
         (void)err_set(error, "%s; the request went to the proxy in %s, which no_proxy=%s avoids",
                       reason.text, variable, host);

@@ -3,13 +3,9 @@
 #define CTL_REMOTE_PROXY_H
 
 #include "base/err.h"
-
-#include <curl/curl.h>
-
-/* From now on, *port is the port to which the handle last tried to connect. */
-void proxy_watch(CURL *curl, long *port);
+#include "ctl/remote/channel.h"
 
 /* Adds to the error of a failed request, if that went to a proxy. */
-void proxy_explain(CURL *curl, CURLcode result, long port, struct err *error);
+void proxy_explain(const struct channel *channel, CURLcode result, struct err *error);
 
 #endif

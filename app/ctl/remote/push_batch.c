@@ -43,7 +43,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
     struct client *client = batch->client;
     struct arena *arena = &client->arena;
     const char *last = place_text(arena, items[count - 1].place);
-    if (!client->sent || client->status / 100 == 4)
+    if (!client_take_doubt(client) && client->status / 100 != 2)
         return batch_report_stop(batch, items[0].place, client->error.text);
     if (client->answer.type != JSON_ARRAY)
         return terminal_error("lines %s to %s may or may not be stored: %s",

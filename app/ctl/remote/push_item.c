@@ -86,7 +86,7 @@ static bool item_write_letter_id(struct client *client, const struct options *op
     return true;
 }
 
-/* Every item gets an id, because libcurl resends a request whose kept connection was closed. */
+/* Every item gets an id, so that a proxy that repeats the request stores nothing twice. */
 static void item_write_new_id(const char *prefix, struct place place, struct buf *out)
 {
     if (prefix == NULL) {

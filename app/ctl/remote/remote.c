@@ -97,6 +97,9 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
     bool done = client_open(&client, &options) &&
                 (!takes_cause || cause_from_reason(&client, &options)) &&
                 remote->run(&client, &options) && terminal_flush();
+    if (!done && client.in_doubt)
+        (void)terminal_error("the outcome is unknown: the broker may have made the change; check "
+                             "that before you run the command again");
     int code = done ? CTL_OK : client.exit_code;
     client_close(&client);
     return code;

@@ -91,6 +91,7 @@ static bool partition_count(struct client *client, const struct options *options
     json_object_array_add(entries, entry);
     json_tree_add(body, "entries", entries);
     client_path(client, "fetch");
+    client_allow_repeat(client, true);
     if (!client_call(client, "POST", body))
         return false;
     struct json_value bounds = answer_first(client->answer, "entries");

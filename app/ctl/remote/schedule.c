@@ -166,6 +166,7 @@ static bool schedule_act(struct client *client, const struct options *options, c
     }
     buf_putc(&body, '}');
     client_path(client, "schedules/:/:/:", options->queue, options->arguments[0], action);
+    client_allow_repeat(client, options->value[OPT_DRY_RUN] != NULL);
     bool done = client_send(client, "POST", buf_slice(&body));
     buf_free(&body);
     if (done && options->value[OPT_JSON])
@@ -212,7 +213,7 @@ bool command_schedule_run(struct client *client, const struct options *options)
         id = made;
     }
     if (!schedule_act(client, options, "run", id)) {
-        if (client->sent && (client->status == 0 || client->status >= 500))
+        if (client->in_doubt)
             terminal_note("To try again without a second message, add --transaction-id %s", id);
         return false;
     }

@@ -70,6 +70,7 @@ static bool tail_list(struct tail *tail)
         json_tree_add_text(entry, "after", after);
         arena_free(&client->arena);
         client_path(client, "partitions/changed");
+        client_allow_repeat(client, true);
         if (!client_call(client, "POST", body))
             return false;
         struct json_value page = answer_first(client->answer, "entries"), row;
@@ -111,6 +112,7 @@ static bool tail_fetch(struct tail *tail, struct partition *partition)
     json_tree_add_int(entry, "offset", from);
     arena_free(&client->arena);
     client_path(client, "fetch");
+    client_allow_repeat(client, true);
     if (!client_call(client, "POST", body))
         return false;
     struct json_value page = answer_first(client->answer, "entries"), record;

@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "base/err.h"
-#include "base/version.h"
 #include "ctl/work/deadline.h"
 
 #include <linux/sockios.h>
@@ -14,33 +13,13 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum {
-    CONNECT_TIMEOUT_S = 10,
-    REUSE_MS = 200,
-    SWEEP_MS = 50,
-    RECEIVE_BYTES = 4096,
-    SEND_BYTES = 16384
-};
+enum { REUSE_MS = 200, SWEEP_MS = 50, RECEIVE_BYTES = 4096, SEND_BYTES = 16384 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t wake = PTHREAD_COND_INITIALIZER;
 static struct connection *kept;
 static pthread_t sweeper;
 static enum { SWEEPER_NONE, SWEEPER_BUSY, SWEEPER_IDLE, SWEEPER_ENDING } sweeper_state;
-
-/* libcurl asks for a second socket to resend a request, which may have crashed its handler. */
-static curl_socket_t connection_open_socket(void *context, curlsocktype purpose,
-                                            const struct curl_sockaddr *address)
-{
-    (void)purpose;
-    struct connection *connection = context;
-    if (connection->begun) {
-        connection->dropped = true;
-        return CURL_SOCKET_BAD;
-    }
-    connection->opened = true;
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
 
 /* TCP answers unread bytes with a reset. Until that arrives, they stay unacknowledged. */
 static int connection_close_socket(void *context, curl_socket_t fd)
@@ -53,37 +32,20 @@ static int connection_close_socket(void *context, curl_socket_t fd)
     return close(fd);
 }
 
-static int connection_begin(void *context, const char *peer, const char *local, int peer_port,
-                            int local_port)
-{
-    (void)peer, (void)local, (void)peer_port, (void)local_port;
-    struct connection *connection = context;
-    connection->dropped = connection->begun;
-    connection->begun = true;
-    return connection->dropped ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
-
 struct connection *connection_open(const char *url, const char *authorities)
 {
     struct connection *connection = mem_zalloc(sizeof *connection);
-    CURL *curl = connection->curl = curl_easy_init();
-    if (curl == NULL)
-        die("out of memory");
+    channel_open(&connection->channel);
+    CURL *curl = connection->channel.curl;
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PROXY, ""); /* it would answer for an unreachable URL */
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "queenctl/" QUEEN_VERSION);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
     curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, (long)SEND_BYTES);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, connection->error);
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, connection_open_socket);
-    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, connection);
     curl_easy_setopt(curl, CURLOPT_CLOSESOCKETFUNCTION, connection_close_socket);
     curl_easy_setopt(curl, CURLOPT_CLOSESOCKETDATA, connection);
-    curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, connection_begin);
-    curl_easy_setopt(curl, CURLOPT_PREREQDATA, connection);
     if (authorities != NULL)
         curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
     return connection;
@@ -91,19 +53,21 @@ struct connection *connection_open(const char *url, const char *authorities)
 
 CURLcode connection_perform(struct connection *connection)
 {
-    connection->opened = connection->begun = connection->dropped = connection->unread = false;
-    CURLcode result = curl_easy_perform(connection->curl);
-    if (connection->dropped || (result != CURLE_OK && *connection->error == '\0'))
+    connection->unread = false;
+    channel_begin(&connection->channel, false); /* the request may have crashed its handler */
+    CURLcode result =
+        channel_result(&connection->channel, curl_easy_perform(connection->channel.curl));
+    bool dropped = connection->channel.dropped;
+    if (dropped || (result != CURLE_OK && *connection->error == '\0'))
         (void)snprintf(connection->error, sizeof connection->error, "%s",
-                       connection->dropped ? "Empty reply from server"
-                                           : curl_easy_strerror(result));
-    return connection->dropped ? CURLE_GOT_NOTHING : result;
+                       dropped ? "Empty reply from server" : curl_easy_strerror(result));
+    return result;
 }
 
 void connection_close(struct connection *connection)
 {
     if (connection != NULL)
-        curl_easy_cleanup(connection->curl);
+        channel_close(&connection->channel);
     free(connection);
 }
 

@@ -2,27 +2,24 @@
 #ifndef CTL_WORK_CONNECTION_H
 #define CTL_WORK_CONNECTION_H
 
-#include <curl/curl.h>
-#include <stdbool.h>
+#include "ctl/remote/channel.h"
+
 #include <stdint.h>
 
 struct connection {
-    CURL *curl;
+    struct channel channel;
     uint64_t end_ms;         /* of its reuse; 0 before the first answer */
     struct connection *next; /* among the kept ones */
 
     /* Of the latest request. */
     char error[CURL_ERROR_SIZE];
-    bool opened;  /* it needed a new socket */
-    bool begun;   /* the socket was ready for it */
-    bool dropped; /* a kept socket ended without an answer */
-    bool unread;  /* the server closed the socket before it had read everything */
+    bool unread; /* the server closed the socket before it had read everything */
 };
 
 /* `authorities` is NULL for the system's. */
 struct connection *connection_open(const char *url, const char *authorities);
 
-/* Performs the request that is set on `curl`. A failure leaves a text in `error`. */
+/* Performs the request that is set on the channel. A failure leaves a text in `error`. */
 CURLcode connection_perform(struct connection *connection);
 
 /* Hands it over, to be taken again or closed soon. */

@@ -31,13 +31,7 @@ bool consumer_open(struct consumer *consumer, const struct options *options)
     consumer->options.value[OPT_URL] =
         arena_cstr(&consumer->arena, client_url(&consumer->calls->client));
     consumer->multi = curl_multi_init();
-    if (consumer->multi == NULL)
-        return terminal_error("cannot initialise libcurl");
-    curl_multi_setopt(consumer->multi, CURLMOPT_MAXCONNECTS,
-                      2L * (CONSUMER_CALLS_MAX + options->argument_count));
-    /* A connection that hangs must not take the repeat of a renewal with it. */
-    curl_multi_setopt(consumer->multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
-    return true;
+    return consumer->multi != NULL || terminal_error("cannot initialise libcurl");
 }
 
 void consumer_close(struct consumer *consumer)
@@ -58,17 +52,30 @@ bool consumer_has_room(const struct consumer *consumer, enum call_kind kind)
     return consumer->busy[kind] < CONSUMER_CALLS_MAX;
 }
 
+/* Prefers one that has a connection. NULL if all are busy. */
+static struct call *consumer_find_idle(const struct consumer *consumer)
+{
+    struct call *idle = NULL;
+    for (struct call *call = consumer->calls; call != NULL; call = call->older) {
+        if (call->connected)
+            return call;
+        if (!call->busy)
+            idle = call;
+    }
+    return idle;
+}
+
 static struct call *consumer_begin(struct consumer *consumer, enum call_kind kind,
                                    struct search search)
 {
-    struct call *call = consumer->calls;
-    while (call != NULL && call->busy)
-        call = call->older;
+    struct call *call = consumer_find_idle(consumer);
     if (call == NULL) {
         if (!consumer_add_call(consumer))
             die("out of memory");
         call = consumer->calls;
     }
+    consumer->connected -= call->connected;
+    call->connected = false;
     call->busy = true;
     call->kind = kind;
     call->search = search;
@@ -84,9 +91,15 @@ static struct call *consumer_begin(struct consumer *consumer, enum call_kind kin
     return call;
 }
 
+static bool call_pops(const struct call *call)
+{
+    return call->kind == CALL_POP || call->kind == CALL_POLL;
+}
+
 static void consumer_send(struct consumer *consumer, struct call *call, int64_t timeout_ms)
 {
     client_set_timeout(&call->client, timeout_ms);
+    client_allow_repeat(&call->client, !call_pops(call) && call->kind != CALL_ACK);
     CURL *curl =
         client_prepare(&call->client, call->body.n > 0 ? "POST" : "GET", buf_slice(&call->body));
     curl_easy_setopt(curl, CURLOPT_PRIVATE, call);
@@ -201,12 +214,18 @@ static enum consumer_result call_judge(struct call *call, CURLcode code)
 {
     struct client *client = &call->client;
     bool done = client_conclude(client, code);
-    bool pops = call->kind == CALL_POP || call->kind == CALL_POLL;
+    bool pops = call_pops(call);
     long status = client->status;
     if (done && pops && !answer_has(client->answer, "messages"))
         done = err_set(&client->error, "the answer is not that of a pop; check --url");
     if (done || (pops && status == 204))
         return CONSUMER_DONE;
+    if (client->in_doubt && client->answer.type == JSON_ABSENT && call->search.slots > 0) {
+        struct err reason = client->error;
+        (void)err_set(&client->error,
+                      "%s; if the request fetched jobs, they return when their leases end",
+                      reason.text);
+    }
     return status == 0 || status == 408 || status == 429 || status >= 500 ? CONSUMER_UNAVAILABLE
                                                                           : CONSUMER_REFUSED;
 }
@@ -226,6 +245,26 @@ static void consumer_end(struct consumer *consumer, struct call *call, CURLcode 
         outage_report(&consumer->outage, call->client.error.text);
     else if (call->result == CONSUMER_DONE && call->kind != CALL_ACK)
         outage_end(&consumer->outage);
+}
+
+/* What silenced one connection may have silenced the idle ones too. So after a call without an
+ * answer they are all closed, and the next try gets a new one. */
+static void consumer_release(struct consumer *consumer, struct call *ended)
+{
+    size_t most = 2 * (CONSUMER_CALLS_MAX + (size_t)consumer->options.argument_count);
+    bool answered = ended->client.status != 0;
+    for (struct call *call = consumer->calls; !answered && call != NULL; call = call->older) {
+        if (call->connected)
+            channel_disconnect(&call->client.channel);
+        consumer->connected -= call->connected;
+        call->connected = false;
+    }
+    arena_free(&ended->client.arena);
+    ended->busy = false;
+    ended->connected = answered && consumer->connected < most;
+    consumer->connected += ended->connected;
+    if (!ended->connected)
+        channel_disconnect(&ended->client.channel);
 }
 
 bool consumer_is_due(struct consumer *consumer, uint64_t at_ms)
@@ -253,8 +292,7 @@ void consumer_wait(struct consumer *consumer, void (*receive)(void *context, str
         consumer_end(consumer, call, ended->data.result);
         curl_multi_remove_handle(consumer->multi, ended->easy_handle);
         receive(context, call);
-        arena_free(&call->client.arena);
-        call->busy = false;
+        consumer_release(consumer, call);
     }
 }
 

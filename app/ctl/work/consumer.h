@@ -1,5 +1,4 @@
-/* The worker's requests to the broker. They run side by side in one thread, and share connections.
- */
+/* The worker's requests to the broker. They run side by side in one thread. */
 #ifndef CTL_WORK_CONSUMER_H
 #define CTL_WORK_CONSUMER_H
 
@@ -48,6 +47,7 @@ struct call {
     const char *lease_id; /* of a renewal */
     struct buf body;
     bool busy;
+    bool connected; /* it is idle, and has kept its connection */
     struct call *older;
 };
 
@@ -61,6 +61,7 @@ struct consumer {
     struct arena arena;
     CURLM *multi;
     struct call *calls;
+    size_t connected; /* the calls of which that is true */
     uint64_t now_ms, wake_ms;
 };
 

@@ -77,7 +77,7 @@ static int64_t exchange_delay_s(const struct exchange *exchange)
 static CURLcode exchange_post(struct exchange *exchange, const struct post *post,
                               const struct buf *lines)
 {
-    CURL *curl = exchange->connection->curl;
+    CURL *curl = exchange->connection->channel.curl;
     struct curl_slist *headers = NULL;
     for (size_t at = 0; at < lines->n; at += sizeof(char *))
         if ((headers = curl_slist_append(headers, *(char **)(void *)(lines->p + at))) == NULL)
@@ -110,7 +110,7 @@ static CURLcode exchange_post_anew(struct exchange *exchange, const struct post 
     exchange->connection = connection_open(post->url, post->authorities);
     if (post->authorities != NULL)
         return exchange_post(exchange, post, lines);
-    curl_easy_setopt(exchange->connection->curl, CURLOPT_CAINFO, NULL);
+    curl_easy_setopt(exchange->connection->channel.curl, CURLOPT_CAINFO, NULL);
     CURLcode result = exchange_post(exchange, post, lines);
     if (result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_SSL_CACERT_BADFILE)
         return result;
@@ -135,7 +135,7 @@ static CURLcode exchange_send(struct exchange *exchange, const struct post *post
 static void exchange_quote_redirect(const struct exchange *exchange, const struct post *post)
 {
     const char *location = NULL;
-    curl_easy_getinfo(exchange->connection->curl, CURLINFO_REDIRECT_URL, &location);
+    curl_easy_getinfo(exchange->connection->channel.curl, CURLINFO_REDIRECT_URL, &location);
     if (location == NULL)
         return;
     char *stripped = secrets_strip_url(location);
@@ -152,7 +152,7 @@ static void exchange_judge_answer(const struct exchange *exchange, const struct 
 {
     struct job *job = exchange->job;
     long status = 0;
-    curl_easy_getinfo(exchange->connection->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(exchange->connection->channel.curl, CURLINFO_RESPONSE_CODE, &status);
     if (status / 100 == 2) {
         job->outcome = JOB_COMPLETED;
         return;
@@ -175,16 +175,15 @@ static void exchange_judge_failure(const struct exchange *exchange, const struct
 {
     const struct connection *connection = exchange->connection;
     struct job *job = exchange->job;
-    long request_bytes = 0, answer_bytes = 0;
-    curl_easy_getinfo(connection->curl, CURLINFO_REQUEST_SIZE, &request_bytes);
-    curl_easy_getinfo(connection->curl, CURLINFO_HEADER_SIZE, &answer_bytes);
+    long answer_bytes = 0;
+    curl_easy_getinfo(connection->channel.curl, CURLINFO_HEADER_SIZE, &answer_bytes);
     if (result == CURLE_ABORTED_BY_CALLBACK)
         job_end(job, JOB_STOPPED, "the request was abandoned");
-    else if (request_bytes == 0 && !connection->dropped)
+    else if (!channel_has_sent(&connection->channel))
         job_end(job, JOB_UNSTARTED, "cannot reach %s: %s", post->shown_url, connection->error);
     else if (result == CURLE_OPERATION_TIMEDOUT)
         job_end(job, JOB_FAILED, "timed out after %lld s", (long long)post->handler.timeout_s);
-    else if (!connection->opened && connection->unread && answer_bytes == 0)
+    else if (!connection->channel.opened && connection->unread && answer_bytes == 0)
         job_end(job, JOB_UNSTARTED, "%s closed a kept connection as a request arrived",
                 post->shown_url);
     else
@@ -227,7 +226,7 @@ static bool post_probe(const struct handler *handler, struct err *err)
 {
     const struct post *post = (const struct post *)handler;
     struct connection *connection = connection_open(post->url, post->authorities);
-    curl_easy_setopt(connection->curl, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(connection->channel.curl, CURLOPT_CONNECT_ONLY, 1L);
     bool reached = connection_perform(connection) == CURLE_OK ||
                    err_set(err, "cannot reach %s: %s", post->shown_url, connection->error);
     connection_close(connection);
