@@ -101,7 +101,8 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
             if (option == '?' && optopt == 0)
                 (void)usage_unknown("token", "option", slice_of(argv[optind - 1]),
                                     "--role --sub --ttl --queue --tenant");
-            return err_set(err, "unknown option or missing value: %s", argv[optind - 1]);
+            return err_set(err, "unknown option or missing value: %.*s",
+                           (int)strcspn(argv[optind - 1], "= "), argv[optind - 1]);
         }
     }
     if (optind < argc)

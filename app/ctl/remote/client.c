@@ -6,6 +6,7 @@
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/proxy.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/url.h"
 #include "wire/uri.h"
 
 #include <stdarg.h>
@@ -69,6 +70,11 @@ static const char *client_setting(const struct options *options, enum option_id 
     return options->value[id] != NULL ? options->value[id] : settings_env(variable);
 }
 
+const char *client_given_url(const struct options *options)
+{
+    return client_setting(options, OPT_URL, "QUEENCTL_URL");
+}
+
 const char *client_authorities(const struct options *options)
 {
     return client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
@@ -107,7 +113,7 @@ bool client_open(struct client *client, const struct options *options)
     *client = (struct client){.warnings = json_tree_new(), .exit_code = CTL_FAILED};
     channel_open(&client->channel);
     CURL *curl = client->channel.curl;
-    const char *url = client_setting(options, OPT_URL, "QUEENCTL_URL");
+    const char *url = client_given_url(options);
     if (url == NULL)
         client_local_url(&client->base);
     else if (strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0)
@@ -247,6 +253,14 @@ static bool client_read_answer(struct client *client)
         client->status == 401 ? "; give a valid token with --token or QUEENCTL_TOKEN" : "");
 }
 
+static void client_explain_failure(struct client *client, CURLcode result)
+{
+    struct buf shown = {0};
+    url_put_shown(&shown, client_url(client));
+    (void)err_set(&client->error, "%.*s: %s", SLICE_ARGS(shown), curl_easy_strerror(result));
+    buf_free(&shown);
+}
+
 void client_allow_repeat(struct client *client, bool harmless)
 {
     client->repeatable = harmless;
@@ -277,8 +291,7 @@ bool client_conclude(struct client *client, CURLcode result)
     if (result == CURLE_OK)
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &client->status);
     else
-        (void)err_set(&client->error, "%.*s: %s", SLICE_ARGS(client->base),
-                      curl_easy_strerror(result));
+        client_explain_failure(client, result);
     bool done = result == CURLE_OK && client_read_answer(client);
     if (!done && client->status != 204 && client->answer.type == JSON_ABSENT)
         proxy_explain(&client->channel, result, &client->error);

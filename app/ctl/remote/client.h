@@ -30,8 +30,11 @@ struct client {
 MUST_CHECK bool client_open(struct client *client, const struct options *options);
 void client_close(struct client *client);
 
-/* The broker's address, as --url takes it. */
+/* The broker's address, as --url takes it. It may hold a password; see url.h. */
 struct slice client_url(const struct client *client);
+
+/* The value of --url or its variable, or NULL. */
+const char *client_given_url(const struct options *options);
 
 /* The file of --cacert or its variable, or NULL. */
 const char *client_authorities(const struct options *options);

@@ -151,7 +151,6 @@ static int options_code(int id)
     return known[id].letter != 0 ? known[id].letter : LONG_ONLY + id;
 }
 
-/* `typed` may end in "=VALUE", which could be a token and is not shown. */
 static bool options_unknown(uint64_t taken, const char *command, const char *typed)
 {
     struct buf names = {0};
@@ -159,7 +158,7 @@ static bool options_unknown(uint64_t taken, const char *command, const char *typ
         if (options_among(taken, id))
             buf_printf(&names, "--%s ", known[id].name);
     buf_putc(&names, '\0');
-    (void)usage_unknown(command, "option", (struct slice){typed, strcspn(typed, "=")}, names.p);
+    (void)usage_unknown(command, "option", slice_of(typed), names.p);
     buf_free(&names);
     return false;
 }

@@ -1,7 +1,8 @@
-/* A suggested command repeats the options that chose the broker, but never the token. */
+/* A suggested command repeats the options that chose the broker, but never a token or password. */
 #include "ctl/remote/suggest.h"
 
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/url.h"
 
 static void suggest_put_option(struct buf *command, const char *name, const char *value)
 {
@@ -11,11 +12,22 @@ static void suggest_put_option(struct buf *command, const char *name, const char
     terminal_quote(command, slice_of(value));
 }
 
+static void suggest_put_url(struct buf *command, const char *url)
+{
+    if (url == NULL)
+        return;
+    struct buf bare = {0};
+    url_put_bare(&bare, slice_of(url));
+    buf_putc(&bare, '\0');
+    suggest_put_option(command, "url", bare.p);
+    buf_free(&bare);
+}
+
 static void suggest_with(void (*print)(const char *format, ...), const struct options *options,
                          const char *lead, struct suggestion suggestion)
 {
     struct buf words = {0};
-    suggest_put_option(&words, "url", options->value[OPT_URL]);
+    suggest_put_url(&words, options->value[OPT_URL]);
     suggest_put_option(&words, "cacert", options->value[OPT_CACERT]);
     suggest_put_option(&words, "tenant", options->value[OPT_TENANT]);
     suggest_put_option(&words, "group", suggestion.group);

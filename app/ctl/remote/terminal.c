@@ -2,6 +2,7 @@
 #include "ctl/remote/terminal.h"
 
 #include "base/clock.h"
+#include "ctl/remote/url.h"
 #include "wire/utf8.h"
 
 #include <stdarg.h>
@@ -79,10 +80,10 @@ void terminal_quote(struct buf *out, struct slice text)
 }
 
 PRINTF_LIKE(3, 0)
-static void terminal_write(FILE *stream, const char *prefix, const char *format, va_list arguments,
+static void terminal_write(FILE *stream, bool error, const char *format, va_list arguments,
                            bool newline)
 {
-    struct buf line = {0};
+    struct buf line = {0}, shown = {0};
     char *text;
     if (vasprintf(&text, format, arguments) < 0)
         die("out of memory");
@@ -91,8 +92,12 @@ static void terminal_write(FILE *stream, const char *prefix, const char *format,
     if (progress_visible)
         (void)fputs("\r\033[K", stderr);
     progress_visible = !newline;
-    buf_put_slice(&line, slice_of(prefix));
-    terminal_escape(&line, slice_of(text), 0);
+    if (error) {
+        BUF_PUT_LITERAL(&shown, "queenctl: ");
+        url_put_text(&shown, slice_of(text));
+    }
+    terminal_escape(&line, error ? buf_slice(&shown) : slice_of(text), 0);
+    buf_free(&shown);
     if (newline)
         buf_putc(&line, '\n');
     (void)fwrite(line.p, 1, line.n, stream);
@@ -104,7 +109,7 @@ void terminal_print(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    terminal_write(stdout, "", format, arguments, true);
+    terminal_write(stdout, false, format, arguments, true);
     va_end(arguments);
 }
 
@@ -112,7 +117,7 @@ void terminal_note(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    terminal_write(stderr, "", format, arguments, true);
+    terminal_write(stderr, false, format, arguments, true);
     va_end(arguments);
 }
 
@@ -120,7 +125,7 @@ bool terminal_error(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    terminal_write(stderr, "queenctl: ", format, arguments, true);
+    terminal_write(stderr, true, format, arguments, true);
     va_end(arguments);
     return false;
 }
@@ -137,7 +142,7 @@ void terminal_progress(const char *format, ...)
     last_ms = now_ms;
     va_list arguments;
     va_start(arguments, format);
-    terminal_write(stderr, "", format, arguments, logging);
+    terminal_write(stderr, false, format, arguments, logging);
     va_end(arguments);
 }
 

@@ -11,7 +11,8 @@ size_t terminal_escape(struct buf *out, struct slice text, size_t max_width);
 /* Appends a space and the text as one shell word. */
 void terminal_quote(struct buf *out, struct slice text);
 
-/* Each prints one escaped line, from any thread. terminal_error() returns false. */
+/* Each prints one escaped line, from any thread. terminal_error() returns false. An error may
+ * quote a misplaced argument, so its URLs lose their passwords. */
 void terminal_print(const char *format, ...) PRINTF_LIKE(1, 2);
 void terminal_note(const char *format, ...) PRINTF_LIKE(1, 2);
 bool terminal_error(const char *format, ...) PRINTF_LIKE(1, 2);

@@ -34,6 +34,9 @@ static struct slice nearest_of(struct slice typed, const char *words)
 
 bool usage_unknown(const char *owner, const char *kind, struct slice typed, const char *words)
 {
+    const char *value = memchr(typed.p, '=', typed.n); /* it could be a token */
+    if (value != NULL && *typed.p == '-')
+        typed.n = (size_t)(value - typed.p);
     struct slice nearest = nearest_of(typed, words), all = slice_trim(slice_of(words));
     if (nearest.n > 0)
         return terminal_error("%s has no %s %.*s; did you mean %.*s?", owner, kind,

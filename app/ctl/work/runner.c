@@ -2,6 +2,7 @@
 #include "ctl/work/runner.h"
 
 #include "ctl/remote/answer.h"
+#include "ctl/remote/client.h"
 #include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/attributes.h"
@@ -153,8 +154,11 @@ static bool run_follow(struct run *run, struct job *job, struct err *err)
     else
         job->outcome = JOB_COMPLETED;
     /* Standard error comes first, so that much ordinary output cannot hide the reason. */
-    if (job->outcome == JOB_FAILED)
+    if (job->outcome == JOB_FAILED) {
+        for (int i = 0; i < SPAWN_OUTPUTS; i++)
+            excerpt_hide(&run->kept[i], &run->runner->secrets);
         excerpt_quote(job, &run->kept[SPAWN_STDERR], &run->kept[SPAWN_STDOUT]);
+    }
     codes_apply(&run->runner->codes, code, job);
     return true;
 }
@@ -258,6 +262,8 @@ static void runner_name_broker(struct runner *runner, const struct options *opti
 bool runner_configure(struct runner *runner, const struct options *options)
 {
     runner_name_broker(runner, options);
+    if (client_given_url(options) != NULL)
+        (void)secrets_add_url(&runner->secrets, client_given_url(options));
     runner->parallel = options_number(options, OPT_CONCURRENCY, 1) > 1;
     if (options->value[OPT_HEADER] != NULL)
         return terminal_error("--header needs --post");
@@ -268,4 +274,5 @@ void runner_close(struct runner *runner)
 {
     buf_free(&runner->inherited);
     arena_free(&runner->arena);
+    secrets_free(&runner->secrets);
 }

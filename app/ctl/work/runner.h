@@ -5,6 +5,7 @@
 #include "ctl/remote/options.h"
 #include "ctl/work/codes.h"
 #include "ctl/work/handler.h"
+#include "ctl/work/secrets.h"
 
 struct runner {
     struct handler handler;
@@ -14,6 +15,7 @@ struct runner {
     struct arena arena;   /* holds those that the worker adds */
     bool parallel;        /* several commands may run at once */
     struct codes codes;
+    struct secrets secrets; /* of the broker's URL, which a command may print */
 };
 
 /* `runner` starts zeroed. Commands get the environment as it is now, so call this before a client
