@@ -66,7 +66,7 @@ describe('queenctl', { concurrency: 3 }, () => {
     it('jobs list shows the end, the duration and partitions', async () => {
         const queue = await jobQueue(c.queen, ['x']);
         await end(queue, 'g', 'completed');
-        assert.match((await ctl(['jobs', queue])).out, /^x +completed +1 +ended .* ago +\d+m?s /m);
+        assert.match((await ctl(['jobs', queue])).out, /^x +completed +1 +ended .* ago +- +\S+ +\d+m?s$/m);
         await c.queen.push(queue, ['y'], 'ada');
         assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).out, /^ID +STATE +ATTEMPTS +WHEN +ERROR +PAYLOAD +RAN +PARTITION\ny +ready .* ada\n$/);
         assert.match((await ctl(['jobs', queue, '--partition', 'ada'])).err, /^Jobs of all partitions: /);
