@@ -8,6 +8,7 @@
 # and names those that are missing, exit 1.
 set -euo pipefail
 
+oldest_libcurl=7.68 # for curl_multi_wakeup()
 build_packages=(
     gcc
     make
@@ -136,7 +137,10 @@ links() {
     local includes
     includes=$(pg_config --includedir) || true
     # shellcheck disable=SC2086
-    printf '#include <%s>\n' stdarg.h stddef.h stdint.h setjmp.h "$1" |
+    {
+        printf '#include <%s>\n' stdarg.h stddef.h stdint.h setjmp.h "$1"
+        [ "$2" != curl ] || echo "_Static_assert(CURL_AT_LEAST_VERSION(${oldest_libcurl/./, }, 0), \"too old\");"
+    } |
         ${CC:-cc} ${CFLAGS:-} ${includes:+-isystem "$includes"} -shared -x c - ${LDFLAGS:-} "-l$2" -o /dev/null
 }
 
@@ -205,6 +209,7 @@ name_missing() {
         read -r kind name library <<<"$(evidence_of "$package")"
         case $package in
         gcc) name+='; the libraries cannot be checked without it' ;;
+        libcurl4-openssl-dev) name+=", version $oldest_libcurl or later" ;;
         nodejs) name+=', version 18 or later' ;;
         postgresql) name+=' with initdb, version 14 or later, on the PATH' ;;
         esac

@@ -1,4 +1,4 @@
-// Building on other systems than the one that runs the tests: without apt, and with a compiler that warns.
+// Building on other systems than the one that runs the tests: without apt, with an old libcurl, and with a compiler that warns.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -35,8 +35,29 @@ describe('without apt', () => {
         });
     });
 
+    it('a libcurl is refused only if it is older than 7.68', () => {
+        const withVersion = (number) => {
+            const include = fs.mkdtempSync(`${scratch}/include-`);
+            fs.mkdirSync(`${include}/curl`);
+            fs.writeFileSync(`${include}/curl/curl.h`, `#include_next <curl/curl.h>\n#undef LIBCURL_VERSION_NUM\n#define LIBCURL_VERSION_NUM ${number}\n`);
+            return check([], { CFLAGS: `-I${include}` }).missing;
+        };
+        assert.deepEqual(withVersion('0x074300'), ["library libcurl with its header curl/curl.h, version 7.68 or later (Debian's libcurl4-openssl-dev)"]);
+        assert.deepEqual(withVersion('0x074400'), []);
+    });
+
     it('a missing compiler does not make every library look missing', () => {
         assert.deepEqual(check(['cc']), { status: 1, missing: ["program cc; the libraries cannot be checked without it (Debian's gcc)"] });
+    });
+});
+
+describe('the oldest libcurl', () => {
+    it('has every name that the programs use', () => {
+        const known = fs.readFileSync(new URL('libcurl_names.txt', import.meta.url), 'utf8').replace(/^#.*/gm, '').split(/\s+/);
+        const used = fs.readdirSync(`${checkout}/app`, { recursive: true }).filter((file) => /\.[ch]$/.test(file))
+            .flatMap((file) => fs.readFileSync(`${checkout}/app/${file}`, 'utf8').match(/\b(CURL|curl_)\w+/g) ?? []);
+        assert.ok(used.includes('curl_multi_wakeup'));
+        assert.deepEqual([...new Set(used)].filter((name) => !known.includes(name)), []);
     });
 });
 
