@@ -3,6 +3,7 @@
 #include "ctl/remote/proxy.h"
 
 #include "base/settings_file.h"
+#include "ctl/remote/url.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,9 +27,12 @@ void proxy_explain(const struct channel *channel, CURLcode result, struct err *e
     const char *variable = url != NULL ? proxy_variable(url) : NULL;
     if (variable == NULL)
         return;
+    struct buf shown = {0}; /* libcurl may take a part of a password for the host */
+    url_put_shown(&shown, slice_of(url));
+    buf_putc(&shown, '\0');
     CURLU *parts = curl_url();
     char *host = NULL, *own_port = NULL;
-    if (curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
+    if (curl_url_set(parts, CURLUPART_URL, shown.p, 0) == CURLUE_OK &&
         curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
         curl_url_get(parts, CURLUPART_PORT, &own_port, CURLU_DEFAULT_PORT) == CURLUE_OK &&
         (result == CURLE_COULDNT_RESOLVE_PROXY ||
@@ -40,4 +44,5 @@ void proxy_explain(const struct channel *channel, CURLcode result, struct err *e
     curl_free(host);
     curl_free(own_port);
     curl_url_cleanup(parts);
+    buf_free(&shown);
 }

@@ -41,7 +41,7 @@ describe('a password in the URL', () => {
 
     it('is left out of a malformed URL, and so is that of a proxy', async () => {
         const bare = await closedUrl(), env = { http_proxy: withPassword(await closedUrl()) }; // so that no misread host is looked up
-        for (const password of ['private', 'a@private', 'private/a', '1/private', '1?private', '1#private', 'a private', 'private%zz', 'a://private', 'a\nprivate']) {
+        for (const password of ['private', 'a@private', 'a@private/a', 'private/a', '1/private', '1?private', '1#private', 'a private', 'private%zz', 'a://private', 'a\nprivate']) {
             await fails(['queues', '--url', withPassword(bare, password)], env);
         }
         for (const url of ['http://user:private@', 'http://user:private@[', `${withPassword(bare)}0000`, 'user:private@127.0.0.1', withPassword('ftp://127.0.0.1')]) {
