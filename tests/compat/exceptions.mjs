@@ -190,6 +190,16 @@ const WRONG_RESULTS = [
         releases: FIRST, file: 'pop_subscription', test, error, line,
         corrects: 'A mistyped time registered a new group at a start that nobody had asked for.',
     })),
+    ...['n\n', '\x03', 'y\n'].map((reply) => ({
+        releases: ['b02cbabf'], file: 'ctl/work_setup', test: `asks about a further group on a terminal: ${JSON.stringify(reply)}`, line: 57,
+        error: 'did not happen within 30000 ms: […] has no group other, only senders; […] completed old […]',
+        corrects: 'The runner asked a question, and did no work on a terminal that nobody watched.',
+    })),
+    {
+        releases: ['b02cbabf'], file: 'ctl/job_results', test: 'jobs list shows the end, the duration and partitions', line: 69,
+        error: "The input did not match the regular expression […]. Input: 'ID STATE ATTEMPTS WHEN ERROR PAYLOAD RAN[…]",
+        corrects: 'New columns stood between those of 535af11d.',
+    },
 ];
 
 const WRONG_REFUSALS = [
