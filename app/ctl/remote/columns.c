@@ -65,6 +65,10 @@ static void columns_print_row(const struct column *columns, const struct json_va
         int padding = widths[i] - columns_cell(&columns[i], row, &cell);
         if (columns[i].kind == COLUMN_MARKS && (widths[i] == 0 || cell.n == 0))
             break;
+        if (cell.n == 0) {
+            spaces += widths[i] + GAP;
+            continue;
+        }
         bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SECONDS;
         buf_printf(&line, "%*s", spaces + (right ? padding : 0), "");
         buf_put_slice(&line, buf_slice(&cell));

@@ -79,9 +79,9 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
         json_write_string(&text, slice_of(job_when(arena, job)));
-        if (answer_has(job, "durationMs"))
-            buf_printf(&text, ",\"ran\":\"%s\"",
-                       job_duration(arena, answer_int(job, "durationMs")));
+        bool ran = answer_has(job, "durationMs");
+        buf_printf(&text, ",\"ran\":\"%s\"",
+                   ran ? job_duration(arena, answer_int(job, "durationMs")) : "");
         buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
