@@ -2,10 +2,11 @@
 --
 -- Parameters: p_leases  the lease ids that the transaction names
 -- Returns:    the other positions
--- Algorithm:  the job is the consumer's own if its lease is one of p_leases or, if there are none, is live. The position then completes
---             the jobs up to it that this lease still holds. Moving the cursor would repeat those of other consumers.
+-- Algorithm:  the job is the consumer's own if its lease is one of p_leases. If none of them holds a job of this group, it is enough
+--             that the lease is live and every earlier one ended in a failure, so that no other consumer still has the job in hand.
+--             The position then completes the jobs up to it that this lease still holds. Moving the cursor would repeat those of other consumers.
 --             Leases count as of the statement's start, so one that transaction_lock_v1 has found live is live here too.
--- Tables:     queues, log_groups, log_catalog (read), those of job_ack_v1
+-- Tables:     queues, log_groups, log_catalog, log_jobs (read), those of job_ack_v1
 -- Locks:      those of job_ack_v1; the caller holds the cursors
 create or replace function queen.positions_settle_v1(p_positions jsonb, p_leases text[] default '{}')
 returns jsonb
@@ -24,7 +25,10 @@ begin
         cross join lateral queen.log_group_v1(q.id, e.entry ->> 'group') as g
         cross join lateral queen.job_row_v1(g.id, k.id, (e.entry ->> 'offset')::bigint - 1) as j
         where e.entry ->> 'partition' = 'Default' and j.leased_at is not null
-          and case when p_leases = '{}' then j.due_at >= c_now else j.worker_id = any (p_leases) end
+          and (j.worker_id = any (p_leases)
+               or (j.due_at >= c_now and j.attempts = j.failures + 1
+                   and not exists (select from unnest(p_leases) as l (id), lateral (select * from queen.jobs_leased_v1(l.id) limit 1) as h
+                                   where h.group_id = g.id)))
         group by 1, 2, 3
     loop
         perform from (select array_agg(j."offset") as offsets, array_agg('completed'::text) as statuses

@@ -81,6 +81,24 @@ describe('a position on a job queue', { concurrency: 4 }, () => {
         assert.equal(await unfinished(queue), 'j0 j1');
     });
 
+    it('is a seek after an expired lease, also when another consumer has the job by then', async () => {
+        const queue = await jobQueue(c.queen, jobIds(3));
+        await take(queue, ['j0']);
+        await (await take(queue, ['j1', 'j2'])).complete();
+        await expire(queue);
+        await take(queue, ['j0']);
+        assert.ok(await commits(queue, [{ offset: 1 }]));
+        assert.equal(await unfinished(queue), 'j0 j1 j2');
+    });
+
+    it("completes its job beside another queue's lease", async () => {
+        const [queue, other] = [await jobQueue(c.queen, jobIds(3)), await jobQueue(c.queen, jobIds(1))];
+        await take(queue, ['j0']);
+        await (await take(queue, ['j1', 'j2'])).complete();
+        assert.ok(await commits(queue, [{ offset: 1 }], [await take(other, ['j0'])]));
+        assert.equal(await unfinished(queue), '');
+    });
+
     it('does not complete a job that its lease has lost', async () => {
         const queue = await jobQueue(c.queen, jobIds(3)), batch = await take(queue, jobIds(3));
         assert.equal((await endLease(queue, { partitionId: batch.messages[1].partitionId })).json.ended, true);
