@@ -18,12 +18,13 @@ function runBlock(block) {
     const pgCtl = `${isRoot ? 'runuser -u queen --' : ''} ${server.bin}/pg_ctl -D ${server.data} -l ${server.dir}/log -o '-p ${server.port}' -w`;
     const script = `systemctl() {
         case $* in
-        'stop queen.target') ${checkout}/deploy/queen.sh down ;;
+        'stop queen*') ${checkout}/deploy/queen.sh down ;;
         'start queen.target') ${checkout}/deploy/queen.sh up ;;
-        *' postgresql') ${pgCtl} "$1" ;;
+        *' postgresql@15-main') ${pgCtl} "$1" ;;
         *) false ;;
         esac
     }
+    data=${server.data}
     ${block.replaceAll('/var/lib/queen', instance.runDir).replace(/data=.*/, `data=${server.data} base=${base} wal=${wal} time='${time}'`)}`;
     return run('bash', ['-ec', script], { cwd: '/', env: { ...instance.env, PATH: `${instance.runDir}/bin:${process.env.PATH}:/usr/sbin` } });
 }
@@ -74,6 +75,7 @@ it('takes Queen and the application back to the same moment, twice', async () =>
         await runBlock(STOP);
         await runBlock(RECOVER);
         await until(async () => (await server.psql('select pg_is_in_recovery()')) === 'f', 'the end of the recovery');
+        assert.match(fs.readFileSync(`${server.data}/postgresql.auto.conf`, 'utf8'), /recovery_target_time/, 'a repeated start would stop at the same time');
         await runBlock(START);
 
         assert.equal(await server.psql('table public.orders'), 'early');
