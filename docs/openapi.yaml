@@ -1085,7 +1085,7 @@ paths:
                   type: string
                   enum: [merge, replace, create]
                   default: merge
-                  description: replace resets the omitted options, except paused, maxConcurrency and rateLimit. create answers 409 if the queue exists.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory and postponeByPush. create answers 409 if the queue exists.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -5528,7 +5528,8 @@ components:
       maximum: 7776000
       description: >-
         Makes the item a timer whose key is its transactionId. 0 or less is no delay.
-        QUEEN_TIMERS_MAX_HORIZON_S sets the maximum.
+        QUEEN_TIMERS_MAX_HORIZON_S sets the maximum. With the id of a delivered message, the item may be stored as a postponement,
+        with a Queen-Warning; see recipes/delays-and-schedules.md.
     DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}
     Delay:
       type: object
@@ -5727,6 +5728,7 @@ components:
         spread: {type: integer, minimum: 0, maximum: 4096} # Without leaseScope, 0 makes a job queue serial. null only turns spreading off.
         retryMode: {type: string, enum: [inOrder, later]}
         jobHistory: {type: boolean}
+        postponeByPush: {type: boolean}
         leaseScope: {type: string, enum: [partition, message]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}

@@ -54,6 +54,7 @@ create table queen.queues (
     delays_since timestamptz,                         -- its first delayed push; from then on, pushes look for waiting timers
     lease_scope text,                                 -- partition or message
     job_history boolean,
+    postpone_by_push boolean,                         -- NULL = true
     primary key (id),
     unique (name)
 );

@@ -4,6 +4,7 @@
 #include "keeper/outbox.h"
 
 #include "base/clock.h"
+#include "base/logger.h"
 #include "keeper/spool_batch.h"
 #include "log/spread.h"
 #include "pg/periodic.h"
@@ -52,10 +53,11 @@ PG_STATEMENT(move_statement, "outbox_store",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY);
 
 PG_STATEMENT(delay_statement, "outbox_delay",
-             "select " STORE_COLUMNS ", wait_ms from queen.outbox_delay_v2(" STORE_TELL_ARGS
+             "select " STORE_COLUMNS
+             ", wait_ms, postponed from queen.outbox_delay_v2(" STORE_TELL_ARGS
              ", p_timer_counts => $18, p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
              STORE_TYPES, STORE_FRAMES_TYPES, PG_INT8_ARRAY);
-enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT };
+enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT, DELAY_POSTPONED };
 
 static uint64_t outbox_mark(const struct spool_record *record)
 {
@@ -179,9 +181,16 @@ static uint64_t delay_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     const PGresult *r = outcome->result;
-    for (int row = 0; row < PQntuples(r); row++)
-        (void)store_note_row(o->keeper->store,
-                             &o->probes.views[store_row_segment(r, row, o->probes.count)], r, row);
+    for (int row = 0; row < PQntuples(r); row++) {
+        const struct store_segment *probe =
+            &o->probes.views[store_row_segment(r, row, o->probes.count)];
+        (void)store_note_row(o->keeper->store, probe, r, row);
+        if (pg_get_int4(r, row, DELAY_POSTPONED) > 0)
+            LOGGER_EVENT(LOGGER_WARN, "outbox",
+                         "a delivered transaction_id is stored again as a postponement; the queue "
+                         "option postponeByPush=false makes it a duplicate",
+                         {"queue", probe->queue});
+    }
     if (PQntuples(r) > 0)
         outbox_tell_timers(o, pg_get_int8(r, 0, DELAY_WAIT_MS));
     return o->batch.count > 0 ? pg_periodic_continue(&o->drain, &move_step) : 0;

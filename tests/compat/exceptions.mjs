@@ -13,6 +13,7 @@ const SECOND = ['f596b3d'];
 const THIRD = ['6ce9280'];
 const FOURTH = ['3588317c'];
 const FIFTH = ['535af11d'];
+const SIXTH = ['b02cbabf'];
 const BOTH = [...FIRST, ...SECOND];
 
 /* The same exception for the first three releases. The third moved the files into folders. */
@@ -242,12 +243,19 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     ...[
+        ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... }, paused: { - type: 'boolean' - }, - postponeByPush: { type: 'boolean' ... type: 'integer' } }"],
+    ].map(([test, error]) => ({
+        releases: SIXTH, file: 'docs/queue_options', test, error,
+        corrects: "There was no option postponeByPush. The test compares the list with its release's manual.",
+    })),
+    ...[
         ['jobs/routes', 'counts, lists and shows every state, with decrypted payloads', "[ [ ... [ 'completed', + 1, - null, null ] ]"],
         ['jobs/profile', 'shows its values in the answers, and none restores the usual ones',
             "{ completedRetentionSeconds: 604800, ... 'priority' ], + jobHistory: true, leaseScope: 'message', ... ttl: 3600, windowBuffer: 0 }"],
-        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'jobHistory', 'leaseScope', ... 'ttl', 'windowBuffer' ]"],
+        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', […] - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
         ['docs/queue_options', 'the schema in docs/openapi.yaml',
-            "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - jobHistory: { - type: 'boolean' }, ... type: 'integer' } }"],
+            "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, […]"],
     ].map(([file, test, error]) => ({ releases: FIFTH, file, test, error, corrects: 'There was no option jobHistory, and a completed job had no attempts.' })),
     {
         releases: [...FOURTH, ...FIFTH], file: 'ctl/work', test: 'posts the payload unchanged, with ids and headers that cannot break the request, and past any proxy',
@@ -262,8 +270,8 @@ const ADDITIONS = [
         corrects: "There were no options leaseScope, profile, retryMode and spread. The test compares the list with its release's manual.",
     })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', - 'jobHistory', - 'leaseScope', 'leaseTime', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... maxItems: 3, type: 'array' - }, - jobHistory: { - type: 'boolean' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], - type: 'string' }, ... type: 'integer' } }"],
+        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', - 'leaseScope', […] - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
     ].map(([test, error]) => ({
         releases: FOURTH, file: 'docs/queue_options', test, error,
         corrects: "There was no option leaseScope. The test compares the list with its release's manual.",

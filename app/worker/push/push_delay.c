@@ -3,22 +3,25 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/access/key_guard.h"
 #include "worker/push/push_originals.h"
 
+#include <stdio.h>
+
 enum { US_PER_S = 1000000 };
 
 PG_STATEMENT(delay_statement, "push_delayed",
-             "select " STORE_COLUMNS ", timer_status, txn"
+             "select " STORE_COLUMNS ", timer_status, txn, postpones"
              " from queen.log_push_delayed_v1(" STORE_TELL_ARGS ","
              " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
              " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
              " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26)",
              STORE_TYPES, TIMER_PARAM_TYPES);
-enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID };
+enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID, DELAY_POSTPONES };
 
 /* In the request's arena. */
 struct delay_call {
@@ -138,6 +141,19 @@ void push_delays_collect(struct arena *arena, const struct push_item *items, siz
     ops->list = list;
 }
 
+void push_postponed_warn(const struct push_postponed *postponed, struct request *r)
+{
+    char more[40] = "";
+    if (postponed->count == 0)
+        return;
+    if (postponed->count > 1)
+        (void)snprintf(more, sizeof more, " (and %zu more)", postponed->count - 1);
+    request_warn(r,
+                 "transactionId \"%.*s\"%s was delivered already, and is stored again as a "
+                 "postponement; the queue option postponeByPush=false makes it a duplicate",
+                 INPUT_QUOTE(postponed->first->txn), more);
+}
+
 static void delay_build(struct pg_job *job, struct pg_params *params)
 {
     struct delay_call *call = TABLE_OWNER(job, struct delay_call, pg.job);
@@ -199,9 +215,15 @@ static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
         die("log_push_delayed_v1 gave %d results for %zu probes and %zu items",
             PQntuples(outcome->result), call->probe_count, call->ops.count);
     int row = (int)call->probe_count;
-    for (size_t i = 0; i < push->count; i++)
-        if (push_item_is_delayed(&push->items[i]))
-            delay_settle(&push->items[i], outcome->result, row++);
+    struct push_postponed postponed = {0};
+    for (struct push_item *item = push->items; item < push->items + push->count; item++) {
+        if (!push_item_is_delayed(item))
+            continue;
+        if (pg_get_bool(outcome->result, row, DELAY_POSTPONES))
+            push_postponed_add(&postponed, item->timer);
+        delay_settle(item, outcome->result, row++);
+    }
+    push_postponed_warn(&postponed, push->r);
     timer_ops_tell_keeper(push->w, &call->ops);
     push->unsettled++; /* so that no answer ends the request during the loop */
     for (row = 0; row < (int)call->probe_count; row++)

@@ -26,6 +26,21 @@ static inline bool push_item_is_delayed(const struct push_item *item)
 void push_delays_collect(struct arena *arena, const struct push_item *items, size_t count,
                          struct timer_ops *ops);
 
+/* The items of a request that repeat a delivered message, and were stored as its postponement. */
+struct push_postponed {
+    const struct timer_op *first;
+    size_t count;
+};
+
+static inline void push_postponed_add(struct push_postponed *postponed, const struct timer_op *op)
+{
+    if (postponed->count++ == 0)
+        postponed->first = op;
+}
+
+/* Adds one warning for all of them, if there are any. */
+void push_postponed_warn(const struct push_postponed *postponed, struct request *r);
+
 /* Stores the request's delayed items, gives each its status and calls push_answer(). If PostgreSQL
  * does not decide, it answers the request instead. False: there are none, and nothing was done. */
 MUST_CHECK bool push_delays_store(struct push_request *push);

@@ -20,8 +20,8 @@ const struct pg_statement transaction_statement = {
            " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
            " p_limit_acked_by => $48, p_errors => $49::jsonb,"
-           " p_key_digests => $50, p_key_ids => $51)",
-    .param_count = 51,
+           " p_key_digests => $50, p_key_ids => $51, p_members => $52)",
+    .param_count = 52,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -31,8 +31,8 @@ const struct pg_statement transaction_statement = {
               PG_TEXT_ARRAY,
               /* positions, partitions of the leases */
               PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
-              /* errors of the nacks, unique keys */
-              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY}};
+              /* errors of the nacks, unique keys, members */
+              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY}};
 
 /* Hashes and status letters of each cursor. */
 static void build_marks(const struct transaction *t, struct pg_params *params)
@@ -157,6 +157,23 @@ static void build_keys(const struct transaction *t, struct pg_params *params)
     PG_ARRAY(params, PG_UUID, count, &keys[i]->holder->message.id);
 }
 
+/* Lets SQL tell whether the member that repeats a delayed message has also acked it. */
+static void build_members(const struct transaction *t, struct pg_params *params)
+{
+    if (t->batch == NULL || t->timers.count == 0) {
+        pg_param_null(params);
+        return;
+    }
+    pg_array_begin(params, PG_INT4);
+    for (size_t i = 0; i < t->batch->count; i++)
+        for (size_t n = transaction_of_member(t->batch->members[i])->timers.count; n > 0; n--)
+            pg_array_int4(params, (int32_t)i);
+    for (size_t i = 0; i < t->batch->count; i++)
+        for (size_t n = transaction_of_member(t->batch->members[i])->cursor_count; n > 0; n--)
+            pg_array_int4(params, (int32_t)i);
+    pg_array_end(params);
+}
+
 static void make_segments(struct transaction *t)
 {
     struct arena *arena = request_arena(t->r);
@@ -196,4 +213,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     build_limits(t, params);
     build_errors(t, params);
     build_keys(t, params);
+    build_members(t, params);
 }

@@ -405,8 +405,19 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         timer_op_write(&t->timers.list[i], word, deliver_us, id, body);
         buf_putc(body, '}');
     }
-    for (size_t i = 0; i < t->timers.pushed; i++)
-        (void)json_next(it, &element);
+}
+
+/* The results of the delayed items follow those of the riders. */
+static void note_delays(const struct transaction *t, struct json_iter *it)
+{
+    struct push_postponed postponed = {0};
+    struct json_value element, postpones;
+    for (size_t i = timer_riders(t); i < t->timers.count; i++)
+        if (json_next(it, &element) &&
+            json_pick(element, &(struct json_field){"postpones", &postpones}, 1, NULL) &&
+            postpones.type == JSON_TRUE)
+            push_postponed_add(&postponed, &t->timers.list[i]);
+    push_postponed_warn(&postponed, t->r);
 }
 
 static void note_positions(const struct transaction *t)
@@ -450,6 +461,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
     }
     write_kv(t, &c->kv, &body);
     write_timers(t, &c->timers, &body);
+    note_delays(t, &c->timers);
     write_positions(t, &body);
     BUF_PUT_LITERAL(&body, "]}");
     request_answer(t->r, 200, NULL, (struct slice){0}, &body);

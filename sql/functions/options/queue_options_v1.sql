@@ -109,6 +109,9 @@ as $$
         {"option": "dedupWindowSeconds", "col": "dedup_window_seconds", "section": "Retention",
          "type": "integer", "default": 3600, "low": 0, "unit": "seconds",
          "description": "A push of the same transactionId to the same partition is a duplicate for this long; 0 turns that off."},
+        {"option": "postponeByPush", "col": "postpone_by_push", "section": "Retention",
+         "type": "boolean", "unset": true, "is_kept": true,
+         "description": "A consumer can postpone its message by pushing the same transactionId with a delay; when off, every repeat is a duplicate."},
 
         {"option": "namespace", "col": "namespace", "section": "Labels",
          "type": "string", "default": "", "low": 0, "high": 512, "is_label": true,

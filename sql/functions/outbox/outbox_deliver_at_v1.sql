@@ -1,5 +1,6 @@
 -- outbox_deliver_at_v1: when a message of queen.push is due, from its arguments; NULL = it has no delay.
 --
+-- Returns:    for a time that has passed, the row's pushed_at, by which outbox_delay_v2 knows that it postpones nothing
 -- Raises:     SQLSTATE 22023 for both arguments together, or a time beyond the highest QUEEN_TIMERS_MAX_HORIZON_S
 create or replace function queen.outbox_deliver_at_v1(p_delay_seconds float8, p_deliver_at timestamptz)
 returns timestamptz
@@ -16,7 +17,8 @@ begin
         raise exception '%: the limit is % s from now', case when p_deliver_at is null then 'delay_seconds' else 'deliver_at' end,
             c_horizon_s using errcode = '22023';
     end if;
-    return case when p_deliver_at is not null then greatest(p_deliver_at, c_now)
+    return case when p_deliver_at > c_now then p_deliver_at
+                when p_deliver_at is not null then statement_timestamp()
                 when p_delay_seconds > 0 then c_now + make_interval(secs => p_delay_seconds) end;
 end
 $$;

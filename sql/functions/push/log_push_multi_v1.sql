@@ -9,7 +9,6 @@
 --             p_unlimited  the caller has not checked maxSize, because it knows of no limit on these queues
 -- Probes:     a segment with a count of 0 and an empty blob stores nothing. Its hashes, those of delayed items, are only
 --             looked for in the log. It may name the partition of another segment, and maxSize does not apply.
---             A delivered message is no duplicate of such an item, because that is how a consumer postpones it.
 -- Vouch:      "none of the hashes occurs in partition p_verified_ids at the offsets p_verified_from to
 --             p_verified, but perhaps at the suspects'; what lies below was created at p_unverified_at or
 --             before". p_verified -1 = nothing. It is for the log whose row that ends at p_verified was
@@ -131,12 +130,6 @@ begin
         end if;
     end loop;
 
-    if v_segments is not null and 0 = any (p_counts) then
-        select array_agg(u.segment), array_agg(u.item), array_agg(u.off) into v_segments, v_items, v_offsets
-        from unnest(v_segments, v_items, v_offsets) as u (segment, item, off)
-        where p_counts[u.segment] > 0 or not (queen.message_delivery_v1(v_all[u.segment], u.off)).delivered;
-    end if;
-
     -- The queues are read again, because a first delayed push may have committed while this call waited for its locks.
     if exists (select from queen.queues q where q.name = any (p_queues) and q.delays_since is not null) then
         select v_segments || w.segments, v_items || w.items, v_offsets || w.offsets into v_segments, v_items, v_offsets
@@ -154,7 +147,7 @@ begin
     end if;
 
     if 0 = any (p_counts) then
-        perform queen.push_probes_fence_v1(v_ids, p_queues, p_counts);
+        perform queen.push_probes_fence_v1(v_all, p_queues, p_counts);
         return query
         select u.ord::int, 1, p.id, p.last_offset + 1, nullif(p.last_created_at, '-infinity'), null::int[], null::bigint[],
                case when p.last_offset >= 0 then v_accepted[u.ord] end, v_told[u.ord], v_unknown[u.ord], v_behind[u.ord]

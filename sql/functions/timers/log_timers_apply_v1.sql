@@ -61,7 +61,7 @@ begin
         txn := null;
         if v_op.op = 'push' then
             v_first := queen.log_timer_push_v1(v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
-                                               v_op.message_id, v_op.hash, v_op.blob);
+                                               v_op.message_id, v_op.hash, v_op.blob, true);
             status := case when v_first = v_op.message_id then 'scheduled' when v_first is null then 'taken' else 'duplicate' end;
             txn := case when status = 'duplicate' then uuid_send(v_first) end;
         elsif v_op.op in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)

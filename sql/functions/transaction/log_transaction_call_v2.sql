@@ -12,11 +12,12 @@
 --             p_lease_pids  as of transaction_lock_v1
 --             p_limit_*     as of queue_demands_v1, with p_ack_pids. Empty = the caller knows of no limit on its
 --                           queues; NULL = maxSize is not checked
--- Returns:    one row, with the outcome or else a refusal. outcome: {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex)}],
+--             p_members     of merged transactions: which of them has sent each timer, and then each ack
+-- Returns:    one row, with the outcome or else a refusal. outcome: {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex),postpones}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of log_transaction_acks_v2]}, in the order of the parameters
 -- Refusals:   what is raised by kv_apply_v1, log_timers_apply_v1, log_transaction_acks_v2; QT001 with
 --             {"push":place from 0,"index":item in it,"off","all"} as DETAIL when a pushed id is inside its window.
---             "all" has [push, index, off] of every such id. For a timer of the kind push, DETAIL is
+--             "all" has [push, index, off] of every such id, but for postponements (timers/README.md). For a timer of the kind push, DETAIL is
 --             {"timer":place from 0,"status":duplicate or taken,"all":[]};
 --             QT005 when a transaction with positions, or without acks, has lost a lease;
 --             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is empty;
@@ -44,7 +45,8 @@ create or replace function queen.log_transaction_call_v2(
     p_suspect_offsets bigint[] default null, p_positions jsonb default null,
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
-    p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null)
+    p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null,
+    p_members int[] default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -57,6 +59,8 @@ declare
     v_timers jsonb;
     v_pushes jsonb;
     v_again jsonb;
+    v_found queen.push_result[]; -- segments with duplicates
+    v_postponed jsonb;           -- rows of push_repeats_settle_v1
     v_acks jsonb;
     v_limited boolean;
     v_holds boolean := true;
@@ -122,10 +126,9 @@ begin
                        'id', m.partition_id, 'base', m.base_offset, 'accepted', m.accepted, 'behind', m.behind,
                        'atUs', (extract(epoch from m.created_at) * 1000000)::bigint,
                        'unknownUs', (extract(epoch from m.unknown_at) * 1000000)::bigint) order by m.ordinal),
-                   jsonb_agg(jsonb_build_object('push', m.ordinal - 1, 'index', m.dup_index, 'off', m.dup_offset)
-                             order by m.ordinal) filter (where m.status = 2),
+                   array_agg(m) filter (where m.status = 2),
                    bool_or(m.status = 3)
-            into v_pushes, v_again, v_limited
+            into v_pushes, v_found, v_limited
             from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
                                          p_request_id, false, p_verified_from, p_verified_ids, p_verified_at,
                                          p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
@@ -133,11 +136,17 @@ begin
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';
             end if;
-            if v_again is not null then
-                select jsonb_agg(jsonb_build_array(s.push, d.index, d.off) order by s.push, d.index) into v_again
-                from jsonb_to_recordset(v_again) as s (push int, index int[], off bigint[]), unnest(s.index, s.off) as d (index, off);
-                v_again := jsonb_build_object('push', v_again -> 0 -> 0, 'index', v_again -> 0 -> 1, 'off', v_again -> 0 -> 2, 'all', v_again);
-                raise exception 'a pushed transactionId is in the log already' using errcode = 'QT001', detail = v_again::text;
+            if v_found is not null then
+                with kept as (
+                    select r.* from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, array(
+                        select m from unnest(v_found) as m where p_counts[m.ordinal] = 0)) as r
+                    where r.postponers <> '{}'
+                )
+                select (select jsonb_agg(k) from kept k), jsonb_agg(jsonb_build_array(m.ordinal - 1, d.item, d.off) order by m.ordinal, d.item)
+                into v_postponed, v_again
+                from unnest(v_found) as m, unnest(m.dup_index, m.dup_offset) as d (item, off)
+                where (m.ordinal, d.item) not in (select k.segment, k.item from kept k);
+                perform queen.transaction_duplicates_refuse_v1(v_again);
             end if;
         end if;
 
@@ -162,6 +171,15 @@ begin
         end if;
         if p_positions is not null then
             perform queen.positions_apply_v1(p_positions, p_leases);
+        end if;
+
+        if v_postponed is not null then
+            perform queen.transaction_duplicates_refuse_v1(
+                queen.transaction_repeats_check_v1(v_postponed, p_timer_ids, p_ack_pids, p_ack_groups, p_members, p_positions is not null));
+            select jsonb_agg(case when t.id in (select r.message_id from jsonb_to_recordset(v_postponed) as r (message_id uuid))
+                                  then t.result || '{"postpones": true}' else t.result end order by t.ord)
+            into v_timers
+            from rows from (jsonb_array_elements(v_timers), unnest(p_timer_ids)) with ordinality as t (result, id, ord);
         end if;
 
         if v_timers @> '[{"status": "absent"}]' then

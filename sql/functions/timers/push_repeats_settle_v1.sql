@@ -1,0 +1,39 @@
+-- push_repeats_settle_v1: of the delayed pushes that this transaction has set and whose ids the log has, keeps the
+-- postponements (README.md) and deletes the others.
+--
+-- Parameters: p_queues, p_partitions, p_hashes  as of log_push_multi_v1; p_probes  its rows for the probes with duplicates
+--             p_overdue  messages whose time was in the future at their push, and may have come since
+-- Returns:    a row for each such timer: its segment and item, and the place of the message that it repeats.
+--             fired and postponers are as of push_postponers_v1; no postponers = it was deleted.
+-- Tables:     log_timers (read, delete), those of push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
+-- Locks:      the caller holds the timers
+create or replace function queen.push_repeats_settle_v1(p_queues text[], p_partitions text[], p_hashes bytea[],
+                                                        p_probes queen.push_result[], p_overdue uuid[] default '{}')
+returns table (segment int, item int, message_id uuid, partition_id uuid, "offset" bigint, fired boolean, postponers text[])
+language plpgsql strict
+as $$
+#variable_conflict use_column
+declare
+    c_now constant timestamptz := clock_timestamp();
+begin
+    return query
+    with repeats as materialized (
+        select m.ordinal, m.dup_index[w.item + 1] as item, t.message_id, m.partition_id, o.off, r.fired_at is not null as fired, t.place,
+               case when t.deliver_at > now() or t.message_id in (select unnest(p_overdue))
+                    then queen.push_postponers_v1(m.partition_id, o.off, r.fired_at is not null) else '{}' end as postponers
+        -- The concatenation reads a long value once and not once for each hash.
+        from (select x.*, p_hashes[x.ordinal] || ''::bytea as hashes from unnest(p_probes) as x offset 0) as m
+        cross join lateral queen.log_timers_waiting_v1(p_queues[m.ordinal], p_partitions[m.ordinal], (
+            select string_agg(substring(m.hashes from 16 * d.i + 1 for 16), '') from unnest(m.dup_index) as d (i))) as w
+        cross join lateral (select x.ctid as place, x.message_id, x.deliver_at, x.hash, x.push_digest from queen.log_timers x
+                            where x.queue = p_queues[m.ordinal] collate "C" and x.timer_key = w.timer_key collate "C" limit 1) as t
+        left join lateral queen.push_receipt_v1(p_queues[m.ordinal], t.push_digest, c_now) as r on r.in_window
+        cross join lateral (select coalesce(queen.push_fired_offset_v1(m.partition_id, t.hash, r.fired_at), m.dup_offset[w.item + 1])
+                            offset 0) as o (off)
+        where w.created_at = now()
+    ), dropped as (
+        delete from queen.log_timers t where t.ctid = any (array(select r.place from repeats r where r.postponers = '{}'))
+    )
+    select r.ordinal, r.item, r.message_id, r.partition_id, r.off, r.fired, r.postponers from repeats r;
+end
+$$;

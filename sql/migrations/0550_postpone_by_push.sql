@@ -1,0 +1,2 @@
+-- schema.sql describes this.
+alter table queen.queues add column postpone_by_push boolean;
