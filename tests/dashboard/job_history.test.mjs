@@ -89,6 +89,18 @@ describe('dashboard on what jobs have done', () => {
         assert.equal(await card('Result'), '');
     });
 
+    it('shows postponeByPush as on until it is turned off', async () => {
+        const queue = await jobQueue(queen, []);
+        for (const on of [false, true]) {
+            await ui.visit('queue', { queue, tab: 'options' });
+            await ui.press('Edit options');
+            assert.equal(await ui.dialog.getByLabel('postponeByPush').isChecked(), !on);
+            await ui.dialog.getByLabel('postponeByPush').setChecked(on);
+            await ui.confirm('postponeByPush', 'Save', 'Saved the options');
+            assert.equal((await queen.get(`/api/v1/resources/queues/${queue}`)).json.options.postponeByPush ?? true, on);
+        }
+    });
+
     it("creates a queue from a form that shows its profile's defaults", async () => {
         const input = (name) => ui.dialog.locator(`[aria-label="${name}"]`);
         await ui.visit('queues');

@@ -144,6 +144,15 @@ describe('a queue file', { concurrency: 6 }, () => {
         assert.equal((await u.get('pop/queue/secret?wait=true')).messages[0].data, 'classified');
     });
 
+    it('sets, exports and resets an option whose default is true', async () => {
+        const u = user(), file = { strict: { options: { postponeByPush: false }, schedules: {} } };
+        await u.apply(file);
+        assert.deepEqual(await u.exported('strict'), file);
+        assert.equal((await u.apply(file, ['--dry-run'])).out, '');
+        await u.apply({ strict: { options: { postponeByPush: true } } });
+        assert.equal((await u.get('resources/queues/strict')).options.postponeByPush ?? true, true);
+    });
+
     it('keeps the older profile of a released job queue while the file lists it', async () => {
         const u = user(DEFAULT_TENANT), file = { old: { options: { profile: 'jobs' }, schedules: {} } };
         await u.apply(file);
