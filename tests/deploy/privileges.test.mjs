@@ -47,7 +47,7 @@ async function database(template = { name: 'template1' }) {
         /* Restores a backup into another database. With options, pg_dump makes the backup. */
         async restored(...options) {
             const archive = `${dir}/${name}.dump`, target = await database();
-            if (options.length > 0) await run('pg_dump', ['-Fc', ...options, '-f', archive, url()]);
+            if (options.length > 0) await run(`${server.bin}/pg_dump`, ['-Fc', ...options, '-f', archive, url()]);
             else script('backup', archive);
             return { ...target, output: runScript(instance, 0, ['restore', archive], { QUEEN_DATABASE_URL: target.url() }) };
         },
@@ -210,15 +210,16 @@ describe('a current database', () => {
         await current.ctl('grant', 'broker');
     });
 
+    const PARAMETERS = 'tenant uuid, queue text, unique_key text, payload anycompatible, transaction_id text, delay_seconds float8, deliver_at timestamptz';
     for (const [what, old] of Object.entries({
-        'other parameters': '(other point) returns table (name text, freed bigint) security definer language sql as $$ select null, 1 $$',
-        'another result': '(p_max_bytes bigint) returns int security definer return 1',
-        "its caller's rights": '(p_max_bytes bigint) returns table (name text, freed bigint) language sql as $$ select null, 1 $$',
+        'other parameters': '(other point) returns uuid security definer',
+        'another result': `(${PARAMETERS}) returns int security definer`,
+        "its caller's rights": `(${PARAMETERS}) returns uuid`,
     })) {
         it(`closes a function that had ${what}`, async () => {
             const db = await database(current);
-            await db.sql(`drop function queen.storage_rewrite_v1; create function queen.storage_rewrite_v1${old};
-                update queen.schema_functions set checksum = 'old' where name = 'storage_rewrite_v1.sql'`);
+            await db.sql(`drop function queen.push_unique_as; create function queen.push_unique_as${old} language plpgsql as 'begin return null; end';
+                update queen.schema_functions set checksum = 'old' where name = 'push_unique_as.sql'`);
             await db.ctl('migrate');
             assertSame(await db.privileges(), await current.privileges());
         });
@@ -233,6 +234,13 @@ describe('a current database', () => {
             delete from queen.schema_migrations where number = 510`);
         await db.ctl('migrate');
         assert.deepEqual([await db.callable('public'), (await db.callable('broker')).includes('made')], [[], true]);
+    });
+
+    it('is closed again by the statement that doctor prints', async () => {
+        const db = await database(current);
+        await db.sql('grant execute on function queen.push_as to public');
+        await db.sql((await db.doctor()).match(/revoke execute on function .* from public/)[0]);
+        assert.deepEqual(await db.callable('public'), []);
     });
 
     it('is closed after the restore of a dump without privileges', async () => {
