@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { run, startInstance } from '../lib/instance.mjs';
+import { blocksOf } from '../lib/markdown.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
@@ -135,8 +136,7 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip }, () => {
     it('is reported by doctor, until the statements of the changelog have run', async () => {
         const db = await database(open);
         assert.match(await db.doctor(), /warning.* public functions: .*queen.push_unique_as.*revoke execute on function/);
-        await db.sql(`revoke execute on function queen.push_unique, queen.push_unique_as, queen.safe_time_mark_raise_v1, queen.sequences_repair_v1 from public;
-            grant execute on function queen.push_unique to shop`);
+        await db.sql(blocksOf('docs/changelog.md').find(({ text }) => text.startsWith('revoke')).text);
         await db.released(WITH_HOLE, 'migrate');
         assert.match(await db.doctor(), /ok.* public functions: /);
         assert.doesNotMatch(await db.ctl('migrate'), /revoked/);
