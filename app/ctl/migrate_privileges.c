@@ -12,16 +12,21 @@
              " and (proacl is null or starts_with(proacl[1]::text, '='))"
 
 /* A dump does not tell the default from an operator's grant to PUBLIC. But the trigger function
- * outbox_renumber needs no grant, so it is open only if the dump had no privileges at all. */
+ * outbox_renumber needs no grant, so it is open only if the dump had no privileges at all, or
+ * PUBLIC was granted every function. Migration 0540 hands the broker's own functions to its roles.
+ */
 static const char begin_sql[] =
     "do $$ declare v_function regprocedure; begin"
     " if exists (select from " OPEN_BY_DEFAULT " and proname = 'outbox_renumber') then"
     "  for v_function in select oid from " OPEN_BY_DEFAULT " and (proname = 'outbox_renumber'"
-    "   or proname || '.sql' in (select name from queen.schema_functions)) order by proname"
+    "   or proname || '.sql' in (select name from queen.schema_functions))"
+    "   and (proname not in ('safe_time_mark_raise_v1', 'sequences_repair_v1')"
+    "    or exists (select from queen.schema_migrations where number = 540)) order by proname"
     "  loop"
     "   execute format('revoke execute on function %s from public', v_function);"
-    "   raise warning 'revoked the right of PUBLIC to call %, because the schema was restored"
-    " without its privileges. For a role that needs it, run: grant execute on function % to ROLE',"
+    "   raise warning 'revoked the right of PUBLIC to call %, because PUBLIC could call every"
+    " function, as after a restore of the schema without its privileges. For a role that needs it,"
+    " run: grant execute on function % to ROLE',"
     "    v_function::oid::regproc, v_function::oid::regproc;"
     "  end loop;"
     " end if;"

@@ -175,13 +175,24 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip }, () => {
         assert.deepEqual(await db.callable('public'), ['push', 'push_unique']);
     });
 
-    it('keeps the broker working under a role that was set up without queenctl grant', async (t) => {
-        await letWriterUseAllData(t);
-        const db = await database(open);
-        await db.sql('grant usage on schema queen to by_hand; grant all on all tables in schema queen to by_hand; grant all on all sequences in schema queen to by_hand');
-        await db.ctl('migrate');
-        for (const role of ['by_hand', 'writer']) assert.deepEqual(await db.callable(role), ['safe_time_mark_raise_v1', 'sequences_repair_v1']);
-    });
+    for (const moved of [false, true]) {
+        it(`keeps the broker working under a role that was set up without queenctl grant${moved ? ', after a dump without privileges' : ''}`, async (t) => {
+            await letWriterUseAllData(t);
+            const db = await database(moved ? undefined : open), archive = `${dir}/moved.dump`;
+            if (moved) {
+                await run(`${server.bin}/pg_dump`, ['-Fc', '--no-acl', '-f', archive, (await database(open)).url()]);
+                await run(`${server.bin}/pg_restore`, ['-d', db.url(), archive]);
+            }
+            await db.sql('grant usage on schema queen to by_hand; grant all on all tables in schema queen to by_hand; grant all on all sequences in schema queen to by_hand');
+            await db.ctl('migrate');
+            for (const role of ['by_hand', 'writer']) {
+                assert.deepEqual(await db.callable(role), ['safe_time_mark_raise_v1', 'sequences_repair_v1']);
+                await db.sql(`select queen.configure_v2('${role}', '{"queue": "${role}", "options": {"profile": "jobs"}}', false);
+                    select queen.queue_changes_confirm_v1(queen.queue_changes_pending_v1('{${role}}'))`, role);
+            }
+            assert.equal(await db.sql("select has_table_privilege('reader', 'queen.queue_changes', 'select, insert, update, delete')"), 'f\n');
+        });
+    }
 
     it('gives no role a new function if that release is skipped', async () => {
         const db = await database(older);
