@@ -31,9 +31,17 @@ struct slice request_header(const struct request *r, const char *name);
  * in all, so callers bound what they take from users. */
 void request_add_header(struct request *r, const char *name, struct slice value);
 
-/* The route that took the request, for figures and logs. Literals; NULL until one is set. */
+/* How figures and logs describe a route's requests. */
+struct request_labels {
+    const char *masked_path; /* logged instead of a path that holds a secret; may be NULL */
+    unsigned queue_part;     /* the variable part that a failure logs as its queue, from 1; or 0 */
+    bool long_poll;          /* requests with wait=true are counted apart */
+};
+
+/* The route that took the request, for figures and logs. Constants; NULL until one is set. */
 struct request_route {
     const char *method, *path;
+    const struct request_labels *labels;
 };
 void request_set_route(struct request *r, struct request_route route);
 struct request_route request_route(const struct request *r);

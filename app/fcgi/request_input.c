@@ -54,13 +54,12 @@ static void warn_about_unread_parameters(struct request *r)
                          INPUT_QUOTE(name));
 }
 
-/* A lease id lets its holder settle messages, so it is masked, as in the access log. */
 static struct slice path_for_log(const struct request *r)
 {
     struct slice path, query;
-    const char *route = request_route(r).path;
-    if (route != NULL && strcmp(route, "api/v1/lease/:/extend") == 0)
-        return SLICE_LITERAL("/api/v1/lease/*/extend");
+    const struct request_labels *labels = request_route(r).labels;
+    if (labels != NULL && labels->masked_path != NULL)
+        return slice_of(labels->masked_path);
     uri_split(r->head.target, &path, &query);
     return path;
 }

@@ -45,189 +45,289 @@
 
 enum { ROUTE_MAX_PARTS = 10 };
 
-/* The GET changes state, so HEAD is refused. No enum: clang warns when two enums are combined. */
-#define ROUTE_NO_HEAD 1u
+enum route_flag {
+    ROUTE_NO_HEAD = 1 << 0,         /* the GET changes state, so HEAD is refused */
+    ROUTE_UNGUARDED = 1 << 1,       /* a change that no guard may refuse */
+    ROUTE_NO_DELETE_GUARD = 1 << 2, /* a DELETE that is checked by `change`, not by `deletion` */
+    ROUTE_QUEUE_FIRST = 1 << 3,     /* for `change`: the path names a queue, but no group */
+};
 
+/* A row says everything about its route. It names the members from `reach` on, and leaves out those
+ * that are zero. Tests read the rows, and expect the members in this order. */
 struct route {
     const char *method;
-    const char
-        *path; /* ":" is a variable part, "*" the rest with its slashes, but for a fixed ending */
+    /* ":" is a variable part, "*" the rest with its slashes, but for a fixed ending. */
+    const char *path;
     enum access access;
     enum work work;
     void (*call)(const struct route_call *c);
-    unsigned flags; /* ROUTE_NO_HEAD, enum reach */
+    enum reach reach;
+    unsigned flags; /* enum route_flag */
+    /* The next three are unused with ACCESS_READ, and for a GET that changes nothing. */
+    enum change_conditions conditions; /* unused for a GET; zero refuses them */
+    struct change_rule change;         /* zero: no dry run and nothing to select */
+    struct delete_rule deletion;       /* replaces `change` for a DELETE; zero: no filters */
+    struct request_labels labels;
 };
 
+#define FILTERS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* The first row that matches takes the request, so the busiest routes come first. */
 static const struct route routes[] = {
-    {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, BY_QUEUE},
+    {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_partition,
-     BY_QUEUE | ROUTE_NO_HEAD},
-    {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue,
-     BY_QUEUE | ROUTE_NO_HEAD},
-    {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery,
-     BY_QUEUE | ROUTE_NO_HEAD},
-    {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, BY_QUEUE},
-    {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, BY_QUEUE},
-    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_ACK, lease_handle_extend, BY_QUEUE},
+     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .labels = {.queue_part = 1, .long_poll = true}},
+    {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue, .reach = BY_QUEUE,
+     .flags = ROUTE_NO_HEAD, .labels = {.queue_part = 1, .long_poll = true}},
+    {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery, .reach = BY_QUEUE,
+     .flags = ROUTE_NO_HEAD, .labels = {.long_poll = true}},
+    {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_IGNORED},
+    {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_IGNORED},
+    /* A refused extension would let the lease expire, and the work run twice. A lease id lets its
+     * holder settle messages, so it is masked, as in the access log. */
+    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_ACK, lease_handle_extend,
+     .reach = BY_QUEUE, .flags = ROUTE_UNGUARDED,
+     .labels = {.masked_path = "/api/v1/lease/*/extend"}},
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
-     BY_QUEUE},
-    {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle, BY_QUEUE},
-    {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, BY_QUEUE},
-    {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply, BY_QUEUE},
-    {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete, BY_QUEUE},
-    {"GET", "api/v1/dlq", ACCESS_READ, WORK_REPORT, dlq_handle_list, BY_QUEUE},
-    {"DELETE", "api/v1/dlq", ACCESS_ADMIN, WORK_BULK, dlq_handle_purge, BY_QUEUE},
-    {"GET", "api/v1/dlq/reasons", ACCESS_READ, WORK_REPORT, dlq_handle_reasons, BY_QUEUE},
-    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay, BY_QUEUE},
-    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay, BY_QUEUE},
-    {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues, BY_QUEUE},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT, .change = {.field = FIELD_MODE}},
+    {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, .reach = BY_QUEUE},
+    {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
+     .change = {TARGET_QUEUES, .has_dry_run = true}},
+    {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete,
+     .reach = BY_QUEUE, .deletion = {.path_fields = {"queue"}}, .labels = {.queue_part = 1}},
+    {"GET", "api/v1/dlq", ACCESS_READ, WORK_REPORT, dlq_handle_list, .reach = BY_QUEUE},
+    {"DELETE", "api/v1/dlq", ACCESS_ADMIN, WORK_BULK, dlq_handle_purge, .reach = BY_QUEUE,
+     .deletion = {.filters = dlq_filters}},
+    {"GET", "api/v1/dlq/reasons", ACCESS_READ, WORK_REPORT, dlq_handle_reasons, .reach = BY_QUEUE},
+    {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay,
+     .reach = BY_QUEUE, .change = {.has_dry_run = true}},
+    {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay,
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues,
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:", ACCESS_READ, WORK_GLANCE, resources_handle_queue,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
     {"GET", "api/v1/resources/queues/:/depth", ACCESS_READ, WORK_GLANCE, resources_handle_depth,
-     BY_QUEUE},
-    {"GET", "api/v1/resources/queues/:/why", ACCESS_READ, WORK_GLANCE, why_handle, BY_QUEUE},
-    {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, WORK_BULK, queue_handle_clear, BY_QUEUE},
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
+    {"GET", "api/v1/resources/queues/:/why", ACCESS_READ, WORK_GLANCE, why_handle,
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
+    {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, WORK_BULK, queue_handle_clear,
+     .reach = BY_QUEUE,
+     .deletion = {.filters = FILTERS("partition", "counts"), .path_fields = {"queue"}},
+     .labels = {.queue_part = 1}},
     {"GET", "api/v1/resources/overview", ACCESS_READ, WORK_REPORT, resources_handle_overview,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/activity", ACCESS_READ, WORK_REPORT, resources_handle_activity,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/attention", ACCESS_READ, WORK_REPORT, dashboard_handle_attention,
-     BY_QUEUE},
-    {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers, BY_QUEUE},
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers,
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:/leases", ACCESS_READ, WORK_REPORT, dashboard_handle_leases,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
     {"GET", "api/v1/resources/namespaces", ACCESS_READ, WORK_REPORT, resources_handle_namespaces,
-     BY_QUEUE},
-    {"GET", "api/v1/resources/tasks", ACCESS_READ, WORK_REPORT, resources_handle_tasks, BY_QUEUE},
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/resources/tasks", ACCESS_READ, WORK_REPORT, resources_handle_tasks,
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/partitions", ACCESS_READ, WORK_REPORT, resources_handle_partitions,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queue-options", ACCESS_READ, WORK_GLANCE, queue_options_handle,
-     BY_QUEUE},
-    {"GET", "api/v1/consumer-groups", ACCESS_READ, WORK_REPORT, groups_handle_list, BY_QUEUE},
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/consumer-groups", ACCESS_READ, WORK_REPORT, groups_handle_list,
+     .reach = BY_QUEUE},
     /* before a group's name */
     {"GET", "api/v1/consumer-groups/lagging", ACCESS_READ, WORK_REPORT, groups_handle_lagging,
-     BY_QUEUE},
-    {"GET", "api/v1/consumer-groups/:", ACCESS_READ, WORK_REPORT, group_handle_detail, BY_QUEUE},
-    {"DELETE", "api/v1/consumer-groups/:", ACCESS_ADMIN, WORK_BULK, group_handle_delete, BY_QUEUE},
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/consumer-groups/:", ACCESS_READ, WORK_REPORT, group_handle_detail,
+     .reach = BY_QUEUE},
+    {"DELETE", "api/v1/consumer-groups/:", ACCESS_ADMIN, WORK_BULK, group_handle_delete,
+     .reach = BY_QUEUE,
+     .deletion = {.filters = FILTERS("deleteMetadata", "counts"),
+                  .path_fields = {"consumerGroup"}}},
     {"DELETE", "api/v1/consumer-groups/:/queues/:", ACCESS_ADMIN, WORK_BULK,
-     group_handle_delete_queue, BY_QUEUE},
+     group_handle_delete_queue, .reach = BY_QUEUE,
+     .deletion = {.filters = FILTERS("deleteMetadata", "counts"),
+                  .path_fields = {"consumerGroup", "queue"}},
+     .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/subscription", ACCESS_READ_WRITE, WORK_BULK,
-     group_handle_subscription, BY_QUEUE},
+     group_handle_subscription, .reach = BY_QUEUE,
+     .change = {TARGET_QUEUES, .field = FIELD_SUBSCRIPTION}},
     {"POST", "api/v1/consumer-groups/:/queues/:/seek", ACCESS_READ_WRITE, WORK_BULK,
-     group_handle_seek_queue, BY_QUEUE},
+     group_handle_seek_queue, .reach = BY_QUEUE,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP},
+     .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", ACCESS_READ_WRITE, WORK_BULK,
-     group_handle_seek_partition, BY_QUEUE},
+     group_handle_seek_partition, .reach = BY_QUEUE,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP,
+                .ids = IDS_OF_CURSOR},
+     .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/pause", ACCESS_READ_WRITE, WORK_CONTROL,
-     group_handle_pause, BY_QUEUE},
+     group_handle_pause, .reach = BY_QUEUE, .change = {TARGET_MESSAGES, .has_dry_run = true},
+     .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/resume", ACCESS_READ_WRITE, WORK_CONTROL,
-     group_handle_resume, BY_QUEUE},
+     group_handle_resume, .reach = BY_QUEUE, .change = {TARGET_MESSAGES, .has_dry_run = true},
+     .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/end-lease", ACCESS_ADMIN, WORK_CONTROL,
-     lease_handle_end, BY_QUEUE},
-    {"GET", "api/v1/messages", ACCESS_READ, WORK_REPORT, messages_handle_list, BY_QUEUE},
-    {"GET", "api/v1/messages/search", ACCESS_READ, WORK_REPORT, search_handle, BY_QUEUE},
-    {"GET", "api/v1/messages/:/:", ACCESS_READ, WORK_CONTROL, message_handle_get, BY_QUEUE},
+     lease_handle_end, .reach = BY_QUEUE,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_LEASE},
+     .labels = {.queue_part = 2}},
+    {"GET", "api/v1/messages", ACCESS_READ, WORK_REPORT, messages_handle_list, .reach = BY_QUEUE},
+    {"GET", "api/v1/messages/search", ACCESS_READ, WORK_REPORT, search_handle, .reach = BY_QUEUE},
+    {"GET", "api/v1/messages/:/:", ACCESS_READ, WORK_CONTROL, message_handle_get,
+     .reach = BY_QUEUE},
     {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .deletion = {.path_fields = {"partitionId", "transactionId"}}},
     {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_retry,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
-     BY_QUEUE},
-    {"GET", "api/v1/jobs/:", ACCESS_READ, WORK_REPORT, jobs_handle_list, BY_QUEUE},
-    {"POST", "api/v1/jobs/:", ACCESS_READ_WRITE, WORK_BULK, jobs_handle_bulk, BY_QUEUE},
-    {"GET", "api/v1/jobs/:/:", ACCESS_READ, WORK_GLANCE, job_handle_get, BY_QUEUE},
+     .reach = BY_QUEUE, .change = {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
+    {"GET", "api/v1/jobs/:", ACCESS_READ, WORK_REPORT, jobs_handle_list, .reach = BY_QUEUE},
+    {"POST", "api/v1/jobs/:", ACCESS_READ_WRITE, WORK_BULK, jobs_handle_bulk, .reach = BY_QUEUE,
+     .change = {.has_dry_run = true}},
+    {"GET", "api/v1/jobs/:/:", ACCESS_READ, WORK_GLANCE, job_handle_get, .reach = BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/cancel", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_cancel,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/progress", ACCESS_READ_WRITE, WORK_KEYS, job_handle_progress,
-     BY_QUEUE},
-    {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run, BY_QUEUE},
-    {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, BY_QUEUE},
-    {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names, BY_TENANT},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run,
+     .reach = BY_QUEUE},
+    {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_IGNORED},
+    {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names,
+     .reach = BY_TENANT},
     /* before a message's address */
-    {"GET", "api/v1/traces/by-name/:", ACCESS_READ, WORK_REPORT, traces_handle_by_name, BY_QUEUE},
-    {"GET", "api/v1/traces/:/:", ACCESS_READ, WORK_CONTROL, traces_handle_message, BY_QUEUE},
-    {"POST", "api/v1/kv", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_batch, BY_TENANT},
-    {"GET", "api/v1/kv/:/*", ACCESS_READ, WORK_KEYS, kv_handle_get, BY_TENANT},
-    {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_put, BY_TENANT},
-    {"DELETE", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_delete, BY_TENANT},
+    {"GET", "api/v1/traces/by-name/:", ACCESS_READ, WORK_REPORT, traces_handle_by_name,
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/traces/:/:", ACCESS_READ, WORK_CONTROL, traces_handle_message,
+     .reach = BY_QUEUE},
+    {"POST", "api/v1/kv", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_batch, .reach = BY_TENANT,
+     .conditions = CONDITIONS_READ},
+    {"GET", "api/v1/kv/:/*", ACCESS_READ, WORK_KEYS, kv_handle_get, .reach = BY_TENANT},
+    {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_put, .reach = BY_TENANT,
+     .conditions = CONDITIONS_READ, .change = {.field = FIELD_EXPECT}},
+    {"DELETE", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_delete, .reach = BY_TENANT,
+     .flags = ROUTE_NO_DELETE_GUARD, .conditions = CONDITIONS_READ,
+     .change = {.field = FIELD_EXPECT}},
     {"GET", "api/v1/resources/kv/namespaces", ACCESS_READ, WORK_REPORT, kv_handle_namespaces,
-     BY_TENANT},
-    {"POST", "api/v1/resources/kv/list", ACCESS_READ, WORK_REPORT, kv_handle_list, BY_TENANT},
-    {"POST", "api/v1/locks", ACCESS_READ_WRITE, WORK_RENEWAL, locks_handle, BY_TENANT},
-    {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch, BY_QUEUE},
-    {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, BY_QUEUE},
-    {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, BY_QUEUE},
-    {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, WORK_KEYS, timers_handle_cancel, BY_QUEUE},
-    {"GET", "api/v1/schedules", ACCESS_READ, WORK_REPORT, schedules_handle_list, BY_QUEUE},
-    {"GET", "api/v1/schedules/:", ACCESS_READ, WORK_REPORT, schedules_handle_list_queue, BY_QUEUE},
+     .reach = BY_TENANT},
+    {"POST", "api/v1/resources/kv/list", ACCESS_READ, WORK_REPORT, kv_handle_list,
+     .reach = BY_TENANT},
+    {"POST", "api/v1/locks", ACCESS_READ_WRITE, WORK_RENEWAL, locks_handle, .reach = BY_TENANT,
+     .conditions = CONDITIONS_IGNORED},
+    {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_REFUSED_UPSERT},
+    {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, .reach = BY_QUEUE,
+     .labels = {.queue_part = 1}},
+    {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, .reach = BY_QUEUE,
+     .labels = {.queue_part = 1}},
+    {"DELETE", "api/v1/timers/:/*", ACCESS_READ_WRITE, WORK_KEYS, timers_handle_cancel,
+     .reach = BY_QUEUE,
+     .deletion = {.filters = FILTERS("txn"),
+                  .path_fields = {"queue", "timerKey"},
+                  .body_field = "txn"},
+     .labels = {.queue_part = 1}},
+    {"GET", "api/v1/schedules", ACCESS_READ, WORK_REPORT, schedules_handle_list, .reach = BY_QUEUE},
+    {"GET", "api/v1/schedules/:", ACCESS_READ, WORK_REPORT, schedules_handle_list_queue,
+     .reach = BY_QUEUE},
     {"PUT", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_put,
-     BY_QUEUE},
-    {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get, BY_QUEUE},
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ},
+    {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get,
+     .reach = BY_QUEUE},
     {"DELETE", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_delete,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_READ,
+     .deletion = {.path_fields = {"queue", "key"}}},
     {"POST", "api/v1/schedules/:/*/pause", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_pause,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE}},
     {"POST", "api/v1/schedules/:/*/resume", ACCESS_READ_WRITE, WORK_CONTROL,
-     schedules_handle_resume, BY_QUEUE},
+     schedules_handle_resume, .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST,
+     .conditions = CONDITIONS_READ,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE}},
     {"POST", "api/v1/schedules/:/*/run", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_run,
-     BY_QUEUE},
-    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, BY_QUEUE},
-    {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets, BY_QUEUE},
-    {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed, BY_QUEUE},
-    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push, BY_QUEUE},
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE}},
+    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, .reach = BY_QUEUE},
+    {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets,
+     .reach = BY_QUEUE},
+    {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed,
+     .reach = BY_QUEUE},
+    {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, WORK_EPHEMERAL_POP, ephemeral_handle_pop,
-     BY_QUEUE | ROUTE_NO_HEAD},
+     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD},
     {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, WORK_RENEWAL, ephemeral_handle_ack,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, WORK_CONTROL,
-     ephemeral_handle_configure, BY_QUEUE},
+     ephemeral_handle_configure, .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT},
     {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_reset,
-     BY_QUEUE},
+     .reach = BY_QUEUE, .change = {TARGET_MESSAGES, .field = FIELD_QUEUE}},
     {"DELETE", "api/v1/ephemeral/queue/:", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_delete,
-     BY_QUEUE},
-    {"GET", "api/v1/ephemeral/queues", ACCESS_READ, WORK_REPORT, ephemeral_handle_list, BY_QUEUE},
+     .reach = BY_QUEUE, .deletion = {.path_fields = {"queue"}}, .labels = {.queue_part = 1}},
+    {"GET", "api/v1/ephemeral/queues", ACCESS_READ, WORK_REPORT, ephemeral_handle_list,
+     .reach = BY_QUEUE},
     {"GET", "api/v1/ephemeral/queues/:/depth", ACCESS_READ, WORK_GLANCE, ephemeral_handle_depth,
-     BY_QUEUE},
-    {"GET", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_get, 0},
-    {"POST", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_set, 0},
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
+    {"GET", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_get,
+     .reach = ALL_TENANTS},
+    {"POST", "api/v1/system/maintenance", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_set,
+     .reach = ALL_TENANTS, .change = {TARGET_QUEUES, .spans_tenants = true}},
     {"GET", "api/v1/system/maintenance/pop", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_pop_get,
-     0},
+     .reach = ALL_TENANTS},
     {"POST", "api/v1/system/maintenance/pop", ACCESS_ADMIN, WORK_WATCH, maintenance_handle_pop_set,
-     0},
-    {"GET", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_get, 0},
-    {"POST", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_set, 0},
+     .reach = ALL_TENANTS, .change = {TARGET_QUEUES, .spans_tenants = true}},
+    {"GET", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_get,
+     .reach = ALL_TENANTS},
+    {"POST", "api/v1/system/kv-timers", ACCESS_ADMIN, WORK_WATCH, switches_handle_set,
+     .reach = ALL_TENANTS, .change = {TARGET_QUEUES, .spans_tenants = true}},
     {"POST", "streams/v1/queries", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_register,
-     BY_QUEUE},
-    {"POST", "streams/v1/state/get", ACCESS_READ, WORK_STREAM, streams_handle_state_get, BY_QUEUE},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"POST", "streams/v1/state/get", ACCESS_READ, WORK_STREAM, streams_handle_state_get,
+     .reach = BY_QUEUE},
     {"POST", "streams/v1/state/partitions", ACCESS_READ, WORK_STREAM,
-     streams_handle_state_partitions, BY_QUEUE},
-    {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim, BY_QUEUE},
-    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle, BY_QUEUE},
-    {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, NO_DATA},
-    {"GET", "api/v1/whoami", ACCESS_READ, WORK_WATCH, tenancy_handle_whoami, BY_QUEUE},
-    {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, NO_DATA},
-    {"GET", "api/v1/status", ACCESS_READ, WORK_REPORT, status_handle_overall, 0},
-    {"GET", "api/v1/status/queues", ACCESS_READ, WORK_REPORT, status_handle_queues, BY_QUEUE},
-    {"GET", "api/v1/status/queues/:", ACCESS_READ, WORK_REPORT, status_handle_queue, BY_QUEUE},
-    {"GET", "api/v1/status/analytics", ACCESS_READ, WORK_REPORT, status_handle_analytics, BY_QUEUE},
-    {"GET", "api/v1/status/buffers", ACCESS_READ, WORK_WATCH, status_handle_buffers, 0},
-    {"POST", "api/v1/stats/refresh", ACCESS_ADMIN, WORK_BULK, status_handle_refresh, 0},
+     streams_handle_state_partitions, .reach = BY_QUEUE},
+    {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, .reach = NO_DATA},
+    {"GET", "api/v1/whoami", ACCESS_READ, WORK_WATCH, tenancy_handle_whoami, .reach = BY_QUEUE},
+    {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, .reach = NO_DATA},
+    {"GET", "api/v1/status", ACCESS_READ, WORK_REPORT, status_handle_overall, .reach = ALL_TENANTS},
+    {"GET", "api/v1/status/queues", ACCESS_READ, WORK_REPORT, status_handle_queues,
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/status/queues/:", ACCESS_READ, WORK_REPORT, status_handle_queue,
+     .reach = BY_QUEUE, .labels = {.queue_part = 1}},
+    {"GET", "api/v1/status/analytics", ACCESS_READ, WORK_REPORT, status_handle_analytics,
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/status/buffers", ACCESS_READ, WORK_WATCH, status_handle_buffers,
+     .reach = ALL_TENANTS},
+    {"POST", "api/v1/stats/refresh", ACCESS_ADMIN, WORK_BULK, status_handle_refresh,
+     .reach = ALL_TENANTS, .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/analytics/system-metrics", ACCESS_READ, WORK_REPORT, analytics_handle_system,
-     0},
+     .reach = ALL_TENANTS},
     {"GET", "api/v1/analytics/worker-metrics", ACCESS_READ, WORK_REPORT, analytics_handle_workers,
-     0},
+     .reach = ALL_TENANTS},
     {"GET", "api/v1/analytics/postgres-stats", ACCESS_READ, WORK_REPORT, analytics_handle_postgres,
-     0},
+     .reach = ALL_TENANTS},
     {"GET", "api/v1/analytics/queue-lag", ACCESS_READ, WORK_REPORT, analytics_handle_queue_lag,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"GET", "api/v1/analytics/queue-ops", ACCESS_READ, WORK_REPORT, analytics_handle_queue_ops,
-     BY_QUEUE},
+     .reach = BY_QUEUE},
     {"GET", "api/v1/analytics/queue-parked-replicas", ACCESS_READ, WORK_REPORT,
-     analytics_handle_parked, BY_QUEUE},
+     analytics_handle_parked, .reach = BY_QUEUE},
     {"GET", "api/v1/analytics/retention", ACCESS_READ, WORK_REPORT, analytics_handle_retention,
-     BY_QUEUE},
-    {"GET", "api/v1/system/shared-state", ACCESS_ADMIN, WORK_WATCH, shared_state_handle, 0},
-    {"GET", "metrics", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_json, 0},
-    {"GET", "metrics/prometheus", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_prometheus, 0},
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/system/shared-state", ACCESS_ADMIN, WORK_WATCH, shared_state_handle,
+     .reach = ALL_TENANTS},
+    {"GET", "metrics", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_json, .reach = ALL_TENANTS},
+    {"GET", "metrics/prometheus", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_prometheus,
+     .reach = ALL_TENANTS},
 };
 
 /* Compares the path's parts with a pattern; collects the variable parts, still encoded. count may
@@ -260,101 +360,24 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
     }
 }
 
-/* A DELETE route that is not listed has no filters. */
-static const struct {
-    void (*call)(const struct route_call *c);
-    struct delete_rule rule;
-} delete_rules[] = {
-    {dlq_handle_purge, {.filters = dlq_filters}},
-    {queue_handle_delete, {.path_fields = {"queue"}}},
-    {queue_handle_clear, {(const char *const[]){"partition", "counts", NULL}, {"queue"}, NULL}},
-    {group_handle_delete,
-     {(const char *const[]){"deleteMetadata", "counts", NULL}, {"consumerGroup"}, NULL}},
-    {group_handle_delete_queue,
-     {(const char *const[]){"deleteMetadata", "counts", NULL}, {"consumerGroup", "queue"}, NULL}},
-    {message_handle_delete, {.path_fields = {"partitionId", "transactionId"}}},
-    {timers_handle_cancel, {(const char *const[]){"txn", NULL}, {"queue", "timerKey"}, "txn"}},
-    {schedules_handle_delete, {.path_fields = {"queue", "key"}}},
-    {ephemeral_handle_delete, {.path_fields = {"queue"}}},
-};
-
-/* False: refused and answered. */
-static bool route_check_delete(const struct route *route, const struct route_call *c)
-{
-    struct delete_rule rule = {0};
-    for (size_t i = 0; i < sizeof delete_rules / sizeof *delete_rules; i++)
-        if (delete_rules[i].call == route->call)
-            rule = delete_rules[i].rule;
-    return delete_guard_admit(c, &rule);
-}
-
-/* A route that is not listed has no dry run and nothing to select. */
-static const struct {
-    void (*call)(const struct route_call *c);
-    struct change_rule rule;
-} change_rules[] = {
-    {group_handle_pause, {TARGET_MESSAGES, .has_dry_run = true}},
-    {group_handle_resume, {TARGET_MESSAGES, .has_dry_run = true}},
-    {group_handle_seek_queue, {TARGET_MESSAGES, true, .field = FIELD_TIMESTAMP}},
-    {group_handle_seek_partition, {TARGET_MESSAGES, true, FIELD_TIMESTAMP, .ids = IDS_OF_CURSOR}},
-    {group_handle_subscription, {TARGET_QUEUES, .field = FIELD_SUBSCRIPTION}},
-    {lease_handle_end, {TARGET_MESSAGES, true, .ids = IDS_OF_LEASE}},
-    {schedules_handle_pause, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
-    {schedules_handle_resume, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
-    {schedules_handle_run, {TARGET_MESSAGES, true, .ids = IDS_OF_SCHEDULE}},
-    {dlq_handle_bulk_replay, {.has_dry_run = true}},
-    {jobs_handle_bulk, {.has_dry_run = true}},
-    {message_handle_dead_letter, {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
-    {ephemeral_handle_reset, {TARGET_MESSAGES, .field = FIELD_QUEUE}},
-    {configure_handle, {.field = FIELD_MODE}},
-    {queue_file_handle_apply, {TARGET_QUEUES, .has_dry_run = true}},
-    {kv_handle_put, {.field = FIELD_EXPECT}},
-    {kv_handle_delete, {.field = FIELD_EXPECT}},
-    {maintenance_handle_set, {TARGET_QUEUES, .spans_tenants = true}},
-    {maintenance_handle_pop_set, {TARGET_QUEUES, .spans_tenants = true}},
-    {switches_handle_set, {TARGET_QUEUES, .spans_tenants = true}},
-};
-
-static bool route_is_of_schedule(const struct route *route)
-{
-    return strstr(route->path, "/schedules/") != NULL;
-}
-
-static enum change_conditions route_conditions(const struct route *route)
-{
-    if (route->call == kv_handle_put || route->call == kv_handle_delete ||
-        route->call == kv_handle_batch || route_is_of_schedule(route))
-        return CONDITIONS_READ;
-    if (route->call == configure_handle || route->call == ephemeral_handle_configure ||
-        route->call == timers_handle_batch || route->call == queue_file_handle_apply)
-        return CONDITIONS_REFUSED_UPSERT;
-    bool is_action = route->work == WORK_CONTROL || route->work == WORK_BULK ||
-                     route->work == WORK_WATCH || route->call == timers_handle_cancel;
-    return is_action && route->call != status_handle_refresh ? CONDITIONS_REFUSED
-                                                             : CONDITIONS_IGNORED;
-}
-
 /* False: refused and answered. */
 static bool route_check_change(const struct route *route, const struct route_call *c)
 {
-    struct change_rule rule = {0};
     if (route->flags & ROUTE_NO_HEAD)
-        return change_guard_admit(c, rule);
-    /* A refused extension would let the lease expire, and the work run twice. */
+        return change_guard_admit(c, route->change);
     if (route->access == ACCESS_READ || strcmp(route->method, "GET") == 0 ||
-        route->call == lease_handle_extend)
+        (route->flags & ROUTE_UNGUARDED))
         return true;
-    if (!change_guard_admit_headers(c->r, route_conditions(route)))
+    if (!change_guard_admit_headers(c->r, route->conditions))
         return false;
-    if (strcmp(route->method, "DELETE") == 0 && route->call != kv_handle_delete)
-        return route_check_delete(route, c);
-    for (size_t i = 0; i < sizeof change_rules / sizeof *change_rules; i++)
-        if (change_rules[i].call == route->call)
-            rule = change_rules[i].rule;
+    if (strcmp(route->method, "DELETE") == 0 && !(route->flags & ROUTE_NO_DELETE_GUARD))
+        return delete_guard_admit(c, &route->deletion);
+    if (!(route->flags & ROUTE_QUEUE_FIRST))
+        return change_guard_admit(c, route->change);
     /* The guard expects a queue in the second place. */
-    const struct route_call of_schedule = {
+    const struct route_call shifted = {
         .w = c->w, .r = c->r, .caller = c->caller, .names[1] = c->names[0]};
-    return change_guard_admit(route_is_of_schedule(route) ? &of_schedule : c, rule);
+    return change_guard_admit(&shifted, route->change);
 }
 
 static void route_call(const struct route *route, struct worker *w, struct request *r,
@@ -371,7 +394,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
         return;
     if (!route_check_change(route, &c))
         return;
-    if (tenancy_admit(&c, route->flags))
+    if (tenancy_admit(&c, route->reach))
         route->call(&c);
     request_input_end();
 }
@@ -438,7 +461,7 @@ void routes_screen(struct worker *w, struct request *r)
     request_set_state(r, match);
     const struct route *route = match->route;
     if (route != NULL)
-        request_set_route(r, (struct request_route){route->method, route->path});
+        request_set_route(r, (struct request_route){route->method, route->path, &route->labels});
     if (w->gate != NULL)
         gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);
     else

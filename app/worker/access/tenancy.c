@@ -84,7 +84,7 @@ bool tenancy_sees_hosts(const struct route_call *c)
     return !c->caller->confined && (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
 }
 
-bool tenancy_admit(const struct route_call *c, unsigned route_flags)
+bool tenancy_admit(const struct route_call *c, enum reach reach)
 {
     const struct caller *caller = c->caller;
     bool on = tenancy_is_on(c);
@@ -94,11 +94,11 @@ bool tenancy_admit(const struct route_call *c, unsigned route_flags)
     struct slice header = on ? request_header(c->r, "X-Queen-Tenant") : (struct slice){0};
     if (!tenancy_read_header(c, header, &tenant))
         return false;
-    if (route_flags & NO_DATA)
+    if (reach == NO_DATA)
         return true;
-    if (caller->confined && !(route_flags & BY_QUEUE))
+    if (caller->confined && reach != BY_QUEUE)
         return tenancy_refuse(c, 403, "this route is not available to a token with a queues claim");
-    if (!(route_flags & (BY_QUEUE | BY_TENANT))) {
+    if (reach == ALL_TENANTS) {
         if (tenancy_is_operator(caller, &tenant))
             return true;
         request_answer_error(c->r, 403, "this route spans tenants and %s without a tenant",

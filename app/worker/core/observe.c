@@ -28,7 +28,7 @@ static struct route_stats_key route_key(const struct request *r)
     memcpy(key.route + 1, route.path, strnlen(route.path, sizeof key.route - 2));
     for (char *part = strchr(key.route, ':'); part != NULL; part = strchr(part, ':'))
         *part = '*';
-    if (strncmp(route.path, "api/v1/pop", strlen("api/v1/pop")) == 0) {
+    if (route.labels->long_poll) {
         struct slice path, query;
         bool wait = false;
         uri_split(request_head(r)->target, &path, &query);
@@ -64,10 +64,10 @@ static struct slice queue_in_target(struct request *r, const char *route)
     uri_split(request_head(r)->target, &path, &query);
     size_t given = uri_segments(path, parts, PATH_MAX_PARTS);
     size_t count = uri_segments(slice_of(route), pattern, PATH_MAX_PARTS);
-    for (size_t i = 1; i < count && i < given && i < PATH_MAX_PARTS; i++) {
-        struct slice before = pattern[i - 1];
-        if (slice_is(pattern[i], "*") &&
-            (slice_is(before, "queue") || slice_is(before, "queues") || slice_is(before, "timers")))
+    const struct request_labels *labels = request_route(r).labels;
+    unsigned variable = 0, queue_part = labels != NULL ? labels->queue_part : 0;
+    for (size_t i = 0; i < count && i < given && i < PATH_MAX_PARTS; i++) {
+        if (slice_is(pattern[i], "*") && ++variable == queue_part)
             return uri_decode(parts[i], false, request_arena(r), &queue) ? queue : parts[i];
     }
     return uri_param_text(query, "queue", request_arena(r), &queue, NULL) ? queue
