@@ -284,6 +284,12 @@ CURL *client_prepare(struct client *client, const char *method, struct slice bod
     return curl;
 }
 
+bool client_may_have_acted(const struct client *client)
+{
+    return channel_has_sent(&client->channel) && client->status / 100 != 3 &&
+           client->status / 100 != 4;
+}
+
 bool client_conclude(struct client *client, CURLcode result)
 {
     CURL *curl = client->channel.curl;
@@ -295,8 +301,7 @@ bool client_conclude(struct client *client, CURLcode result)
     bool done = result == CURLE_OK && client_read_answer(client);
     if (!done && client->status != 204 && client->answer.type == JSON_ABSENT)
         proxy_explain(&client->channel, result, &client->error);
-    client->in_doubt = !done && !client->repeatable && channel_has_sent(&client->channel) &&
-                       client->status / 100 != 3 && client->status / 100 != 4;
+    client->in_doubt = !done && !client->repeatable && client_may_have_acted(client);
     client->repeatable = false;
     client->exit_code = client_exit_code(client);
     return done;

@@ -66,6 +66,9 @@ MUST_CHECK bool client_call(struct client *client, const char *method, struct js
 CURL *client_prepare(struct client *client, const char *method, struct slice body);
 MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
 
+/* Whether the last request may have arrived, and was not refused. */
+bool client_may_have_acted(const struct client *client);
+
 /* Returns and clears `in_doubt`, for a command that explains an unknown outcome in its own words.
  */
 bool client_take_doubt(struct client *client);

@@ -1,4 +1,5 @@
-/* A request that is refused with 4xx has stored nothing, so it can be split or sent again. */
+/* A request that is refused with 4xx has stored nothing, so it can be split or sent again. One
+ * that loses its kept connection is repeated too, because every item has an id. */
 #include "ctl/remote/push_batch.h"
 
 #include "ctl/remote/interrupt.h"
@@ -24,16 +25,39 @@ static bool batch_report_stop(struct push_batch *batch, struct place place, cons
         place.line, place.item);
 }
 
+/* The same for an item of the batch, which an earlier request may have stored. */
+static bool batch_fail(struct push_batch *batch, const struct batch_item *item, const char *reason)
+{
+    struct arena *arena = &batch->client->arena;
+    if (item >= batch->items + batch->in_doubt)
+        return batch_report_stop(batch, item->place, reason);
+    return terminal_error("lines %s to %s may or may not be stored: %s",
+                          place_text(arena, item->place),
+                          place_text(arena, batch->items[batch->in_doubt - 1].place), reason);
+}
+
 static bool batch_send(struct push_batch *batch, const struct batch_item *items, size_t count)
 {
     struct buf body = {0};
     BUF_PUT_LITERAL(&body, "{\"items\":[");
     buf_put(&body, batch->text.p + items[0].start, items[count - 1].end - items[0].start);
     BUF_PUT_LITERAL(&body, "]}");
-    arena_free(&batch->client->arena);
-    client_path(batch->client, "push");
-    bool sent = client_send(batch->client, "POST", buf_slice(&body));
+    struct client *client = batch->client;
+    arena_free(&client->arena);
+    client_path(client, "push");
+    client_allow_repeat(client, true);
+    bool sent = client_send(client, "POST", buf_slice(&body));
     buf_free(&body);
+    bool unexplained = client_may_have_acted(client) && client->answer.type != JSON_ARRAY;
+    size_t end = (size_t)(items - batch->items) + count;
+    if ((client->channel.repeated || unexplained) && end > batch->in_doubt)
+        batch->in_doubt = end;
+    if (client->channel.repeated && client->status != 0)
+        terminal_note("queenctl: warning: lines %s to %s were sent again after a lost answer; "
+                      "their duplicates count as pushed, and a queue without deduplication may "
+                      "have them twice",
+                      place_text(&client->arena, items[0].place),
+                      place_text(&client->arena, items[count - 1].place));
     return sent;
 }
 
@@ -43,20 +67,18 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
     struct client *client = batch->client;
     struct arena *arena = &client->arena;
     const char *last = place_text(arena, items[count - 1].place);
-    if (!client_take_doubt(client) && client->status / 100 != 2)
-        return batch_report_stop(batch, items[0].place, client->error.text);
-    if (client->answer.type != JSON_ARRAY)
-        return terminal_error("lines %s to %s may or may not be stored: %s",
-                              place_text(arena, items[0].place), last, client->error.text);
+    if (!client_may_have_acted(client) || client->answer.type != JSON_ARRAY)
+        return batch_fail(batch, items, client->error.text);
     struct json_iter results = json_iterate(client->answer);
     struct json_value result;
     size_t stored = 0;
     for (size_t i = 0; i < count && json_next(&results, &result); i++) {
         struct slice status = slice_of(answer_text(arena, result, "status"));
-        if (slice_is(status, "duplicate")) {
+        bool duplicate = slice_is(status, "duplicate");
+        if (duplicate && &items[i] >= batch->items + batch->in_doubt) {
             batch->duplicates++;
             batch->duplicate_copies += items[i].copy;
-        } else if (slice_is(status, "queued") || slice_is(status, "buffered")) {
+        } else if (duplicate || slice_is(status, "queued") || slice_is(status, "buffered")) {
             batch->pushed++;
             batch->buffered += slice_is(status, "buffered");
         } else {
@@ -106,7 +128,7 @@ static bool batch_send_all(struct push_batch *batch)
     for (size_t first = 0; first < batch->count;) {
         const struct batch_item *items = &batch->items[first];
         if (interrupt_pending())
-            return batch_report_stop(batch, items->place, "interrupted");
+            return batch_fail(batch, items, "interrupted");
         size_t count = step < batch->count - first ? step : batch->count - first;
         long status = batch_send(batch, items, count) ? 0 : batch->client->status;
         if ((status == 400 || status == 413) && count > 1) {
@@ -127,7 +149,7 @@ static bool batch_send_all(struct push_batch *batch)
 bool push_batch_flush(struct push_batch *batch)
 {
     batch->stopped = batch->stopped || !batch_send_all(batch);
-    batch->count = 0;
+    batch->count = batch->in_doubt = 0;
     buf_clear(&batch->text);
     return !batch->stopped;
 }

@@ -28,6 +28,7 @@ struct push_batch {
         bool copy;
     } items[BATCH_ITEMS];
     size_t count;
+    size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
     bool has_waited;
 };
 

@@ -77,12 +77,36 @@ describe('queenctl without an answer', { concurrency: 4 }, () => {
         });
     }
 
-    it('sends a later batch of push once', async (t) => {
-        const { url, seen } = await losing(t, /push/, 2);
-        const { err } = await finish(c, ['push', unique(), '--url', url], { input: '1\n'.repeat(1500), code: 3 });
-        assert.equal(seen.length, 2);
-        assert.match(err, /lines \d+ to \d+ may or may not be stored/);
+    it('repeats a batch of push, and counts its items as pushed', async (t) => {
+        const queue = unique(), { url, seen } = await losing(t, /push/, 2);
+        const input = jobIds(2500).map((transactionId) => JSON.stringify({ transactionId, payload: 1 })).join('\n');
+        const { out, err } = await finish(c, ['push', queue, '--items', '--url', url], { input, warns: true });
+        assert.equal(seen.length, 4);
+        assert.match(out, /Pushed 2500, skipped 0 as duplicates/);
+        assert.match(err, /lines 1001 to 2000 were sent again/);
+        assert.equal((await finish(c, ['tail', queue, '-n', '5000', '--json'])).out.trim().split('\n').length, 2500);
     });
+
+    for (const [what, fail, code] of [
+        ['is lost too', (response) => response.destroy(), 3],
+        ['gets a server error', answer(502, {}), 3],
+        ['is told to wait', answer(429, {}), 3],
+        ['is refused', answer(400, {}), 1],
+    ]) {
+        it(`is in doubt about a batch of push whose repeat ${what}`, async (t) => {
+            let sent = 0;
+            const url = await startKeepingRelay(t, (request, response, forward) => {
+                if (!/push/.test(request.url) || ++sent === 1) return false;
+                if (sent === 2) loseAnswer(response, forward);
+                else request.resume().on('end', () => fail(response));
+                return true;
+            });
+            const { err } = await finish(c, ['push', unique(), '--max-wait', '0', '--url', url], { input: '1\n'.repeat(2500), code });
+            assert.ok(sent > 2);
+            assert.match(err, /lines 1001 to 2000 may or may not be stored/);
+            assert.doesNotMatch(err, /nothing from/);
+        });
+    }
 
     it('cancels the jobs of a state once', async (t) => {
         const { url, seen } = await losing(t, /^POST/, 2);
