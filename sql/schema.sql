@@ -473,6 +473,7 @@ create table queen.outbox (
     pushed_by xid8 default pg_current_xact_id(),          -- the transaction that pushed the row
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
+    undelayed boolean,                                    -- true = queen.push_unique was given no time
     primary key (id)
 );
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
@@ -583,6 +584,7 @@ create table queen.log_timers (
     created_at timestamptz not null,
     updated_at timestamptz not null,
     push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
+    undelayed boolean,                -- true = a unique job without a time, whose fire leaves no receipt
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);

@@ -21,7 +21,7 @@ declare
 begin
     perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
     for v in
-        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.unique_key, u.hash, u.blob
+        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.unique_key, o.undelayed, u.hash, u.blob
         from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
         cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
         order by o.queue collate "C", case when o.unique_key is not null then o.id end, o.transaction_id collate "C", o.id
@@ -34,7 +34,8 @@ begin
         foreach v_key in array array[v.transaction_id, 'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
                                      v.message_id::text] loop
             exit when queen.log_timer_push_v1(v.queue, v_key, v.partition, greatest(v.deliver_at, now()),
-                                              convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob) is not null;
+                                              convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
+                                              p_undelayed => v.undelayed) is not null;
         end loop;
     end loop;
     delete from queen.outbox o where o.id = any (p_ids);

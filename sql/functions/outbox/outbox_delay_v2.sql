@@ -3,8 +3,8 @@
 -- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used
 --             p_timer_*, p_ids    as outbox_delay_v1
 -- Returns:    the rows of log_push_multi_v1, each with the result of outbox_delay_v1 and the number of its postponements;
---             none if no row was moved
--- Tables:     those of outbox_delay_v1, log_push_multi_v1 and push_repeats_settle_v1
+--             none if no row was moved. dropped: in its queue, a duplicate may have been meant to postpone a delayed message
+-- Tables:     those of push_receipt_v1, push_fired_is_held_v1, outbox_delay_v1, log_push_multi_v1 and push_repeats_settle_v1
 -- Locks, in order: those of outbox_delay_v1, queues_take_delays_v1 and log_push_multi_v1
 create or replace function queen.outbox_delay_v2(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
@@ -14,7 +14,7 @@ create or replace function queen.outbox_delay_v2(
     p_timer_counts int[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_ids bigint[])
 returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
-               behind boolean, wait_ms bigint, postponed int)
+               behind boolean, wait_ms bigint, postponed int, dropped boolean)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -24,6 +24,12 @@ declare
     c_ahead constant uuid[] := array(
         select o.message_id from unnest(p_ids) as u (id), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
         where o.deliver_at > o.pushed_at);
+    c_dropped_in constant text[] := array(
+        select distinct o.queue
+        from unnest(p_ids, p_timer_hashes) as u (id, hash)
+        cross join lateral (select * from queen.outbox x where x.id = u.id and x.deliver_at > x.pushed_at limit 1) as o
+        cross join lateral queen.push_receipt_v1(o.queue, queen.push_digest_v1(o.partition, o.transaction_id), now()) as r
+        where case when r.in_window then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
     c_wait_ms constant bigint := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
     v_row queen.push_result;
     v_postponed int;
@@ -40,7 +46,7 @@ begin
         select count(*) into v_postponed
         from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, case when v_row.dup_index is not null then array[v_row] end, c_ahead) as r
         where r.postponers <> '{}';
-        return query select v_row.*, c_wait_ms, v_postponed;
+        return query select v_row.*, c_wait_ms, v_postponed, p_queues[v_row.ordinal] = any (c_dropped_in);
     end loop;
 end
 $$;

@@ -5,12 +5,12 @@
 -- Returns:    p_message_id if this call or an earlier try has stored it; the id of the message that it repeats;
 --             NULL if a timer for another partition, or one that was not pushed, has the key
 -- Algorithm:  the insert waits for a fire of that key, and locks a timer that stays. So the look-ups that follow it
---             find the first message either in log_timers or in push_receipts.
--- Tables:     log_timers (read, insert, delete), those of push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
+--             find the first message either in log_timers or in push_receipts. An undelayed one is left to the caller's probe.
+-- Tables:     log_timers (read, insert, delete), those of push_receipt_v1 and push_fired_is_held_v1
 -- Locks:      the log_timers row
 create or replace function queen.log_timer_push_v1(p_queue text, p_key text, p_partition text, p_deliver_at timestamptz,
                                                    p_txn bytea, p_message_id uuid, p_hash bytea, p_blob bytea,
-                                                   p_may_postpone boolean default false)
+                                                   p_may_postpone boolean default false, p_undelayed boolean default null)
 returns uuid
 language plpgsql
 as $$
@@ -23,8 +23,9 @@ declare
     v_queue_id uuid;
 begin
     insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
-                                       created_at, updated_at, push_digest)
-    values (p_queue, p_key, p_partition, p_deliver_at, p_deliver_at, p_txn, p_message_id, p_hash, p_blob, now(), now(), c_digest)
+                                       created_at, updated_at, push_digest, undelayed)
+    values (p_queue, p_key, p_partition, p_deliver_at, p_deliver_at, p_txn, p_message_id, p_hash, p_blob, now(), now(), c_digest,
+            p_undelayed)
     on conflict (queue, timer_key) do update set attempts = t.attempts where false;
     v_inserted := found;
     v_now := clock_timestamp();
@@ -32,9 +33,7 @@ begin
     from queen.push_receipt_v1(p_queue, c_digest, v_now) as r
     where r.message_id = p_message_id or r.in_window;
     if v_first <> p_message_id and p_may_postpone and p_deliver_at > now() then
-        perform from queen.log_catalog_named_v1(v_queue_id, queen.spread_partition_v1(p_queue, p_partition, p_hash)) as k
-        where queen.push_postponers_v1(k.id, queen.push_fired_offset_v1(k.id, p_hash, v_fired_at), true) <> '{}';
-        v_first := case when not found then v_first end;
+        v_first := case when not queen.push_fired_is_held_v1(v_queue_id, p_queue, p_partition, p_hash, v_fired_at) then v_first end;
     end if;
     if v_inserted and v_first is not null then
         delete from queen.log_timers t where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C";

@@ -62,7 +62,8 @@ begin
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
-                      t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id, t.push_digest as digest
+                      t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
+                      case when t.undelayed is not true then t.push_digest end as digest
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,

@@ -153,6 +153,28 @@ describe('repeats of a transactionId', () => {
         });
     }
 
+    describe('a repeat of a unique job that', { concurrency: 3 }, () => {
+        const fromSql = (time) => (queue) => c.instance.psql(`select queen.push_unique('${queue}', 'key', '1', 'x', ${time})`);
+        for (const [state, reach, plain, delayed] of STATES.slice(0, 6)) {
+            it(state, async () => {
+                for (const [name, push, ways] of [
+                    ['over HTTP', (queue) => c.queen.pushItems([item(queue, { uniqueKey: 'key' })]), plain],
+                    ['without a time', fromSql('null'), plain],
+                    ['with a delay', fromSql(HOUR), delayed],
+                    ['with a past time', fromSql(`null, '${PASSED.deliverAt}'`), delayed],
+                ]) {
+                    const queue = unique();
+                    await c.queen.configure(queue, { profile: 'jobs' });
+                    await push(queue);
+                    await drained();
+                    await fire(queue);
+                    await reach(queue);
+                    assert.deepEqual(await waysThatStore(queue), ways, name);
+                }
+            });
+        }
+    });
+
     describe('a repeat is a duplicate', () => {
         it('of a job that was cancelled after it started', async () => {
             for (const when of [undefined, LATER]) {
@@ -226,6 +248,16 @@ describe('repeats of a transactionId', () => {
             await fire(queue);
             await take(queue);
             await until(() => [c, far].some(({ instance }) => /stored again as a postponement.*postponeByPush=false/.test(instance.log('keeper'))), 'a keeper warns');
+        });
+
+        it('from queen.push is logged if it is dropped while a lease holds the delayed original', async () => {
+            const [done, held] = await Promise.all([0, 1].map(() => queueWith({ profile: 'jobs' }, LATER)));
+            await (await take(done)).complete();
+            await take(held);
+            for (const queue of [done, held]) assert.equal(await WAYS['queen.push'](queue, LATER), false);
+            const warns = (queue) => [c, far].some(({ instance }) => new RegExp(`dropped as a duplicate.*${queue}`).test(instance.log('keeper')));
+            await until(() => warns(held), 'a keeper warns');
+            assert.equal(warns(done), false);
         });
 
         it('is told apart from the duplicates and new ids of its request, with one warning', async () => {
