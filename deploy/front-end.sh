@@ -73,16 +73,18 @@ is_at_least() {
     printf '%s\n' "$1" "$2" | sort -CV
 }
 
-# Whether nginx has keepalive_min_timeout. Its forks have other names, and lack it.
-spares_busy_connections() {
-    [[ $(nginx -v 2>&1) =~ ' nginx/'([0-9.]+) ]] && is_at_least 1.27.4 "${BASH_REMATCH[1]}"
+# Prints the program of the running master, which a package may have replaced since. Without one, the installed nginx.
+running_nginx() {
+    local program
+    program=/proc/$(cat "$run/nginx.pid" 2>/dev/null || true)/exe
+    if [[ $(readlink "$program") =~ /nginx[^/]*$ ]]; then echo "$program"; else echo nginx; fi
 }
 
 # Sets features: the names of the template's optional lines that apply, and ssl: the parameters of listen for TLS.
 find_features() {
     local built module access_log=${QUEEN_ACCESS_LOG:-}
     features=(NONE)
-    built=$(nginx -V 2>&1)
+    built=$("$nginx" -V 2>&1)
     for module in proxy uwsgi scgi; do
         [[ $built == *--without-http_${module}_module* ]] || features+=("${module^^}")
     done
@@ -92,14 +94,15 @@ find_features() {
     if [[ $certificate && $built =~ /([0-9.]+) ]] && is_at_least 1.25.1 "${BASH_REMATCH[1]}"; then
         features+=(HTTP2) ssl=' ssl'
     fi
-    if spares_busy_connections; then features+=(SPARE); fi
+    # The forks of nginx have other names, and lack keepalive_min_timeout.
+    if [[ $built =~ 'version: nginx/'([0-9.]+) ]] && is_at_least 1.27.4 "${BASH_REMATCH[1]}"; then features+=(SPARE); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
     if [[ ${access_log,,} =~ ^(true|1|yes|on)$ ]]; then features+=(ACCESSLOG); fi
 }
 
-# render DIRECTORY
+# render DIRECTORY PROGRAM: for the nginx that will read it.
 render() {
-    local file listen=${bind:+$bind:}$port checksum=''
+    local nginx=$2 file listen=${bind:+$bind:}$port checksum=''
     local body=${QUEEN_MAX_BODY_BYTES:-67108864} timeout=$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))
     check_settings
     size_limits
@@ -121,7 +124,7 @@ render() {
             -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
             -e "s|HTTP_QUEEN_LINE \"\"|HTTP_QUEEN_LINE \$queen_line|" "$templates/$file" >"$1/nginx/$file"
     done
-    nginx -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
+    "$nginx" -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
 }
 
 # directives FILE: without comment lines, except the one with the certificate's checksum.
@@ -131,15 +134,17 @@ directives() {
 
 # nginx closes idle client connections when it reloads, so it is left alone if no directive changed.
 # The note of a change is a file, so that the next reload finishes one that was killed.
+# It holds the warning, which depends on the configuration of the processes that retire.
 reload() {
-    local file changed=$staging/changed
+    local file changed=$staging/changed warning=' (it closes idle keep-alive connections, so a few requests may fail)'
+    if grep -qs '^ *keepalive_min_timeout ' "$run/nginx.conf"; then warning=''; fi
     for file in nginx.conf nginx/queen-{http,server,dashboard}.conf; do
-        [ "$(directives "$staging/$file")" = "$(directives "$run/$file")" ] || touch "$changed"
+        [ "$(directives "$staging/$file")" = "$(directives "$run/$file")" ] || [ -e "$changed" ] || echo "$warning" >"$changed"
         mv "$staging/$file" "$run/$file"
     done
     if [ -e "$changed" ] && [ -s "$run/nginx.pid" ]; then
         kill -HUP "$(cat "$run/nginx.pid")"
-        echo "nginx: new configuration$(spares_busy_connections || echo ' (it closes idle keep-alive connections, so a few requests may fail)')"
+        echo "nginx: new configuration$(cat "$changed")"
     fi
     rm -f "$changed"
 }
@@ -147,9 +152,9 @@ reload() {
 case ${1:-} in
 write)
     rm -rf "$run/nginx/marks" # what killed workers left
-    render "$run"
+    render "$run" nginx
     ;;
-check) render "$staging" ;;
+check) render "$staging" "$(running_nginx)" ;;
 reload) reload ;;
 *) die "usage: $0 write|check|reload" ;;
 esac
