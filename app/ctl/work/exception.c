@@ -1,4 +1,4 @@
-/* The stack traces of Python, Node, Java, PHP, Ruby and Go, and error pages. */
+/* The stack traces of Python, Node, Java, PHP, Ruby and Go. */
 #include "ctl/work/exception.h"
 
 #include <ctype.h>
@@ -42,19 +42,6 @@ static bool line_names_exception(struct slice line)
            line_has(line, "Parse error");
 }
 
-/* The first line of every HTML page is alike. */
-static struct slice page_title(struct slice page)
-{
-    static const char tag[] = "<title>";
-    const char *at =
-        line_starts(slice_trim(page), "<") ? memmem(page.p, page.n, tag, strlen(tag)) : NULL;
-    if (at == NULL)
-        return (struct slice){0};
-    at += strlen(tag);
-    const char *end = memchr(at, '<', (size_t)(page.p + page.n - at));
-    return slice_trim((struct slice){at, end != NULL ? (size_t)(end - at) : 0});
-}
-
 /* An exception of any name is known by its frames: it follows Python's, and precedes the others. */
 struct slice exception_find(struct slice output)
 {
@@ -84,5 +71,5 @@ struct slice exception_find(struct slice output)
             heading = line;
         }
     }
-    return found.n > 0 ? found : page_title(output);
+    return found;
 }

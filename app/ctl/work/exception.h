@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 
-/* The last such line, an HTML page's title, or an empty slice. It points into the output. */
+/* The last such line, or an empty slice. It points into the output. */
 struct slice exception_find(struct slice output);
 
 #endif

@@ -2,12 +2,15 @@
 #include "ctl/work/excerpt.h"
 
 #include "ctl/work/exception.h"
+#include "ctl/work/page.h"
+#include "wire/json.h"
 
 enum {
     SEARCHED_BYTES = 16384, /* at each end, for an exception */
     /* With JOB_OUTPUT_BYTES and the status, these fit the 2000 bytes that the broker keeps. */
     EXCEPTION_BYTES = 200,
     END_BYTES = 700,
+    MESSAGE_DEPTH = 3, /* as in {"errors":[{"message":"text"}]} */
 };
 
 void excerpt_add(struct excerpt *excerpt, struct slice more)
@@ -37,6 +40,58 @@ void excerpt_hide(struct excerpt *excerpt, const struct secrets *secrets)
     if (end.n > secrets->longest)
         buf_put(text, end.p + secrets->longest, end.n - secrets->longest);
     buf_free(&end);
+}
+
+/* The most specific member comes first: beside a message, "error" often only names the status. */
+static struct json_value error_member(struct json_value object)
+{
+    static const char *const names[] = {"\"message\"", "\"errorMessage\"", "\"error_description\"",
+                                        "\"detail\"",  "\"msg\"",          "\"description\"",
+                                        "\"error\"",   "\"errors\"",       "\"title\""};
+    struct json_value name, value;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        for (struct json_iter it = json_iterate(object); json_next_member(&it, &name, &value);)
+            if (slice_is_any_case(name.raw, names[i]) && value.type >= JSON_STRING &&
+                value.raw.n > strlen("\"\""))
+                return value;
+    return (struct json_value){.type = JSON_ABSENT};
+}
+
+/* The JSON follows its message, because its other members may help too. */
+static bool error_put_json(struct buf *out, struct slice text)
+{
+    struct json_value value;
+    struct err err;
+    if (!json_validate(text, &value, &err) || value.type == JSON_STRING)
+        return false;
+    for (int depth = 0; depth < MESSAGE_DEPTH; depth++) {
+        struct json_iter it = json_iterate(value);
+        if (value.type == JSON_OBJECT)
+            value = error_member(value);
+        else if (value.type != JSON_ARRAY || !json_next(&it, &value))
+            break;
+    }
+    if (value.type != JSON_STRING)
+        return false;
+    struct arena arena = {0};
+    buf_put_slice(out, slice_trim(json_prose(value, &arena)));
+    buf_putc(out, '\n');
+    buf_put_slice(out, text);
+    arena_free(&arena);
+    return true;
+}
+
+void excerpt_decode(struct excerpt *excerpt, const struct secrets *secrets)
+{
+    struct slice text = buf_slice(&excerpt->text);
+    struct buf decoded = {0};
+    if (page_is_html(text))
+        page_put_text(&decoded, text, excerpt->gap);
+    else if (text.n == 0 || !error_put_json(&decoded, text))
+        return;
+    secrets_hide(secrets, &decoded); /* decoding can reveal one */
+    buf_free(&excerpt->text);
+    *excerpt = (struct excerpt){.text = decoded};
 }
 
 /* The position, moved back to the start of its UTF-8 character. */

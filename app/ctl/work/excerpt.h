@@ -16,6 +16,10 @@ void excerpt_add(struct excerpt *excerpt, struct slice more);
 /* Call it after the last excerpt_add(). */
 void excerpt_hide(struct excerpt *excerpt, const struct secrets *secrets);
 
+/* Replaces an HTML page by its text, and puts the message of a JSON error in front. Call it after
+ * excerpt_hide(). */
+void excerpt_decode(struct excerpt *excerpt, const struct secrets *secrets);
+
 /* Appends to the job's error the exception's line, the start and the end. `lesser` may be NULL; it
  * gets the room that `chief` leaves. */
 void excerpt_quote(struct job *job, const struct excerpt *chief, const struct excerpt *lesser);

@@ -203,6 +203,7 @@ static void exchange_run(struct job *job, const struct post *post, const struct 
     }
     if (job->outcome != JOB_COMPLETED) {
         excerpt_hide(&exchange.body, &post->secrets);
+        excerpt_decode(&exchange.body, &post->secrets);
         excerpt_quote(job, &exchange.body, NULL);
     }
     excerpt_free(&exchange.body);

@@ -155,8 +155,10 @@ static bool run_follow(struct run *run, struct job *job, struct err *err)
         job->outcome = JOB_COMPLETED;
     /* Standard error comes first, so that much ordinary output cannot hide the reason. */
     if (job->outcome == JOB_FAILED) {
-        for (int i = 0; i < SPAWN_OUTPUTS; i++)
+        for (int i = 0; i < SPAWN_OUTPUTS; i++) {
             excerpt_hide(&run->kept[i], &run->runner->secrets);
+            excerpt_decode(&run->kept[i], &run->runner->secrets);
+        }
         excerpt_quote(job, &run->kept[SPAWN_STDERR], &run->kept[SPAWN_STDOUT]);
     }
     codes_apply(&run->runner->codes, code, job);
