@@ -1,3 +1,6 @@
+# For the sake of client generators, which tests/clients/generated.test.mjs runs:
+# - A rule across an object's fields goes under "if" and "then". With anyOf, oneOf or allOf beside them, the fields are lost.
+# - A field of a request body states its default in its description. With "default", the field becomes required.
 openapi: 3.1.0
 info:
   title: Queen HTTP API
@@ -759,8 +762,7 @@ paths:
                 leaseId: {type: string}
                 status:
                   type: string
-                  default: completed
-                  description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
+                  description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                 error: {type: string, description: The reason kept with a dead letter.}
                 delaySeconds: {$ref: '#/components/schemas/AckDelay'}
                 result: {$ref: '#/components/schemas/JobResult'}
@@ -904,11 +906,13 @@ paths:
           application/json:
             schema:
               type: object
-              anyOf:
-                - required: [operations]
-                - {required: [kv], properties: {kv: {type: array, minItems: 1}}, additionalProperties: true}
-                - {required: [timers], properties: {timers: {type: array, minItems: 1}}, additionalProperties: true}
-                - {required: [positions], properties: {positions: {type: array, minItems: 1}}, additionalProperties: true}
+              if: {type: object}
+              then:
+                anyOf:
+                  - required: [operations]
+                  - {required: [kv], properties: {kv: {type: array, minItems: 1, items: {}}}, additionalProperties: true}
+                  - {required: [timers], properties: {timers: {type: array, minItems: 1, items: {}}}, additionalProperties: true}
+                  - {required: [positions], properties: {positions: {type: array, minItems: 1, items: {}}}, additionalProperties: true}
               properties:
                 operations:
                   type: array
@@ -921,7 +925,8 @@ paths:
                           items: {type: array, items: {$ref: '#/components/schemas/TransactionItem'}}
                       - type: object
                         required: [type, queue]
-                        allOf: [{$ref: '#/components/schemas/Delay'}]
+                        if: {type: object}
+                        then: {$ref: '#/components/schemas/Delay'}
                         properties:
                           uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
@@ -929,7 +934,7 @@ paths:
                           type: {type: string, enum: [push]}
                           queue: {$ref: '#/components/schemas/Name'}
                           payload: {}
-                          partition: {$ref: '#/components/schemas/Name', default: Default}
+                          partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
                           transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
                           traceId: {type: string}
                           headers: {$ref: '#/components/schemas/Headers'}
@@ -938,11 +943,11 @@ paths:
                         properties:
                           type: {type: string, enum: [link]}
                           queue: {$ref: '#/components/schemas/Name'}
-                          partition: {$ref: '#/components/schemas/Name', default: Default}
+                          partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
                           from:
-                            allOf:
-                              - $ref: '#/components/schemas/LinkSource'
-                              - anyOf: [{required: [partitionId]}, {required: [queue]}]
+                            $ref: '#/components/schemas/LinkSource'
+                            if: {type: object}
+                            then: {anyOf: [{required: [partitionId]}, {required: [queue]}]}
                           headers: {$ref: '#/components/schemas/Headers', description: Replace the source's headers of the same name.}
                       - type: object
                         required: [type, transactionId, partitionId]
@@ -953,8 +958,7 @@ paths:
                           leaseId: {type: string}
                           status:
                             type: string
-                            default: completed
-                            description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
+                            description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                           error: {type: string, description: The reason kept with a dead letter.}
                           delaySeconds: {$ref: '#/components/schemas/AckDelay'}
                           result: {$ref: '#/components/schemas/JobResult'}
@@ -1084,8 +1088,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  default: merge
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory and postponeByPush. create answers 409 if the queue exists.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory and postponeByPush. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -2032,7 +2035,7 @@ paths:
               type: object
               required: [subscriptionTimestamp]
               properties:
-                subscriptionTimestamp: {allOf: [{$ref: '#/components/schemas/Time'}, {not: {const: ''}}]}
+                subscriptionTimestamp: {$ref: '#/components/schemas/Time', not: {const: ''}}
       responses:
         '200':
           description: OK
@@ -2745,7 +2748,7 @@ paths:
                 cause: {$ref: '#/components/schemas/NameOrEmpty'}
                 from: {$ref: '#/components/schemas/Time'}
                 to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0. A date alone means the start of that day.}
-                limit: {type: integer, format: int64, default: 500}
+                limit: {type: integer, format: int64, description: The default is 500.}
                 startAt: {type: string, format: uuid, description: The `next` of the previous step.}
                 onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
                 dryRun: {type: boolean}
@@ -2998,7 +3001,7 @@ paths:
                 partitionId: {type: string, format: uuid}
                 data: {}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
-                eventType: {$ref: '#/components/schemas/Name', default: info}
+                eventType: {$ref: '#/components/schemas/Name', description: The default is info.}
                 traceNames: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: array, maxItems: 100, items: {$ref: '#/components/schemas/Name'}}]}
                 workerId: {$ref: '#/components/schemas/Name'}
       responses:
@@ -3178,7 +3181,8 @@ paths:
             schema:
               type: object
               required: [value]
-              allOf: [{$ref: '#/components/schemas/Expiry'}]
+              if: {type: object}
+              then: {$ref: '#/components/schemas/Expiry'}
               properties:
                 value: {}
                 ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: A write needs either this or forever.}
@@ -3256,7 +3260,7 @@ paths:
                 namespace: {$ref: '#/components/schemas/KvNamespace'}
                 prefix: {$ref: '#/components/schemas/Text'}
                 after: {$ref: '#/components/schemas/Text'}
-                limit: {type: integer, format: int64, default: 100}
+                limit: {type: integer, format: int64, description: The default is 100.}
                 keysOnly: {type: boolean}
                 includeExpired: {type: boolean}
       responses:
@@ -3637,9 +3641,9 @@ paths:
                       queue: {$ref: '#/components/schemas/Name'}
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
                       offset: {type: integer, format: int64, minimum: 0}
-                      maxBytes: {type: integer, format: int64, default: 1048576, description: 'Compressed bytes, up to 8 MiB.'}
-                maxWaitMs: {type: integer, format: int64, default: 0}
-                minBytes: {type: integer, format: int64, default: 1}
+                      maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
+                maxWaitMs: {type: integer, format: int64, description: The default is 0.}
+                minBytes: {type: integer, format: int64, description: The default is 1.}
                 maxBytes: {type: integer, format: int64, description: Payload bytes of the whole call.}
       responses:
         '200':
@@ -3747,7 +3751,7 @@ paths:
                       queue: {$ref: '#/components/schemas/Name'}
                       since: {$ref: '#/components/schemas/Time'}
                       after: {$ref: '#/components/schemas/Text', description: next of the previous page.}
-                      limit: {type: integer, format: int64, default: 1000}
+                      limit: {type: integer, format: int64, description: The default is 1000.}
       responses:
         '200':
           description: OK
@@ -3796,7 +3800,7 @@ paths:
               required: [queue, messages]
               properties:
                 queue: {$ref: '#/components/schemas/EphemeralName'}
-                partition: {$ref: '#/components/schemas/EphemeralNameOrEmpty', default: Default}
+                partition: {$ref: '#/components/schemas/EphemeralNameOrEmpty', description: The default is Default.}
                 messages:
                   type: array
                   maxItems: 10000
@@ -3879,7 +3883,7 @@ paths:
                     required: [id]
                     properties:
                       id: {type: string, minLength: 1, pattern: '^[^\x00]*$'}
-                      status: {type: string, enum: [completed, failed, retry], default: completed}
+                      status: {type: string, enum: [completed, failed, retry], description: The default is completed.}
       responses:
         '200':
           description: OK
@@ -4148,7 +4152,7 @@ paths:
                 query_id: {type: string, format: uuid}
                 untouched_for_ms: {type: integer, format: int64, minimum: 0}
                 after: {type: string, format: uuid}
-                limit: {type: integer, format: int64, default: 1000}
+                limit: {type: integer, format: int64, description: The default is 1000.}
       responses:
         '200':
           description: OK
@@ -4185,7 +4189,7 @@ paths:
                 query_id: {type: string, format: uuid}
                 consumer_group: {$ref: '#/components/schemas/Name'}
                 partition_ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
-                lease_seconds: {type: integer, minimum: 1, maximum: 86400, default: 30}
+                lease_seconds: {type: integer, minimum: 1, maximum: 86400, description: The default is 30.}
       responses:
         '200':
           description: OK
@@ -4244,7 +4248,7 @@ paths:
                     leaseId: {type: string}
                     status: {type: string}
                     count: {type: integer, minimum: 0, maximum: 2147483647}
-                release_lease: {type: boolean, default: true}
+                release_lease: {type: boolean, description: The default is true.}
       responses:
         '200':
           description: OK
@@ -4326,7 +4330,7 @@ paths:
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}
         '503':
           description: The broker is unhealthy. The body has the fields of a 200. While a pool cannot connect to the database, `connections` is `exhausted` or `failing`.
-          content: {application/json: {schema: {type: object}}}
+          content: {application/json: {schema: {type: object, additionalProperties: true}}}
         default: {$ref: '#/components/responses/Error'}
   /status:
     get:
@@ -5278,7 +5282,8 @@ paths:
           application/json:
             schema:
               type: object
-              anyOf: [{required: [kv]}, {required: [timersSchedule]}, {required: [timersFire]}]
+              if: {type: object}
+              then: {anyOf: [{required: [kv]}, {required: [timersSchedule]}, {required: [timersFire]}]}
               properties:
                 kv: {type: boolean}
                 timersSchedule: {type: boolean}
@@ -5542,26 +5547,28 @@ components:
     PushItem:
       type: object
       required: [queue, payload]
-      allOf: [{$ref: '#/components/schemas/Delay'}]
+      if: {type: object}
+      then: {$ref: '#/components/schemas/Delay'}
       properties:
         uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
     TransactionItem:
       type: object
       required: [queue]
-      allOf: [{$ref: '#/components/schemas/Delay'}]
+      if: {type: object}
+      then: {$ref: '#/components/schemas/Delay'}
       properties:
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         data: {description: Another name for payload.}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
@@ -5576,7 +5583,7 @@ components:
         payload: {}
         data: {description: Another name for payload.}
         messageId: {type: string, format: uuid}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The deduplication key; generated when absent.}
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
@@ -5588,7 +5595,7 @@ components:
       properties:
         partitionId: {type: string, format: uuid}
         queue: {$ref: '#/components/schemas/Name'}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         offset: {type: integer, minimum: 0, maximum: 9223372036854775807}
         transactionId: {$ref: '#/components/schemas/TransactionId', description: The id that the message must have.}
         consumerGroup: {type: string, description: Has no effect.}
@@ -5654,8 +5661,7 @@ components:
         leaseId: {type: string}
         status:
           type: string
-          default: completed
-          description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed.
+          description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
         error: {type: string, description: The reason kept with a dead letter.}
         delaySeconds: {$ref: '#/components/schemas/AckDelay'}
         result: {$ref: '#/components/schemas/JobResult'}
@@ -5693,7 +5699,7 @@ components:
                 status: {type: integer, description: The HTTP status that the pop would have got.}
                 error: {type: string}
                 code: {type: string}
-                messages: {type: array, maxItems: 0}
+                messages: {type: array, maxItems: 0, items: {}}
     AckAnswer:
       anyOf:
         - type: array
@@ -5942,14 +5948,15 @@ components:
     ScheduleDefinition:
       type: object
       required: [payload]
-      oneOf: [{required: [cron]}, {required: [everySeconds]}]
+      if: {type: object}
+      then: {oneOf: [{required: [cron]}, {required: [everySeconds]}]}
       properties:
         cron: {type: string, maxLength: 512, description: 'Five fields, or a name such as @daily. See recipes/delays-and-schedules.md.'}
-        timezone: {type: string, default: UTC, description: The tzdata name of the zone in which cron is read.}
+        timezone: {type: string, description: The tzdata name of the zone in which cron is read. The default is UTC.}
         everySeconds: {type: integer, minimum: 1, maximum: 315360000}
         overlap: {type: string, enum: [allow, skip], description: 'With skip, no tick is pushed while the last one is an unfinished job in any group.'}
         payload: {}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         headers: {$ref: '#/components/schemas/Headers'}
     QueueFile:
       type: object
@@ -5983,9 +5990,11 @@ components:
         nextAfter: {type: [string, 'null']}
     Seek:
       type: object
-      anyOf:
-        - {required: [toEnd], properties: {toEnd: {const: true}}, additionalProperties: true}
-        - {required: [timestamp], properties: {timestamp: {not: {const: ''}}}, additionalProperties: true}
+      if: {type: object}
+      then:
+        anyOf:
+          - {required: [toEnd], properties: {toEnd: {const: true}}, additionalProperties: true}
+          - {required: [timestamp], properties: {timestamp: {not: {const: ''}}}, additionalProperties: true}
       properties:
         toEnd: {type: boolean}
         timestamp: {$ref: '#/components/schemas/Time'}
@@ -6015,14 +6024,16 @@ components:
       type: object
       description: A call may write a key once. It may name 1,024 keys, and a transaction 256.
       required: [op, ns]
-      anyOf:
-        - {required: [key], properties: {op: {enum: [get, delete]}}, additionalProperties: true}
-        - {required: [keys], properties: {op: {enum: [getMany]}}, additionalProperties: true}
-        - {required: [prefix], properties: {op: {enum: [getPrefix]}}, additionalProperties: true}
-        - {required: [key, expect], properties: {op: {enum: [check]}}, additionalProperties: true}
-        - {required: [key, value], properties: {op: {enum: [put]}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
-        - {required: [key, value], properties: {op: {enum: [putIfAbsent]}, expect: {const: 0}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
-        - {required: [key, delta], properties: {op: {enum: [incr]}, expect: false}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
+      if: {type: object}
+      then:
+        anyOf:
+          - {required: [key], properties: {op: {enum: [get, delete]}}, additionalProperties: true}
+          - {required: [keys], properties: {op: {enum: [getMany]}}, additionalProperties: true}
+          - {required: [prefix], properties: {op: {enum: [getPrefix]}}, additionalProperties: true}
+          - {required: [key, expect], properties: {op: {enum: [check]}}, additionalProperties: true}
+          - {required: [key, value], properties: {op: {enum: [put]}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
+          - {required: [key, value], properties: {op: {enum: [putIfAbsent]}, expect: {const: 0}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
+          - {required: [key, delta], properties: {op: {enum: [incr]}, expect: {not: {}}}, allOf: [{$ref: '#/components/schemas/Expiry'}], additionalProperties: true}
       properties:
         op: {type: string, enum: [get, getMany, getPrefix, put, putIfAbsent, delete, incr, check]}
         ns: {$ref: '#/components/schemas/KvNamespace'}
@@ -6082,17 +6093,19 @@ components:
       type: object
       description: A call may name a lock once.
       required: [op, name]
-      anyOf:
-        - {properties: {op: {enum: [get]}}, additionalProperties: true}
-        - {required: [ttlSeconds], properties: {op: {enum: [acquire]}}, additionalProperties: true}
-        - {required: [ttlSeconds, token], properties: {op: {enum: [renew]}}, additionalProperties: true}
-        - {required: [token], properties: {op: {enum: [release]}}, additionalProperties: true}
+      if: {type: object}
+      then:
+        anyOf:
+          - {properties: {op: {enum: [get]}}, additionalProperties: true}
+          - {required: [ttlSeconds], properties: {op: {enum: [acquire]}}, additionalProperties: true}
+          - {required: [ttlSeconds, token], properties: {op: {enum: [renew]}}, additionalProperties: true}
+          - {required: [token], properties: {op: {enum: [release]}}, additionalProperties: true}
       properties:
         op: {type: string, enum: [acquire, renew, release, get]}
         name: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f#]*$'}
         owner: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f]*$'}
         ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: Required for acquire and renew.}
-        limit: {type: integer, minimum: 1, maximum: 1024, default: 1, description: 'Permits. A call may name 4,096 in all.'}
+        limit: {type: integer, minimum: 1, maximum: 1024, description: 'Permits. A call may name 4,096 in all. The default is 1.'}
         token: {type: integer, format: int64, minimum: 1, description: Required for renew and release.}
         slot: {type: integer, minimum: 0, maximum: 1023, description: 'If absent, the token identifies the permit.'}
     LockResult:
@@ -6128,14 +6141,16 @@ components:
       type: object
       description: A call may name a timer once.
       required: [op, queue, timerKey]
-      anyOf:
-        - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {$ref: '#/components/schemas/TimerSetting'}
+      if: {type: object}
+      then:
+        anyOf:
+          - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
+          - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         delayMs: {type: number}
         delaySeconds: {type: number}
         deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
@@ -6151,20 +6166,22 @@ components:
               contentEncoding: base64
               contentMediaType: application/json
               pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$'
-            - {type: [object, array, number, boolean, 'null']}
+            - {type: [object, array, number, boolean, 'null'], additionalProperties: true, items: {}}
     TransactionTimer:
       type: object
       description: A transaction may name a timer once.
       required: [op, queue]
-      allOf: [{anyOf: [{required: [timerKey]}, {required: [key]}]}]
-      anyOf:
-        - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
-        - {$ref: '#/components/schemas/TimerSetting'}
+      if: {type: object}
+      then:
+        allOf: [{anyOf: [{required: [timerKey]}, {required: [key]}]}]
+        anyOf:
+          - {properties: {op: {enum: [cancel]}}, additionalProperties: true}
+          - {$ref: '#/components/schemas/TimerSetting'}
       properties:
         op: {type: string, enum: [schedule, reschedule, cancel]}
         queue: {$ref: '#/components/schemas/Name'}
         timerKey: {$ref: '#/components/schemas/Name'}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         delayMs: {type: number}
         delaySeconds: {type: number}
         deliverAt: {$ref: '#/components/schemas/Time', description: A time that has passed means now.}
@@ -6202,7 +6219,7 @@ components:
       properties:
         queue: {$ref: '#/components/schemas/Name'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
-        partition: {$ref: '#/components/schemas/Name', default: Default}
+        partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
         offset: {type: [integer, 'null'], minimum: 0, maximum: 9007199254740991, description: The next offset to read; null removes the position.}
         subscriptionMode: {type: string, enum: [all, new]}
         metadata: {$ref: '#/components/schemas/Text', maxLength: 4096}
