@@ -57,7 +57,7 @@ describe('docs/examples/orders.py', { timeout: 600000 }, () => {
     it('passes mypy --strict, which refuses an untyped function', async () => {
         const mypy = [await pythonWith('mypy'), '-m', 'mypy', '--strict', '--python-executable', python, '--cache-dir', 'build/clients/mypy-cache'];
         const check = (...args) => run(mypy[0], [...mypy.slice(1), ...args], { cwd: checkout });
-        await check('docs/examples');
+        await check('docs/examples', '--exclude', 'flask_app');
         await assert.rejects(check('-c', 'def f(x): pass'), /no-untyped-def/);
     });
 

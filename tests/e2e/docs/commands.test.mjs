@@ -24,6 +24,7 @@ const PAGES = {
     'README.md': { sh: 3, text: 1, console: 1 },
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
+    'docs/recipes/applications.md': { console: 4, sql: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },
@@ -176,7 +177,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     /* The lines that a recipe may write to standard error. */
     const NOTES = { 'unique-jobs': [/^Created the schedule/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
         jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
-    const WITH_OWN_TEST = ['README', 'job-patterns', 'ordered-events', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'applications', 'job-patterns', 'ordered-events', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {

@@ -1,0 +1,66 @@
+// An Express 5 application with background jobs: exports with progress, and a receipt for each order.
+// recipes/applications.md says how to run it. It has no login, so add yours before you publish it.
+import { setTimeout as sleep } from 'node:timers/promises';
+import express from 'express';
+import pg from 'pg';
+import { Jobs, PermanentError } from './queen_jobs.mjs';
+
+const jobs = new Jobs();
+const database = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+database.on('error', (error) => console.warn(`An idle database connection was lost: ${error}`));
+const app = express();
+
+/** @type {(payload: { pages: number }, job: import('./queen_jobs.mjs').RunningJob) => Promise<{ link: string }>} */
+async function exportOrders({ pages }, job) {
+    if (!Number.isInteger(pages)) throw new PermanentError('pages must be a whole number');
+    for (let page = 0; page < pages; page++) {
+        await job.progress(Math.floor(100 * page / pages));
+        await sleep(100, undefined, { signal: job.signal }); // Your work.
+    }
+    return { link: `/downloads/${encodeURIComponent(job.id)}.csv` };
+}
+
+/** @type {(payload: { order: number }) => void} */
+function sendReceipt({ order }) {
+    console.log(`Sent the receipt for order ${order}`); // Your work.
+}
+
+// The runner calls these. They check the signature of the raw body, so they come before the body parser.
+app.post('/jobs/exports', jobs.handler(exportOrders));
+app.post('/jobs/receipts', jobs.handler(sendReceipt));
+app.use(express.json());
+
+app.post('/exports', async (request, response) => {
+    const id = await jobs.add('exports', { pages: request.body?.pages }, { id: request.get('Idempotency-Key') });
+    response.status(202).json({ id });
+});
+
+app.get('/exports/:id', async (request, response) => {
+    const job = await ('wait' in request.query ? jobs.wait('exports', request.params.id) : jobs.get('exports', request.params.id));
+    if (job) response.json({ state: job.state, progress: job.progress ?? null, result: job.result ?? null });
+    else response.sendStatus(404);
+});
+
+app.delete('/exports/:id', async (request, response) => {
+    response.json({ cancelled: await jobs.cancel('exports', request.params.id) });
+});
+
+// The order and its job are committed together, or not at all.
+app.post('/orders', async (request, response) => {
+    const client = await database.connect();
+    try {
+        await client.query('begin');
+        const { rows: [{ id }] } = await client.query('insert into orders (total) values ($1) returning id', [request.body?.total]);
+        await jobs.addInTransaction(client, 'receipts', { order: id }, { id: `receipt-${id}` });
+        await client.query('commit');
+        client.release();
+        response.status(201).json({ id });
+    } catch (error) {
+        client.release(true); // Closes the connection, which rolls back.
+        throw error;
+    }
+});
+
+app.listen(Number(process.env.PORT ?? 8080), '127.0.0.1', (error) => {
+    if (error) throw error;
+});
