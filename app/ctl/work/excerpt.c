@@ -94,6 +94,13 @@ void excerpt_decode(struct excerpt *excerpt, const struct secrets *secrets)
     *excerpt = (struct excerpt){.text = decoded};
 }
 
+void excerpt_decode_output(struct excerpt *excerpt, const struct secrets *secrets)
+{
+    struct slice text = buf_slice(&excerpt->text);
+    if (page_is_html(text) && exception_find(text).n == 0)
+        excerpt_decode(excerpt, secrets);
+}
+
 /* The position, moved back to the start of its UTF-8 character. */
 static size_t text_boundary(struct slice text, size_t at)
 {

@@ -20,6 +20,10 @@ void excerpt_hide(struct excerpt *excerpt, const struct secrets *secrets);
  * excerpt_hide(). */
 void excerpt_decode(struct excerpt *excerpt, const struct secrets *secrets);
 
+/* The same for a command, whose JSON may be ordinary output, and which may crash after printing a
+ * page. So it decodes only a page without an exception. */
+void excerpt_decode_output(struct excerpt *excerpt, const struct secrets *secrets);
+
 /* Appends to the job's error the exception's line, the start and the end. `lesser` may be NULL; it
  * gets the room that `chief` leaves. */
 void excerpt_quote(struct job *job, const struct excerpt *chief, const struct excerpt *lesser);

@@ -95,6 +95,8 @@ static void reader_end_line(struct reader *reader)
     struct buf *title = &reader->title, *body = &reader->body;
     if (text.n > 0 && reader->in_title && title->n == 0) {
         buf_put_slice(title, text);
+    } else if (title->n > 0 && (slice_is(text, "Error") || slice_is(text, "Exception"))) {
+        /* It would be taken for the exception, and hide the title. */
     } else if (text.n > 0 && (body->n > 0 || title->n == 0 ||
                               memmem(title->p, title->n, text.p, text.n) == NULL)) {
         reader->starts_with_paragraph |= body->n == 0 && reader->in_paragraph;

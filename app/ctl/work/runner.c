@@ -157,7 +157,7 @@ static bool run_follow(struct run *run, struct job *job, struct err *err)
     if (job->outcome == JOB_FAILED) {
         for (int i = 0; i < SPAWN_OUTPUTS; i++) {
             excerpt_hide(&run->kept[i], &run->runner->secrets);
-            excerpt_decode(&run->kept[i], &run->runner->secrets);
+            excerpt_decode_output(&run->kept[i], &run->runner->secrets);
         }
         excerpt_quote(job, &run->kept[SPAWN_STDERR], &run->kept[SPAWN_STDOUT]);
     }

@@ -32,6 +32,7 @@ describe('the error of a job', () => {
         [`<html><style>${'a{}'.repeat(50000)}</style><p>out of stock`, 'out of stock'],
         [`<html><style>${'a{}'.repeat(9000)}</style>${'<p>row</p>'.repeat(50000)}<p>KeyError: 7`, /^HTTP 500: KeyError: 7\n/],
         ['<html><title>Error</title>', 'Error'],
+        ['<html><title>Database unavailable</title><h1>Error</h1><p>Try later', 'Database unavailable\nTry later'],
         ['<p>cut</', 'cut'],
         ['<html><script>unclosed', ''],
         ['<stdin>: line 3 is <b>odd</b>', '<stdin>: line 3 is <b>odd</b>'],
@@ -46,6 +47,19 @@ describe('the error of a job', () => {
         ].map((error) => JSON.stringify(error, null, 2)).map((json) => [json, `no "é"\n${json}`]),
         ...['{"code":7}', '{"errors":[ ]}', '{"error":true}', '{"message":"cut', '"text"'].map((json) => [json, json]),
     ]));
+
+    it("is a command's own output, unless that is only a page", async (t) => {
+        const queue = unique(), outputs = [
+            ['{"title":"Moby Dick"}', /^exit code 1: \{"title":"Moby Dick"\}$/],
+            ['<html><title>Gone</title></html>\nTraceback (most recent call last):\n  File "a.py", line 1, in <module>\nKeyError: 7', /^exit code 1: KeyError: 7\n/],
+            ['<html><title>Gone</title></html>', /^exit code 1: Gone$/],
+        ];
+        await c.queen.configure(queue, { profile: 'jobs', retryLimit: 0 });
+        await c.queen.pushItems(outputs.map(([payload], i) => ({ queue, payload, transactionId: String(i) })));
+        const print = 'console.error(JSON.parse(fs.readFileSync(0))); process.exitCode = 1';
+        await startWorker(t, c, queue, ['--', process.execPath, '-e', print]).done(outputs.length);
+        for (const [i, [, expected]] of outputs.entries()) assert.match((await c.queen.get(`/api/v1/jobs/${queue}/${i}`)).json.lastError, expected);
+    });
 
     it('hides a secret that decoding reveals', (t) => assertErrors(t, [
         ['<p>wrong key &#115;esame<b></b>-1234', 'wrong key ***'],
