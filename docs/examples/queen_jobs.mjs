@@ -9,7 +9,7 @@ const MAX_PAYLOAD_BYTES = 64 << 20;
 
 /**
  * @typedef {object} AddOptions
- * @property {string} [id] makes the call safe to repeat
+ * @property {string} [id] makes the call safe to repeat within the dedup window; with a delay, the queue needs postponeByPush=false
  * @property {number} [delaySeconds]
  * @property {string} [uniqueKey] adds nothing while a job with this key waits
  *
@@ -135,7 +135,8 @@ export class Jobs {
      * @returns {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse) => Promise<void>}
      */
     handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
-        const key = Buffer.from(/^whsec_(\S+)$/.exec(secret ?? '')?.[1] ?? '', 'base64');
+        // During a rotation there are two secrets, and the runner signs with both.
+        const key = Buffer.from(/^\s*whsec_(\S+)/.exec(secret ?? '')?.[1] ?? '', 'base64');
         if (key.length === 0) throw new Error("QUEENCTL_WORK_SECRET must be the runner's secret: whsec_ and base64");
         return async (request, response) => {
             /** @type {(status: number, text?: string, type?: string) => void} */
@@ -148,7 +149,7 @@ export class Jobs {
                 if (request.readableEnded) return answer(500, 'mount the job handler before the body parser');
                 body = await signedBody(request, key);
                 if (!body) return answer(401, 'bad signature');
-                const result = JSON.stringify(await work(JSON.parse(body.toString()), this.#running(request, stop)));
+                const result = resultText(await work(JSON.parse(body.toString()), this.#running(request, stop)));
                 answer(result === undefined ? 204 : 200, result, 'application/json');
             } catch (error) {
                 if (!body) return answer(400, 'incomplete request');
@@ -242,4 +243,18 @@ async function signedBody(request, key) {
     const expected = Buffer.from(`v1,${createHmac('sha256', key).update(`${id}.${time}.`).update(body).digest('base64')}`);
     const given = String(signatures).split(' ').map((signature) => Buffer.from(signature));
     return given.some((signature) => signature.length === expected.length && timingSafeEqual(signature, expected)) ? body : undefined;
+}
+
+/**
+ * The work is done, so a result that is not JSON must not fail the job.
+ * @param {unknown} result
+ * @returns {string | undefined}
+ */
+function resultText(result) {
+    try {
+        return JSON.stringify(result);
+    } catch (error) {
+        console.warn(`The result of a job was not stored: ${error}`);
+        return undefined;
+    }
 }

@@ -83,7 +83,8 @@ class Jobs:
             id: str | None = None, delay_seconds: float | None = None, unique_key: str | None = None) -> str:
         """Returns the id of the new job, or of the one that has this id or key already.
 
-        An id makes the call safe to repeat. With a key, nothing is added while a job with that key waits.
+        An id makes the call safe to repeat within the dedup window; with a delay, the queue needs postponeByPush=false.
+        With a key, nothing is added while a job with that key waits.
         """
         item = {"queue": queue, "payload": payload, "transactionId": _job_id(queue, id),
                 "delaySeconds": delay_seconds, "uniqueKey": unique_key}
@@ -131,7 +132,8 @@ class Jobs:
         What `work` returns is the job's result, and what it raises is the job's error.
         The secret is the runner's, and keeps others from calling the function.
         """
-        encoded = re.fullmatch(r"whsec_([A-Za-z0-9+/]+=*)", secret or os.environ.get("QUEENCTL_WORK_SECRET", ""))
+        # During a rotation there are two secrets, and the runner signs with both.
+        encoded = re.match(r"\s*whsec_([A-Za-z0-9+/]+=*)(\s|$)", secret or os.environ.get("QUEENCTL_WORK_SECRET", ""))
         if not encoded:
             raise ValueError("QUEENCTL_WORK_SECRET must be the runner's secret: whsec_ and base64")
         key = base64.b64decode(encoded[1])
@@ -142,11 +144,15 @@ class Jobs:
                 return _response(401, "bad signature")
             try:
                 result = work(json.loads(body), self._running(headers))
-                return _response(204, "") if result is None else _response(200, _json(result), "application/json")
             except JobCancelled as error:
                 return _response(500, str(error))
             except Exception as error:
                 return _response(422 if isinstance(error, PermanentError) else 500, traceback.format_exc())
+            try:
+                return _response(204, "") if result is None else _response(200, _json(result), "application/json")
+            except (TypeError, ValueError) as error:
+                log.warning("The result of a job was not stored: %s", error)  # The work is done, so it must not run again.
+                return _response(204, "")
 
         return handle
 

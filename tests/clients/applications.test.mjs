@@ -71,10 +71,10 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
     before(async () => {
         await until(() => context.queen && token, 'the broker and the packages', 300000);
         await context.instance.psql(`create role shop login; grant create on schema public to shop; set role shop; set search_path = public;
-            ${blocksOf('docs/recipes/applications.md').find(({ language }) => language === 'sql').text.replace(/^grant /m, 'reset role; grant ')}`);
+            ${blocksOf('docs/recipes/applications.md').filter(({ language }) => language === 'sql').map(({ text }) => text).join('reset role;')}`);
         env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_TOKEN: token, QUEENCTL_WORK_SECRET: `whsec_${KEY.toString('base64')}`,
             DATABASE_URL: `postgresql://shop@/queen?host=${context.instance.runDir}/postgres` };
-        [app, probe] = await Promise.all([serve(`${name.toLowerCase()}_app`), serve('probe')]);
+        [app, probe] = await Promise.all([serve(`${name.toLowerCase()}_app`), serve('probe', { QUEENCTL_WORK_SECRET: `${env.QUEENCTL_WORK_SECRET} whsec_b2xk\n` })]);
     });
     after(async () => {
         for (const { child } of servers) child.kill('SIGKILL');
@@ -134,6 +134,13 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
         assert.match(history[0].error, framework.exception);
         assert.equal((await call('wait', [queue, await add(queue, 'large progress')])).result.attempt, 1);
         await until(() => /progress of a job was not stored/.test(probe.err), 'the warning');
+    });
+
+    it('completes a job whose result is not JSON', async (t) => {
+        const queue = await jobQueue({ retryLimit: 0 });
+        work(t, queue, `${probe.url}/jobs/probe`);
+        assert.equal((await call('wait', [queue, await add(queue, 'odd result')])).state, 'completed');
+        await until(() => /result of a job was not stored/.test(probe.err), 'the warning');
     });
 
     it('stops a cancelled handler at its next progress report', async (t) => {

@@ -15,6 +15,7 @@ app.post('/jobs/probe', jobs.handler(async (payload, job) => {
     }
     while (payload === 'loop') await job.progress(1).catch((error) => { console.log(`stopped ${job.id}`); throw error; });
     if (payload === 'large progress') await job.progress('x'.repeat(2000));
+    if (payload === 'odd result') return 1n;
     return { payload, id: job.id, attempt: job.attempt };
 }));
 app.use(express.json({ strict: false }));

@@ -22,6 +22,8 @@ def work(payload, job):
         raise
     if payload == "large progress":
         job.progress("x" * 2000)
+    if payload == "odd result":
+        return object()
     return {"payload": payload, "id": job.id, "attempt": job.attempt}
 
 
