@@ -37,7 +37,7 @@ const PAGES = {
     'docs/recipes/streams.md': { sh: 2, text: 1 },
     'docs/recipes/testing.md': { sh: 3, text: 1 },
     'docs/recipes/traces.md': { sh: 1, text: 1 },
-    'docs/recipes/unique-jobs.md': { sh: 2, text: 2 },
+    'docs/recipes/unique-jobs.md': { sh: 4, text: 4 },
     'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
 };
 
@@ -173,6 +173,8 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
             { scheduled: 0, ready: 1, running: 0, retrying: 0, completed: 1, dead: 0, cancelled: 1 }),
         'locks-and-kv': async () => assert.deepEqual(await payloads('nightly-reports'), [{ rows: 12 }]),
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
+        'unique-jobs': async () => assert.deepEqual((await queen.get('/api/v1/jobs/previews')).json.counts,
+            { scheduled: 0, ready: 0, running: 0, retrying: 0, completed: 1, dead: 0, cancelled: 0 }),
     };
     /* The lines that a recipe may write to standard error. */
     const NOTES = { 'unique-jobs': [/^Created the schedule/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
