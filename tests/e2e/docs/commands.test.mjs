@@ -202,9 +202,14 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         const [push, grants] = blocksOf('docs/recipes/sql-outbox.md');
         await instance.psql('create role shop; create table public.orders (id int, customer text); grant insert on public.orders to shop');
         await instance.psql(grants.text);
+        const [, configure] = /`queenctl (configure .+?)`/.exec(proseOf('docs/recipes/sql-outbox.md'));
+        await run(`${PROGRAMS}/queenctl`, configure.split(' '), { env: { QUEENCTL_URL: instance.url } });
         await instance.psql(`set role shop; set search_path = public; ${push.text}`);
-        const { json } = await queen.popPartition('orders', 'c7', { consumerGroup: 'test', wait: true });
+        const { json } = await queen.pop('confirmations', { consumerGroup: 'test', wait: true });
         assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-42', { id: 42 }]]);
+        await queen.post('/api/v1/jobs/confirmations/order-42/cancel', { running: true });
+        const { state, history } = (await queen.get('/api/v1/jobs/confirmations/order-42')).json;
+        assert.deepEqual([state, history.map((attempt) => attempt.outcome)], ['cancelled', ['cancelled']]);
     });
 
     it('the recipe testing, which ignores the settings of its caller and leaves nothing behind', async (t) => {
