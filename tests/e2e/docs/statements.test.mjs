@@ -88,6 +88,23 @@ describe('as the manual says,', { concurrency: true }, () => {
         assert.deepEqual([copy.id, copy.data, copy.headers], [id, 7, { by: 'ada' }]);
     });
 
+    it('a duplicate by uniqueKey names the waiting job', async () => {
+        const queue = await jobQueue(), field = quoted('docs/api.md', /the result's `(\w+)` is that of the waiting job/);
+        const push = async (transactionId) => (await c.queen.post('/api/v1/push', { items: [{ queue, transactionId, uniqueKey: 'k', payload: 1 }] })).json[0];
+        await push('a');
+        const second = await push('b');
+        assert.deepEqual([second.status, second[field]], ['duplicate', 'a']);
+    });
+
+    it('the partitions of a queue share its rate, and each group has its own', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { rateLimit: { messages: 2, perSeconds: 3600 } });
+        await c.queen.push(queue, ['a', 'b'], 'busy');
+        for (const consumerGroup of ['one', 'two']) await (await c.queen.take(queue, ['a', 'b'], { consumerGroup })).ack([['a', 'failed']]);
+        await c.queen.push(queue, ['c'], 'quiet');
+        await c.queen.nothing(queue, { consumerGroup: 'one' });
+    });
+
     /** Each returns its warnings. @type {Record<string, (queue: string, options: object) => Promise<string>>} */
     const WAYS = {
         configure: async (queue, options) => (await c.queen.post('/api/v1/configure', { queue, options })).headers['queen-warning'] ?? '',
