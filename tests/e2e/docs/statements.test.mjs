@@ -105,6 +105,29 @@ describe('as the manual says,', { concurrency: true }, () => {
         await c.queen.nothing(queue, { consumerGroup: 'one' });
     });
 
+    for (const [column, options, partition] of /** @type {const} */ ([
+        [0, { profile: 'jobs' }, undefined], [1, { profile: 'jobs' }, 'ada'], [2, { enforce: ['retryDelay'] }, 'ada'],
+    ])) {
+        it(`column ${column + 1} of the table of kinds says what works`, async () => {
+            const queue = unique(), job = `/api/v1/jobs/${queue}`;
+            const promised = (row) => quoted('docs/concepts.md', new RegExp(`\\| \\[?${row}[^|]*\\| (.*)`)).split('|')[column].trim() === 'Yes';
+            const push = async (transactionId, fields) => (await c.queen.post('/api/v1/push', { items: [{ queue, partition, transactionId, payload: 1, ...fields }] })).json[0].status;
+            const cancels = async (id) => (await c.queen.post(`${job}/${id}/cancel`, { running: true })).status === 200;
+            await c.queen.configure(queue, { ...options, retryDelay: 3600000 });
+            await push('a');
+            const batch = await c.queen.take(queue, ['a'], ONE);
+            await batch.ack([['a', 'failed']]);
+            assert.equal((await c.queen.get(job)).status === 200, promised('List by state'));
+            assert.equal((await c.queen.get(`${job}/a`)).json.history?.length === 1, promised('History'));
+            assert.equal(await cancels('a'), promised('Cancel while waiting'));
+            await push('b', { delaySeconds: 3600 });
+            assert.equal(await cancels('b'), promised('Cancel while scheduled'));
+            await push('c', { uniqueKey: 'k' });
+            assert.equal(await push('d', { uniqueKey: 'k' }) === 'duplicate', promised('`uniqueKey`'));
+            assert.equal(await cancels('c'), promised('Cancel while ready'));
+        });
+    }
+
     /** Each returns its warnings. @type {Record<string, (queue: string, options: object) => Promise<string>>} */
     const WAYS = {
         configure: async (queue, options) => (await c.queen.post('/api/v1/configure', { queue, options })).headers['queen-warning'] ?? '',
