@@ -38,8 +38,18 @@ The `QUEEN_PORT=tcp://...` and other variables that Kubernetes sets for its serv
 | Values | Numbers, flags, the port, the number of workers, the log settings, the form of the database URL, and keys |
 | The host, unless `--values-only` is given | The address, a port that needs root, the certificate and its key, secret files, the log file, the socket and its group, and the run and spool directories |
 
-Run by root, it tests access as the instance's user. In a checkout, whose programs root can also start by hand, a file or directory that only root
-can use causes a warning, as does a run directory with other content; TLS files are always an error. The systemd units run the check with `--values-only`.
+The broker runs as an ordinary user, normally `queen`, even if root starts it. So when root runs the check, it tests whether that user can use your files and directories.
+For example, a secret that only root can read is reported as `as user queen: JWT_SECRET_FILE="/etc/queen/jwt": Permission denied`.
+Give the user access, here with `chgrp queen /etc/queen/jwt` and `chmod 640 /etc/queen/jwt`.
+
+| The check finds | Installed package | Checkout |
+|---|---|---|
+| A TLS certificate or key that the user cannot read | Error | Error |
+| Another file or directory that only root can use | Error | Warning |
+| A `QUEEN_RUN_DIR` that holds unrelated files | Error | Warning |
+
+Fix these warnings too, because `make up` stops at them. They are harmless only if you start the programs by hand as root.
+The systemd units run the check with `--values-only`, which skips these tests.
 
 It does not connect to the database, test whether the port is free, or look at the limit of open files. See `queenctl doctor` for a running instance.
 

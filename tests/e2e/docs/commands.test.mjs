@@ -37,7 +37,7 @@ const PAGES = {
     'docs/recipes/streams.md': { sh: 2, text: 1 },
     'docs/recipes/testing.md': { sh: 3, text: 1 },
     'docs/recipes/traces.md': { sh: 1, text: 1 },
-    'docs/recipes/unique-jobs.md': { sh: 4, text: 4 },
+    'docs/recipes/unique-jobs.md': { sh: 5, text: 5 },
     'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
 };
 

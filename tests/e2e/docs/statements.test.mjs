@@ -128,6 +128,24 @@ describe('as the manual says,', { concurrency: true }, () => {
         });
     }
 
+    it('a group with conflation receives only the newest job', async () => {
+        const queue = await jobQueue(), latest = { consumerGroup: 'g', conflation: true };
+        await c.queen.push(queue, ['1', '2', '3']);
+        const [{ transactionId, partitionId, leaseId }] = (await c.queen.take(queue, ['3'], latest)).messages;
+        await c.queen.post('/api/v1/ack', { transactionId, partitionId, leaseId, consumerGroup: 'g', status: 'completed' });
+        assert.equal((await c.queen.get(`/api/v1/jobs/${queue}`)).json.counts.completed, 3);
+    });
+
+    it('a cancel reaches all jobs with its id, unless it has an offset', async () => {
+        const queue = await jobQueue({ dedupWindowSeconds: 0 });
+        const ready = async () => (await c.queen.get(`/api/v1/jobs/${queue}?state=ready`)).json.jobs.map((job) => job.offset);
+        for (let i = 0; i < 3; i++) await c.queen.push(queue, ['a']);
+        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, JSON.parse(quoted('docs/queues.md', /with the cancel, as in `(.+?)`/)));
+        assert.deepEqual(await ready(), [0, 2]);
+        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, {});
+        assert.deepEqual(await ready(), []);
+    });
+
     /** Each returns its warnings. @type {Record<string, (queue: string, options: object) => Promise<string>>} */
     const WAYS = {
         configure: async (queue, options) => (await c.queen.post('/api/v1/configure', { queue, options })).headers['queen-warning'] ?? '',
