@@ -55,6 +55,10 @@ create table queen.queues (
     lease_scope text,                                 -- partition or message
     job_history boolean,
     postpone_by_push boolean,                         -- NULL = true
+    jobs_cleared_at timestamptz,                      -- of the last clear of its job partition, which ends the records of earlier jobs
+    sqs jsonb,                                        -- {"attributes": {...}, "tags": {...}} of the SQS endpoint
+    sqs_changed_at timestamptz,                       -- when SetQueueAttributes last changed something
+    sqs_closed_until timestamptz,                     -- DeleteQueue has begun, and SQS does not find the queue until then
     primary key (id),
     unique (name)
 );
@@ -62,12 +66,15 @@ create index queues_capped on queues (id) where max_concurrency > 0;
 create index queues_clearing on queues (id) where cleared_before is not null;
 create index queues_encrypted on queues (id) where encryption_enabled;
 create index queues_limited on queues (id) where max_size > 0;
+create index queues_listed on queues ((octet_length(name) > 512), name collate "C");
 create index queues_namespace on queues (namespace);
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
+create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
+create trigger sqs_queue_deleted after delete on queues for each row execute function sqs_queue_deleted_v1();
 
 -- A change of a queue that some worker may not know yet. A call that has waited for all workers deletes it.
 create table queen.queue_changes (
@@ -199,6 +206,7 @@ create table queen.log_groups (
     seeding boolean not null default false,  -- some partitions may still lack a cursor that has work
     cursors_epoch bigint,
     keeps_state boolean,                     -- a stream query has stored state with one of its jobs, so it reads jobs in order
+    sought_at timestamptz,                   -- its last seek, which resting partitions do not record
     primary key (queue_id, consumer_group),
     unique (id),
     foreign key (queue_id) references queues(id) on delete cascade
@@ -241,7 +249,8 @@ create table queen.log_consumers (
     handoff_from bigint,                             -- the first offset of an ack whose dead letter is not filed yet
     jobs_floor timestamptz,                          -- none of its rows in log_jobs is due earlier; NULL = it has none
     job_leases job_lease[],                          -- of a job cursor, for job_width_v1
-    passed_over bigint,                              -- committed when a due row last went before a new message
+    passed_over bigint,                              -- due rows have had their share of the new messages up to here
+    yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -303,14 +312,14 @@ create table queen.group_usage (
 
 -- == Jobs ==
 
--- The last count of a queue with maxSize and many open jobs (queue_size_v1).
+-- The last count of a queue with maxSize (queue_size_v1). The key ends with the time, so a look-up skips the deleted counts.
 create table queen.queue_sizes (
     queue_id uuid not null,
     pending bigint not null,
     pushed bigint not null,
     counted_at timestamptz not null,
     shared_until timestamptz not null,
-    primary key (queue_id)
+    primary key (queue_id, counted_at)
 );
 
 -- A job, retry or replay that a group has open or has cancelled (functions/jobs/README.md).
@@ -330,13 +339,12 @@ create table queen.log_jobs (
     worker_id text collate "C",           -- the id of its last lease
     hash bytea,                           -- of its transaction id; NULL = that was purged before the row was made
     last_error text,
-    created_at timestamptz,               -- of the original; this and the next two are set only in a copy
-    copied_at timestamptz,                -- limits by age count from here
+    created_at timestamptz,               -- of its message or that one's original; may be NULL, except in a copy
+    copied_at timestamptz,                -- this and the next are set only in a copy; limits by age count from here
     blob bytea,                           -- a segment with this one message
     reason text,                          -- of a row at infinity that nobody has cancelled (functions/jobs/README.md)
     progress bytea,                       -- of its last attempt, stored like a payload
-    primary key (group_id, partition_id, "offset"),
-    check (num_nonnulls(created_at, copied_at, blob) = any (array[0, 3]))
+    primary key (group_id, partition_id, "offset")
 );
 create index log_jobs_copies on log_jobs (group_id, copied_at) where copied_at is not null;
 create index log_jobs_due on log_jobs (group_id, partition_id, due_at, "offset") include (leased_at, ended_at, copied_at) where due_at is not null;
@@ -361,9 +369,13 @@ create table queen.job_keys (
     claimed_at timestamptz not null,
     due_at timestamptz not null,
     check_at timestamptz not null,
+    kept_for bytea,             -- the digest of the key, in the row of a job that has lost it to one with another time
+    awaited_since timestamptz,  -- since when pushes wait for a job that is not stored; NULL = claimed_at, -infinity = the claim is given up
+    kept_due_at timestamptz,    -- due_at of such a kept row. That column has no index, so that claims get heap-only updates
     primary key (digest)
 );
 create index job_keys_check on job_keys (check_at);
+create index job_keys_kept on job_keys (kept_for, kept_due_at) where kept_for is not null;
 
 
 -- == The work list ==
@@ -499,6 +511,8 @@ create table queen.log_dlq (
     sort_id uuid not null generated always as (id) stored,  -- stands for id in the indexes, so that no plan looks up an id in one of them
     reason text collate "C" not null generated always as (coalesce(nullif(btrim(split_part("left"(error, 120), e'\n', 1), e' \t\r'), ''), '(no reason)')) stored,  -- the first line of the error
     attempts int,                        -- deliveries; NULL = one more than retry_count
+    lease_id text,                       -- whose nack has made this job dead; '' = nobody's. NULL = no lease had expired, so no late ack counts
+    rewound_for bigint,                  -- log_groups.id of the group that will get this job again (functions/jobs/README.md)
     primary key (id)
 );
 create index log_dlq_failed on log_dlq (failed_at desc);
@@ -508,6 +522,7 @@ create index log_dlq_partition on log_dlq (partition_id, failed_at desc, sort_id
 create index log_dlq_queue on log_dlq (queue_id, failed_at desc, sort_id) include (reason);
 create index log_dlq_reason on log_dlq (reason, queue_id, failed_at desc, sort_id);
 create index log_dlq_replayable on log_dlq (queue_id, partition_id, "offset", failed_at, consumer_group, reason) where payload is not null;
+create index log_dlq_rewound on log_dlq (rewound_for, partition_id, "offset") where rewound_for is not null;
 create index log_dlq_transaction on log_dlq (partition_id, md5(transaction_id));
 create index log_dlq_unreadable on log_dlq (queue_id, "offset") where payload is null;
 create trigger log_dlq_deleted after delete on log_dlq referencing old table as changed for each statement execute function log_dlq_changed_v1();
@@ -592,7 +607,7 @@ create index log_timers_pushed on log_timers (queue, hash) where push_digest is 
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
 
--- An ended attempt of a job (functions/job_history/README.md).
+-- An ended attempt of a job, or the end of one whose row is deleted (functions/job_history/README.md).
 create table queen.job_attempts (
     group_id bigint not null,
     "offset" bigint not null,
@@ -605,6 +620,9 @@ create table queen.job_attempts (
     outcome text not null,
     error text,
     payload bytea,           -- the result; empty = it was dropped
+    created_at timestamptz,  -- this and the next two are those of its row; NULL = 0.6.0 wrote it
+    copied_at timestamptz,
+    reason text,
     primary key (group_id, "offset", seq)
 );
 create index job_attempts_hash on job_attempts (hash) where hash is not null;
@@ -671,6 +689,7 @@ create table queen.schedules (
 );
 create index schedules_awaiting_key on schedules (next_at) where awaits_key;
 create index schedules_next on schedules (queue, next_at) where isfinite(next_at);
+create index schedules_skipping on schedules (last_tick_at) where skipped_at > last_tick_at and not paused;
 create index schedules_visible on schedules (visible_at);
 
 
@@ -698,6 +717,21 @@ create index kv_expires on kv (expires_at) where expires_at is not null;
 
 -- The versions of all keys. A writer draws one while it holds the key.
 create sequence queen.kv_version_seq;
+
+
+-- == The SQS endpoint ==
+
+-- A deduplication id that a FIFO queue has seen, and its message. A trigger deletes the keys of a deleted queue.
+create table queen.sqs_keys (
+    queue_id uuid not null,
+    digest bytea not null,   -- SHA-256 of the id, with the message group if that is its scope
+    message_id uuid not null,
+    expires_at timestamptz not null,
+    created_at timestamptz,  -- this and the next give the SequenceNumber; they are set before the commit
+    "offset" bigint,
+    primary key (queue_id, digest)
+);
+create index sqs_keys_expiry on sqs_keys (expires_at);
 
 
 -- == Streams ==
@@ -867,33 +901,44 @@ create table queen.parked_minute (
 create table queen.queue_metrics_minute (
     minute timestamptz not null,
     queue_id uuid not null,
-    seconds real not null,             -- that the row covers
+    seconds real not null,                -- that the row covers
     pushed bigint not null,
-    consumed bigint not null,          -- by all groups
-    pending bigint not null,           -- this and partitions are as they stood
+    consumed bigint not null,             -- by all groups
+    pending bigint not null,              -- this and partitions are as they stood
     partitions bigint not null,
-    lag_avg_ms bigint,                 -- over the cursors, the age of the oldest unconsumed message
+    lag_avg_ms bigint,                    -- over the cursors, the age of the oldest unconsumed message
     lag_max_ms bigint,
-    failed bigint not null default 0,  -- the part of consumed that failed
+    failed bigint not null default 0,     -- the part of consumed that failed
+    cancelled bigint not null default 0,  -- and the part that was cancelled
+    replays bigint not null default 0,    -- that ended. They are not in consumed, but can be in failed or cancelled
     primary key (minute, queue_id)
 );
 
 -- The last measurement of each queue.
 create table queen.queue_usage (
     queue_id uuid not null,
-    segments bigint not null,  -- estimated from a sample if the log is large, like bytes
+    segments bigint not null,           -- estimated from a sample if the log is large, like bytes
     bytes bigint not null,
-    pushed bigint not null,    -- this and consumed are running totals
+    pushed bigint not null,             -- this and consumed are running totals
     consumed bigint not null,
     measured_at timestamptz not null,
     pending bigint not null default 0,
     processing bigint not null default 0,
+    replays bigint not null default 0,  -- that are open
     primary key (queue_id)
 );
 
--- One row for each message that became a dead letter or was dropped since the last roll-up of the queue metrics.
+-- When a queue without a group was last read by a fetch, to within an hour. The roll-up deletes the rows of deleted queues.
+create table queen.queue_fetches (
+    queue_id uuid not null,
+    fetched_at timestamptz not null,
+    primary key (queue_id)
+);
+
+-- One row for each message that became a dead letter, was dropped or was replayed to its group since the last roll-up of the queue metrics.
 create table queen.log_failures (
-    partition_id uuid not null
+    partition_id uuid not null,
+    is_replay boolean not null default false
 );
 
 -- The minutes in which the queues were measured. The roll-up deletes rows after 70 minutes.

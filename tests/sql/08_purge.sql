@@ -1,4 +1,4 @@
--- log_txns_purge_v1, log_recent_writes_v1.
+-- log_txns_purge_v1, log_recent_writes_v1 and _v2.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -64,6 +64,11 @@ update queen.log_partitions set last_write_at = timestamptz '2026-01-03' where i
 select pg_temp.push('q', 'p2', '{a}'), pg_temp.push('two', 'p', '{a}');
 select is((select string_agg(queue, ' ' order by queue) from queen.log_recent_writes_v1('2026-01-02')), 'q two', 'distinct queues written since');
 select is((select count(*) from queen.log_recent_writes_v1(now() + interval '1 hour')), 0::bigint, 'none');
+select is((select string_agg(queue, ' ' order by queue) from queen.log_recent_writes_v2('2026-01-02')), 'q two', 'the same with digests');
+create temp table seen as select * from queen.log_recent_writes_v2('2026-01-02');
+select pg_temp.push('q', 'p2', '{b}') \g /dev/null
+select is((select string_agg(queue, ' ') from (select * from queen.log_recent_writes_v2('2026-01-02') except table seen) as r), 'q',
+          'a write changes the digest of its queue alone');
 
 select * from finish();
 rollback;

@@ -63,7 +63,7 @@ select pg_temp.cheap($$select count(blob)::text from queen.link_sources_v1(array
                      'the sources of links');
 select is((select string_agg(concat(base_offset, ':', blob is not null), ' ') from queen.link_sources_v1('{null,null,null,null}', '{big,big,big,big}', '{p7,p7,p7,p7}', '{2,3,9,4}')),
           '2:t 2:f :f 4:t', 'links into one segment get it once');
-select pg_temp.cheap($$select count(*)::text from queen.log_recent_writes_v1(clock_timestamp() + interval '1 second')$$, 5, 'recent writes, none');
+select pg_temp.cheap($$select count(*)::text from queen.log_recent_writes_v2(clock_timestamp() + interval '1 second')$$, 5, 'recent writes, none');
 select pg_temp.cheap($$select queen.log_txns_purge_v1(100, 1000)::text$$, 5, 'a purge with nothing due');
 select pg_temp.age('small', 'p', interval '2 hours') \g /dev/null
 select ok((pg_temp.cost($$select queen.log_txns_purge_v1(100, 1000)::text$$)).fetched < 40, 'a purge of one partition among 2001');
@@ -82,6 +82,14 @@ select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1, 'g', 'p')$$, 40, '
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1)$$, 60, 'after analyze: a pop');
 
 select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_v1('{big}', '{g}', 100, '{-infinity}')$$, 100 * 5, 'a part of what is ready');
+
+select pg_temp.configure('jobs', '{"profile": "jobs"}') \g /dev/null
+select pg_temp.push('jobs', queen.job_partition_name_v1(), array['j' || k]) from generate_series(1, 200) k \g /dev/null
+select pg_temp.pop('jobs', 'w', 1000, 1000, p_auto => true), pg_temp.age('jobs', queen.job_partition_name_v1(), '1 hour') \g /dev/null
+select is((select row(ready, next_ms)::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null, true)), '({},)', 'a job queue is idle');
+select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null, true)$$, 10, 'a look at 200 finished jobs');
+update queen.log_partitions set last_write_at = now() + interval '1 day' where name = 'p';
+select pg_temp.cheap($$select count(*)::text from queen.log_recent_writes_v2(now() + interval '12 hours')$$, 5, 'recent writes, one among 2000');
 
 select * from finish();
 rollback;

@@ -71,6 +71,18 @@ select is(pg_temp.known(0, 17, now() - interval '1 day', now()), 'refused', 'ano
 select is(pg_temp.known(3, 17, pg_temp.at(17), now()), 'refused', 'something below may be inside the window');
 select is(pg_temp.known(0, 17, pg_temp.at(17), now()), 'queued 18', 'all is known');
 select is(pg_temp.known(3, 18, pg_temp.at(18), now() - interval '2 hours'), 'queued 19', 'what is not has left the window');
+select is(pg_temp.known(0, -1, now(), now()), 'refused', 'a vouch for nothing is not enough with a window');
+update queen.queues set dedup_window_seconds = 0 where name = 'q';
+select is(pg_temp.known(0, -1, now(), now()), 'queued 20', 'but it is without one');
+select is(pg_temp.known(0, 19, pg_temp.at(19), now()), 'refused', 'an old vouch is still refused, because its caller would extend it');
+create function pg_temp.late(p_request int, p_tell int) returns bigint language sql as $$
+    select count(*) from queen.log_allocate_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('s')], '{x}', ('01890000-0000-7000-8000-00000000000' || p_request)::uuid,
+                                               '{0}', '{-1}', array[now()], array[now()], p_tell) $$;
+select count(*) from queen.log_push_multi_v1('{q}', '{p}', '{1}', array[pg_temp.hash('s')], '{-1}', '{x}', '01890000-0000-7000-8000-000000000001', true) \g /dev/null
+select is(pg_temp.late(1, 0), 0::bigint, 'a first try that arrives after its retry stores nothing');
+select is(pg_temp.late(1, 100), 0::bigint, 'also on a contested partition');
+select is(pg_temp.late(2, 0), 1::bigint, 'a late try without a retry is stored');
+update queen.queues set dedup_window_seconds = 3600 where name = 'q';
 
 -- Where a moment begins
 select pg_temp.push('q', 's', array['s' || k, 't' || k]) from generate_series(0, 9) k \g /dev/null

@@ -63,6 +63,7 @@ select pg_temp.push('named', 'p', '{b}'), pg_temp.age('named', 'p', '1 hour'), p
 \o
 select is(pg_temp.hours('queue="named"'), 5::bigint, 'without a group, every job is ready');
 select pg_temp.hurry(), pg_temp.upkeep() \g /dev/null
+select is(pg_temp.sample('queen_queue_no_consumer_seconds{queue="named"}') / 3600, 5::bigint, 'a resting partition still lacks its consumer');
 select is(pg_temp.hours('queue="named"'), 5::bigint, 'also in a resting partition');
 select pg_temp.pop('named', 'w2', 1, p_lease => 900) \g /dev/null
 select is(pg_temp.hours('queue="named",group="g"'), 1::bigint, 'a leased batch is not ready');

@@ -65,6 +65,12 @@ select pg_temp.compare('without statistics');
 analyze;
 select pg_temp.compare('with statistics');
 
+select unnest(array[
+    cmp_ok(s.buffers, '<=', 1.5 * b.buffers, 'what a removal would redeliver is counted without reading the cancelled jobs that the group has passed'),
+    is(s.answer::int, pg_temp.sized(100000, 1000000) - 200, 'and includes them')])
+from (values ($$select max(r.redelivered) from queen.queues q, queen.why_removals_v1(q.id, true) as r where q.name = %L$$)) as c (statement),
+     pg_temp.cost(format(c.statement, 'base')) as b, pg_temp.cost(format(c.statement, 'stored')) as s;
+
 select queen.queue_metrics_rollup_v1(0) \g /dev/null
 select is((select c.pending from queen.backlog_changes c join queen.queues q on q.id = c.queue_id where q.name = 'open'), 2200::bigint,
           'the backlog history counts a retry once');

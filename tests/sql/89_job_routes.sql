@@ -89,7 +89,8 @@ select pg_temp.compare('without statistics');
 -- A later step costs the same however many jobs are left or done. The plans are made while the tables are small.
 create function pg_temp.steps(p_queue text, p_count int) returns table (what text, reads numeric) language plpgsql as $$
 declare
-    c_step constant text := $q$select changed from queen.job_step_v1(%L, pg_temp.queue($1), 'g', %L, pg_temp.jobs($1), %s, null)$q$;
+    c_step constant text := $q$select changed from queen.job_step_v1(%L, pg_temp.queue($1), 'g', %2$L,
+                                      case %2$L when 'scheduled' then gen_random_uuid() else pg_temp.jobs($1) end, %3$s, null)$q$;
     v_offsets constant bigint[] := array(select generate_series(0, p_count - 1));
 begin
     perform pg_temp.make(p_queue), pg_temp.delay(p_queue, p_count);
@@ -106,6 +107,28 @@ begin
 end $$;
 select cmp_ok(l.reads, '<=', 1.2 * s.reads, 'a step of a ' || what || ' jobs reads as much with four times the jobs')
 from pg_temp.steps('few', 1000) as s join pg_temp.steps('many', 4000) as l using (what);
+
+-- Three running jobs, eight ready ones, and many retries.
+create function pg_temp.retries(p_queue text, p_count int) returns void language plpgsql as $$
+begin
+    perform pg_temp.make(p_queue), pg_temp.add(p_queue, 'r', p_count), pg_temp.pop(p_queue, p_queue, p_count, p_count);
+    perform queen.job_ack_v1(pg_temp.jobs(p_queue), 'g', p_queue, array(select generate_series(3, p_count - 1)::bigint), null,
+                             array_fill('failed'::text, array[p_count - 3]), null, null);
+    perform pg_temp.add(p_queue, 'n', 7), pg_temp.push(p_queue, 'named', '{first}');
+end $$;
+select pg_temp.retries('outage', 250), pg_temp.retries('long outage', 1000) \g /dev/null
+vacuum queen.log_jobs;
+select $$select c::text from queen.job_counts_v2(pg_temp.queue($1), 'g', 100) as c$$ as capped, '(0,8,3,100,,0,0,{retrying})' as counts \gset
+select cmp_ok(pg_temp.reads(:'capped', 'long outage', :'counts'), '<=', 1.2 * pg_temp.reads(:'capped', 'outage', :'counts'),
+              'counts with a limit read as much beside four times the retries');
+select is(queen.job_counts_v2(pg_temp.queue('outage'), 'g', 300)::text, '(0,8,3,247,0,0,0,{})', 'and are exact below it');
+select queen.job_step_v1('run', pg_temp.queue('outage'), 'g', 'retrying', null, null, null) \g /dev/null
+select is(queen.job_counts_v2(pg_temp.queue('outage'), 'g', 100)::text, '(0,108,3,0,,0,0,{ready})', 'due retries have the limit too');
+
+select pg_temp.configure('held', '{"profile": "jobs", "delayedProcessing": 3600}'), pg_temp.add('held', 'h', 1) \g /dev/null
+select is(array(select (queen.job_act_v1('run', pg_temp.queue('held'), null, 'log', pg_temp.jobs('held'), 0, false, h)).state
+                from unnest(array[pg_temp.hash('h1'), null]) as h),
+          '{scheduled,ready}', 'a host of 0.6.0 hears that a job which delayedProcessing holds is ready');
 
 vacuum analyze;
 select pg_temp.compare('with statistics');

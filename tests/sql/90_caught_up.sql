@@ -83,6 +83,18 @@ select is(pg_temp.rows($$select cardinality(ready) from queen.log_pop_ready_v1('
                          union all select cardinality(ready) from queen.log_pop_ready_v1('{j}', '{short}', 10)$$),
           '(1) () ()', 'the ready board serves neither');
 
+-- A job queue is looked at every second only while a job is open, or after many pushes.
+create function pg_temp.next_ms() returns int language sql as $$ select next_ms from queen.log_pop_ready_v1('{idle}', '{g}', 10, null, true) $$;
+select pg_temp.configure('idle', '{"profile": "jobs"}'), pg_temp.push('idle', :jobs, '{a}'), pg_temp.pop('idle', 'w', p_lease => 600) \g /dev/null
+select is(pg_temp.next_ms(), 1000, 'a running job may be nacked on any host');
+delete from queen.log_jobs where partition_id = pg_temp.pid('idle', :jobs);
+select is(pg_temp.next_ms(), null, 'nothing is pending once it is completed');
+select pg_temp.push('idle', :jobs, array(select 'b' || generate_series(1, 20))), pg_temp.pop('idle', 'w', 100, 100, p_auto => true) \g /dev/null
+select pg_temp.age('idle', :jobs, '-1 hour') \g /dev/null
+select is(pg_temp.next_ms(), 1000, 'the entries of many finished jobs are not searched');
+select pg_temp.age('idle', :jobs, '2 hours') \g /dev/null
+select is(pg_temp.next_ms(), null, 'until the pushes are some seconds old');
+
 -- A host that knows only the first message of a partition.
 select pg_temp.push('gap', 'p', '{a}') \g /dev/null
 select last_created_at as known_at from queen.log_partition_v1(pg_temp.pid('gap')) \gset

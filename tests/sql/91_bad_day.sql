@@ -41,6 +41,9 @@ select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000
 from (values ($$select count(*) = 21 from queen.why_queue_v1($1, '', '', 20, 0)$$)) as v (q);
 select pg_temp.is_flat('the first page of retries', $$select array_agg(number) = '{0,1,2,null}'
     from queen.job_page_v1(pg_temp.queue($1), 'g', '{retrying}', null, null, null, 3)$$);
+select pg_temp.is_flat('the first page of all jobs', $$select array_agg(number) = '{0,1,2,null}'
+    from queen.job_page_v1(pg_temp.queue($1), 'g', '{running,retrying,ready}', null, null, null, 3)$$);
+select pg_temp.is_flat('the page of ready jobs', $$select count(*) = 0 from queen.job_page_v1(pg_temp.queue($1), 'g', '{ready}', null, null, null, 3)$$);
 select pg_temp.add('few', 5000, 10), pg_temp.add('many', 5000, 10) \g /dev/null
 select ok(not pg_temp.fits('many', 1), 'what was pushed since counts');
 update queen.queue_sizes set shared_until = 'infinity';
@@ -61,6 +64,12 @@ select pg_temp.finish_jobs('few done', 120), pg_temp.finish_jobs('many done', 48
 vacuum queen.log_jobs, queen.log_partitions;
 select pg_temp.is_flat('the look-up of the oldest finished job', $$select history ~ 'completed'
     from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
+update queen.job_attempts set outcome = 'failed' where "offset" = 1;
+insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, attempts, hash)
+select g.id, queen.job_partition_of_v1(g.queue_id), 1, now() + interval '1 hour', now(), 1, pg_temp.hash('j1')
+from queen.log_groups g where g.queue_id in (pg_temp.queue('few done'), pg_temp.queue('many done'));
+select pg_temp.is_flat('the same behind an old retry', $$select history ~ 'completed'
+    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
 
 create function pg_temp.claim(p_queue text, p_key int, p_id text) returns text language sql as $$
     select convert_from((queen.job_key_claim_v1(p_queue, p_key::text::bytea, pg_temp.hash(p_id), p_id::bytea, gen_random_uuid(), now(), false)).txn, 'UTF8') $$;
@@ -70,6 +79,11 @@ select pg_temp.is_flat('the claim of a unique key', $$select pg_temp.claim($1 ||
 update queen.job_keys set check_at = now(), claimed_at = claimed_at - interval '1 minute';
 select pg_temp.pop('few done', 'w', 10, 10), queen.job_keys_purge_v1(1000) \g /dev/null
 select is((select count(*) from queen.job_keys where check_at > now()) || ' of ' || count(*), '490 of 490', 'the keys of started jobs are deleted') from queen.job_keys;
+select count(queen.job_key_claim_v1(q, 'earlier', pg_temp.hash('e' || n), 'e', gen_random_uuid(), now() + (1000 - n) * interval '1 hour', false))
+from (values ('few done', 100), ('many done', 400)) as v (q, size), generate_series(1, size) as n \g /dev/null
+select is(count(*), 498::bigint, 'a key keeps each job that an earlier one replaces') from queen.job_keys where kept_for is not null;
+select pg_temp.is_flat('a claim beside those jobs', $$select not exists (select from queen.job_keys_claim_v1(array[$1 || ' done'], '{earlier}',
+    array[pg_temp.hash('late')], '{late}', array[gen_random_uuid()], '{31536000000000}', false))$$);
 
 select pg_temp.configure('unread', '{"profile": "jobs"}'), pg_temp.add('unread', 0, 1) \g /dev/null
 update queen.log_partitions set last_offset = 101199 where queue_id = pg_temp.queue('unread');

@@ -1,6 +1,5 @@
--- log_plain_claim_v1: the length of a lease, if the queue has this name and the group's claims are plain (claim_is_plain_v1).
+-- log_plain_claim_v1: log_undelayed_claim_v1, if no limit applies (claim_is_plain_v1).
 --
--- Parameters: p_queue  NULL = any name; p_seconds  as of lease_seconds_v1
 -- Returns:    one row or none
 -- Tables:     queues, consumer_groups_metadata (read)
 -- Locks:      none
@@ -8,9 +7,5 @@ create or replace function queen.log_plain_claim_v1(p_queue_id uuid, p_queue tex
 returns table (lease_seconds int, name text, dies_whole boolean)
 language sql stable
 as $$
-    select queen.lease_seconds_v1(q, p_seconds), q.name, queen.batch_dies_whole_v1(row(q.*))
-    from queen.queues q
-    join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
-    where q.id = p_queue_id and (q.name = p_queue or p_queue is null) and queen.claim_is_plain_v1(q, m)
-    offset 0;
+    select q.lease_seconds, q.name, q.dies_whole from queen.log_undelayed_claim_v1(p_queue_id, p_queue, p_group, p_seconds) as q where not q.limited;
 $$;

@@ -6,7 +6,7 @@
 -- Locks:      none
 create or replace function queen.request_is_late_v1(p_request_id uuid)
 returns boolean
-language sql stable
+language sql volatile
 as $$
     select coalesce(('x' || left(replace(p_request_id::text, '-', ''), 12))::bit(48)::bigint
                     < 1000 * extract(epoch from clock_timestamp()) - 10000, false);

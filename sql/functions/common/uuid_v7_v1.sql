@@ -5,9 +5,12 @@
 -- Locks:      none
 create or replace function queen.uuid_v7_v1()
 returns uuid
-language sql volatile
+language plpgsql volatile
 as $$
-    select encode(overlay(uuid_send(gen_random_uuid())
-                          placing int8send(((t.us / 1000) << 16) | (7 << 12) | (t.us % 1000 * 4096 / 1000)) from 1), 'hex')::uuid
-    from (select (extract(epoch from clock_timestamp()) * 1000000)::bigint as us) t;
+declare
+    c_us constant bigint := extract(epoch from clock_timestamp()) * 1000000;
+begin
+    return encode(overlay(uuid_send(gen_random_uuid())
+                          placing int8send(((c_us / 1000) << 16) | (7 << 12) | (c_us % 1000 * 4096 / 1000)) from 1), 'hex')::uuid;
+end
 $$;

@@ -6,14 +6,14 @@
 create or replace function queen.configure_integer_v1(p_name text, p_value jsonb, p_low bigint, p_high bigint,
                                                       p_refuse boolean, p_unit text default null)
 returns jsonb
-language plpgsql immutable
+language plpgsql stable
 as $$
 declare
     v_number numeric;
 begin
     if jsonb_typeof(p_value) <> 'number' and p_value #>> '{}' ~ '^-?[0-9]{1,18}$' is not true then
-        raise exception '% must be a number, found %; write %digits alone, such as %', p_name, left(p_value::text, 64),
-            coalesce('the ' || p_unit || ' in ', ''), greatest(p_low, 30) using errcode = '22023';
+        raise exception '% must be a number, found %; write %digits alone%', p_name, left(p_value::text, 64),
+            coalesce('the ' || p_unit || ' in ', ''), queen.configure_example_v1(p_value #>> '{}', p_unit, p_low) using errcode = '22023';
     end if;
     v_number := p_value #>> '{}';
     if v_number <> trunc(v_number) or v_number not between -2147483648 and 2147483647 then

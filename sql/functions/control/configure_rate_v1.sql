@@ -5,7 +5,7 @@
 -- Raises:     SQLSTATE 22023, with a text that starts with p_option
 create or replace function queen.configure_rate_v1(p_option text, p_value jsonb, p_fields jsonb)
 returns jsonb
-language plpgsql immutable
+language plpgsql stable
 as $$
 declare
     c_names constant text[] := array(select f ->> 'name' from jsonb_array_elements(p_fields) as f);

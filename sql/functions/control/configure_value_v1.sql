@@ -5,7 +5,7 @@
 -- Raises:     SQLSTATE 22023, with a text that starts with the option's name
 create or replace function queen.configure_value_v1(p_spec record, p_value jsonb)
 returns jsonb
-language plpgsql immutable
+language plpgsql stable
 as $$
 declare
     c_text constant text := p_value #>> '{}';
@@ -30,6 +30,10 @@ begin
         elsif octet_length(c_text) > p_spec.high then
             raise exception '% has % bytes, the limit is %', p_spec.option, octet_length(c_text), p_spec.high
                 using errcode = '22023';
+        end if;
+    when 'object' then
+        if jsonb_typeof(p_value) <> 'object' then
+            v_expected := 'an object';
         end if;
     when 'choice' then
         v_choices := array(select c::text from jsonb_array_elements(p_spec.choices) as c);

@@ -68,6 +68,7 @@ begin
             v_ids := array(select w.id from queen.group_listed_v1(v_group, p_small, true) as w);
         end if;
 
+        perform queen.queue_size_forget_v1(v_group.queue_id); -- what only this group had consumed may be pending again
         delete from queen.log_walks w where w.queue_id = v_group.queue_id and w.group_id = v_group.id;
         if p_metadata or v_subscription.queue_id is null then
             delete from queen.consumer_groups_metadata m where m.queue_id = v_group.queue_id and m.consumer_group = p_group;

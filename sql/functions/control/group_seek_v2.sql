@@ -12,7 +12,7 @@
 --             No subscription is recorded. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
---             log_work (insert), those of jobs_seek_v1
+--             log_work (insert), those of job_letters_seek_v1 and jobs_seek_v1
 -- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
 --             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
 create or replace function queen.group_seek_v2(p_group text, p_queue text, p_partition text,
@@ -59,6 +59,10 @@ begin
 
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     perform queen.change_ids_check_v1(p_ids, p_group, p_queue, p_partition, null, true);
+    perform queen.job_letters_seek_v1(v_group, u.id, c.committed, queen.group_seek_target_v1(row(p.*), v_moment), p_to_end)
+    from (select x.id from unnest(v_ids) as x (id)
+          where (select true from queen.log_dlq d where d.partition_id = x.id limit 1) offset 0) as u,
+         queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as c;
     for v_rows in
         select row(c.*)::queen.log_consumers as cursor, t.target, m.*
         from unnest(v_ids) as u (id)
@@ -91,5 +95,6 @@ begin
     into v_back, skipped, redelivered
     from moved m, queen.group_move_v1(m.partition, m.before, m.after) as x;
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
+    update queen.log_groups g set sought_at = v_now where g.id = v_group.id;
 end
 $$;

@@ -10,10 +10,10 @@
 --             skipped  by how much the queue's pending messages fell
 -- Algorithm:  steps are short, because pushes wait for their partitions. A large queue takes only one, which begins an
 --             epoch: everything older counts as cleared at once, and the cleanup deletes it.
---             Its rows of log_jobs go at once.
+--             Its rows of log_jobs go at once. The records of ended jobs go too, although their partition may be empty.
 -- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of log_clear_v1 and log_cleanup_begin_v2
--- Locks, in order: the queues row KEY SHARE, log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1;
---             or only the row of a large queue FOR NO KEY UPDATE
+-- Locks, in order: the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
+--             log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1; or only the row of a large queue FOR NO KEY UPDATE
 create or replace function queen.queue_clear_v2(p_queue text, p_partition text, p_from text, p_step int,
                                                 p_counts boolean default true, p_small int default 5000,
                                                 out cleared bigint, out next text, out skipped bigint)
@@ -30,7 +30,7 @@ begin
         cleared := (queen.queue_stored_v1(v_queue)).messages;
         skipped := case when p_counts then (select l.pending from queen.queue_load_v1(array[v_queue]) as l) else 0 end;
         perform from queen.queues q where q.id = v_queue for no key update;
-        update queen.queues q set cleared_before = queen.log_epoch_begin_v1() where q.id = v_queue;
+        update queen.queues q set cleared_before = queen.log_epoch_begin_v1(), jobs_cleared_at = clock_timestamp() where q.id = v_queue;
         perform queen.log_cleanup_begin_v2(v_queue, null);
         delete from queen.log_jobs j where j.group_id = any (array(select g.id from queen.log_groups g where g.queue_id = v_queue));
         return;
@@ -48,6 +48,8 @@ begin
         skipped := 0;
         return;
     end if;
+    update queen.queues q set jobs_cleared_at = clock_timestamp()
+    where q.id = v_queue and exists (select from unnest(v_ids) as u (id) where queen.job_partition_is_v1(u.id));
     v_ids := queen.log_partitions_lock_v1(array(
         select p.id from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
         where p.log_start <= p.last_offset or exists (select from queen.log_work w where w.partition_id = p.id)), true);

@@ -5,7 +5,7 @@
 --             p_limit, p_offset  of its partitions, by name; the sums are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue/depth (contract 2, section 1), as text;
 --             NULL = no such queue
--- Tables:     queues, consumer_groups_metadata, those of queue_idle_v1 and partition_load_v2 (read)
+-- Tables:     queues, consumer_groups_metadata, log_groups, those of queue_idle_v1, partition_load_v2 and jobs_delayed_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_depth_v1(p_queue text, p_group text, p_limit int, p_offset int)
 returns text
@@ -20,16 +20,26 @@ as $$
         'effectiveReady', case when c.conflates then s.partitions_ready else s.ready end,
         'partitions', (select coalesce(json_agg(json_build_object(
                                   'partition', p.partition, 'pending', p.pending, 'processing', p.processing,
-                                  'ready', p.ready) order by p.partition), '[]')
+                                  'ready', greatest(p.ready - coalesce((d.jobs ->> k.id::text)::bigint, 0), 0)) order by p.partition), '[]')
                        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k,
                             queen.partition_load_v2(k.id, nullif(p_group, '')) as p)),
         case when s.retrying > 0 then json_build_object('waitingRetries', s.retrying) end)::text
     from queen.queues q
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     cross join lateral (select queen.group_conflates_v1(m) as conflates) as c
+    cross join lateral ( -- by partition, the jobs that delayedProcessing holds for the group, or for the one that has the most
+        select jsonb_object_agg(h.partition_id, h.jobs) as jobs, coalesce(sum(h.jobs), 0) as total,
+               count(*) filter (where h.jobs > 0 and h.jobs >= (select l.ready from queen.partition_load_v2(h.partition_id, nullif(p_group, '')) as l)) as partitions
+        from (select x.partition_id, max(x.jobs) as jobs
+              from (select) as one
+              left join queen.log_groups g on g.queue_id = q.id and p_group in ('', g.consumer_group)
+              cross join lateral queen.jobs_delayed_v1(jsonb_populate_record(g, jsonb_build_object('queue_id', q.id, 'id', coalesce(g.id, 0))),
+                                                       statement_timestamp()) as x
+              where q.delayed_processing > 0 and queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0
+              group by x.partition_id) as h) as d
     cross join lateral (
-        select sum(t.pending) as pending, sum(t.processing) as processing, sum(t.ready) as ready, sum(t.retrying) as retrying,
-               sum(t.partitions_pending) as partitions_pending, sum(t.partitions_ready) as partitions_ready
+        select sum(t.pending) as pending, sum(t.processing) as processing, greatest(sum(t.ready) - d.total, 0) as ready, sum(t.retrying) as retrying,
+               sum(t.partitions_pending) as partitions_pending, greatest(sum(t.partitions_ready) - d.partitions, 0) as partitions_ready
         from (select i.pending, 0 as processing, i.pending as ready, 0 as retrying, i.partitions_pending, i.partitions_pending as partitions_ready
               from queen.queue_idle_v1(q.id, nullif(p_group, '')) as i
               union all

@@ -20,5 +20,6 @@ as $$
             'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
             'needsEnforce', o.needs_enforce, 'needsOption', o.needs_option,
             'section', o.section, 'description', o.description))) order by o.place))::text
-    from queen.queue_options_v1() as o, queen.host_default_v1(o.col) as setting;
+    from queen.queue_options_v1() as o, queen.host_default_v1(o.col) as setting
+    where o.type <> 'object';
 $$;

@@ -15,8 +15,8 @@ begin
           and not exists (select from queen.job_row_v1(p_group_id, p.id, u.off))
           and (u.off < p.txns_start or exists (select from queen.log_txn_find_v1(p.id, array[u.hash], u.off, u.off, null)))
     ), completed as (
-        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, reason)
-        select p_group_id, p_cursor.partition_id, l.off, 'infinity', clock_timestamp(), 'completed' from listed l where l.status = 'completed'
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, reason, hash)
+        select p_group_id, p_cursor.partition_id, l.off, 'infinity', clock_timestamp(), 'completed', l.hash from listed l where l.status = 'completed'
         on conflict do nothing
     )
     select array_agg(l.off) into offsets from listed l;

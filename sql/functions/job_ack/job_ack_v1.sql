@@ -3,11 +3,11 @@
 -- Parameters: p_partition_id, p_group  the cursor; p_worker  the lease id; '' = none
 --             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results  aligned; the last three may be NULL
 -- Returns:    a row for each item. outcome: of job_outcome_v1, or for a message without a row:
---             noop (it is completed again), dead (it has a dead letter), stale (any other nack), unknown (there is no such cursor).
+--             noop (it is completed again, or by job_late_success_v1), dead (it has a dead letter), stale (any other nack), unknown (there is no such cursor).
 --             queue: its name, if waiting polls should look again
 -- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over completed.
--- Tables:     log_jobs (update, delete), log_failures (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1,
---             job_late_ack_v1 and job_attempt_add_v1
+-- Tables:     log_jobs (update, delete), log_failures, job_attempts (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1,
+--             job_late_ack_v1, job_late_success_v1, job_letters_acked_v1, job_attempt_entry_v1 and job_attempts_trim_v1
 -- Locks, in order: the cursor FOR UPDATE, unless only delivered jobs are completed; log_jobs FOR UPDATE ascending by offset;
 --             those of job_renew_acked_v1
 create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[], p_hashes bytea[],
@@ -28,6 +28,7 @@ declare
     v_outcomes text[];
     v_renews text[];
     v_listed bigint[];
+    v_trimmed bigint[];
 begin
     if not c_settles and p_worker <> '' and array_remove(coalesce(p_results, '{}'), null) = '{}' then
         select c.queue into queue
@@ -96,17 +97,31 @@ begin
         where j.ctid = d.place and d.wins and d.outcome in ('postponed', 'dropped')
     ), counted as (
         insert into queen.log_failures select p_partition_id from decided d where d.wins and d.outcome = 'dropped'
+    ), recorded as (
+        insert into queen.job_attempts (group_id, "offset", started_at, ended_at, attempts, failures, hash, outcome, error, payload, created_at, copied_at)
+        select e.*
+        from decided d, queen.job_attempt_entry_v1(v_queue, d.job, replace(d.status, 'retry', 'postponed'),
+                                                   case when d.status <> 'completed' then d.error end, d.result, d.hash, v_now) as e
+        where d.wins and d.outcome <> 'dying'
+        returning "offset", attempts
     )
     select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
-           array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews)
-    into v_outcomes, v_renews
-    from decided d
-    where case when d.wins and d.outcome <> 'dying' and (v_queue.job_history or d.result is not null)
-               then queen.job_attempt_add_v1(v_queue, d.job, replace(d.status, 'retry', 'postponed'),
-                                             case when d.status <> 'completed' then d.error end, d.result)
-               else true end;
+           array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews),
+           (select array_agg(r."offset") from recorded r where queen.job_attempts_trim_due_v1(r.attempts))
+    into v_outcomes, v_renews, v_trimmed
+    from decided d;
+    if v_trimmed is not null then
+        perform queen.job_attempts_trim_v1(v_group_id, p_partition_id, v_trimmed);
+    end if;
     if 'invalid' = any (v_outcomes) then
         perform queen.job_late_ack_v1(v_group_id, p_partition_id, array(select p_offsets[n] from unnest(array_positions(v_outcomes, 'invalid')) as n));
+    end if;
+    if v_outcomes && '{completed,dropped}' and queen.job_letters_are_rewound_v1() then
+        perform queen.job_letters_acked_v1(array_fill(p_partition_id, array[c_count]), array_fill(p_group, array[c_count]), p_offsets);
+    end if;
+    if 'noop' = any (v_outcomes) and queen.job_cursor_is_v1(p_partition_id, p_group) then
+        perform queen.job_late_success_v1(v_queue, v_group_id, p_partition_id, p_group, p_worker, p_offsets[n], p_hashes[n], p_results[n])
+        from unnest(array_positions(v_outcomes, 'noop')) as n where p_offsets[n] <= v_cursor.committed;
     end if;
     if v_renews is not null then
         perform queen.job_renew_acked_v1(v_renews);

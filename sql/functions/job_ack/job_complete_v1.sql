@@ -6,8 +6,10 @@
 --             p_hashes  of the transaction ids; only their first eight bytes count
 -- Returns:    a row for each ack whose jobs are all completed now. The caller passes any other to job_ack_v1.
 --             queue: its name, if the ack may have made room under maxConcurrency
+-- Algorithm:  the entries share one seq, because that orders only the entries of one job.
 -- Tables:     log_jobs (delete), job_attempts (insert), log_catalog, queues, log_groups (read)
--- Locks, in order: log_jobs ascending by key. (The plan is a nested loop over the sorted inputs.) Then those of job_renew_acked_v1.
+-- Locks, in order: log_jobs ascending by key. (The plan is a nested loop over the sorted inputs.) Then those of job_renew_acked_v1
+--             and job_letters_acked_v1.
 create or replace function queen.job_complete_v1(p_acks int[], p_partition_ids uuid[], p_groups text[], p_workers text[],
                                                  p_scopes text[], p_offsets bigint[], p_hashes bytea[])
 returns table (ordinal int, queue text)
@@ -21,7 +23,7 @@ declare
 begin
     return query
     with named as (
-        select g.id as group_id, t.id, u.off, u.ack, u.worker, case when q.max_concurrency > 0 then q.name end as queue,
+        select g.id as group_id, t.id, u.off, u.ack, u.worker, u.hash, case when q.max_concurrency > 0 then q.name end as queue,
                count(*) over w as jobs, count(j.place) over w as held, j.place, q.job_history
         from (select x.id, x.name, x.scope, array_agg(x.ack) as acks, array_agg(x.worker) as workers, array_agg(x.off) as offsets,
                      array_agg(x.hash) as hashes
@@ -47,10 +49,11 @@ begin
         using (select * from named n where n.held = n.jobs order by n.group_id, n.id, n.off) as n
         where j.ctid = n.place
         returning n.ack, n.jobs, n.queue, case when queen.job_renews_v1(j, c_now) then n.worker end as renews,
-                  n.job_history, j.group_id, j."offset", j.leased_at, j.attempts, j.failures, j.hash
+                  n.job_history, j.group_id, j."offset", j.leased_at, j.attempts, j.failures, coalesce(j.hash, n.hash) as hash, j.created_at, j.copied_at
     ), recorded as (
-        insert into queen.job_attempts (group_id, "offset", started_at, ended_at, attempts, failures, hash, outcome)
-        select r.group_id, r."offset", r.leased_at, c_now, r.attempts, r.failures, queen.job_attempt_hash_v1(r.hash), 'completed'
+        insert into queen.job_attempts (group_id, "offset", seq, started_at, ended_at, attempts, failures, hash, outcome, created_at, copied_at)
+        select r.group_id, r."offset", (select nextval('queen.job_attempts_seq')), r.leased_at, c_now, r.attempts, r.failures,
+               queen.job_attempt_hash_v1(r.hash), 'completed', r.created_at, r.copied_at
         from removed r where r.job_history
     )
     select r.ack, min(r.queue)
@@ -58,5 +61,8 @@ begin
     where (select queen.job_renew_acked_v1(array_agg(distinct x.renews)) from removed x where x.renews is not null) is not false
     group by r.ack
     having count(*) = min(r.jobs);
+    if found and queen.job_letters_are_rewound_v1() then
+        perform queen.job_letters_acked_v1(p_partition_ids, p_groups, p_offsets);
+    end if;
 end
 $$;

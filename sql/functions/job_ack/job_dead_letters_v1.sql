@@ -39,8 +39,10 @@ begin
                   j.attempts - (j.expiries >= c_max is true)::int as attempts, -- the claim of an exhausted job delivers nothing
                   coalesce(nullif(u.error, c_no_reason), j.last_error, c_no_reason) as error
     )
-    select r.off, queen.dlq_insert_v1(v_cursor, r.off, r.error, r.failures, r.message_id, r.txn, r.payload, null, r.created_at, r.attempts)
-    from removed r
+    select r.off, queen.dlq_insert_v1(c, r.off, r.error, r.failures, r.message_id, r.txn, r.payload, null, r.created_at, r.attempts)
+    from removed r, -- log_dlq.lease_id comes from the cursor's worker_id
+         jsonb_populate_record(v_cursor, jsonb_build_object('worker_id', case when (r.job).expiries = 0 then null
+                                                                              when r.attempts = (r.job).attempts then (r.job).worker_id else '' end)) as c
     where case when r.attempts = (r.job).attempts then queen.job_attempt_add_v1(c_queue, r.job, 'failed', r.own_error) else true end;
     if found then
         perform queen.job_cursor_settle_v1(p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1]);

@@ -1,12 +1,12 @@
 -- job_cancel_v1: cancels a group's ready and retrying jobs in one partition.
 --
 -- Parameters: p_group    of job_group_v1
---             p_offsets  distinct; p_state  only those in this state; NULL = in either
+--             p_offsets  distinct; p_state  only those in this state; NULL = in any
 --             p_running  also the running jobs of a job cursor. They lose their lease id, or a nack would pass as a repeat.
 -- Returns:    how many it has cancelled
 -- Algorithm:  their rows become due at infinity. A job that a job cursor has not reached gets such a row, and job_deal_v2
 --             passes it. An ordered cursor cannot pass a message, so only its retries can be cancelled.
--- Tables:     log_jobs (insert, update), log_work (insert), those of job_position_v1 and job_cursor_settle_v1
+-- Tables:     log_jobs (insert, update), log_work (insert), those of job_position_v1, job_hash_at_v1, job_cursor_settle_v1 and job_letters_settle_v1
 -- Locks, in order: the cursor FOR UPDATE, log_jobs ascending by offset. For group 0, the caller holds the queue.
 create or replace function queen.job_cancel_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[], p_state text default null,
                                                p_running boolean default false)
@@ -39,14 +39,15 @@ begin
     where j.ctid = any (v_places);
     get diagnostics v_updated = row_count;
     if p_state is distinct from 'retrying' and queen.job_cursor_is_v1(p_partition_id, p_group.consumer_group) then
-        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at)
-        select p_group.id, p_partition_id, o, 'infinity', v_now from unnest(p_offsets) as o
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, hash)
+        select p_group.id, p_partition_id, o, 'infinity', v_now, queen.job_hash_at_v1(p_partition_id, o) from unnest(p_offsets) as o
         where o between v_at.committed + 1 and v_at.last
         on conflict do nothing;
         get diagnostics v_inserted = row_count;
     end if;
     if p_group.id <> 0 and v_updated + v_inserted > 0 then
         perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, 'infinity', p_offsets[1]);
+        perform queen.job_letters_settle_v1(p_group, p_partition_id, p_offsets) where queen.job_letters_are_rewound_v1();
     end if;
     if p_group.id = 0 and v_inserted > 0 then
         perform queen.log_work_add_v1(p_group.queue_id, 0, array[p_partition_id]); -- see jobs_cancelled_early_v1

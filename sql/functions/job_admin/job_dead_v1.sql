@@ -1,4 +1,4 @@
--- job_dead_v1: a group's dead letters, in a row for each partition.
+-- job_dead_v1: a group's dead letters that are not rewound, in a row for each partition.
 --
 -- Returns:    letters, and the unreadable among them; stored  their messages that would otherwise count as completed
 --             marked  those that would count as cancelled (job_is_filed_v1)
@@ -18,7 +18,7 @@ begin
     from (select d.partition_id, count(*) as letters, count(*) filter (where d.unreadable) as unreadable,
                  array_agg(d."offset") as offsets
           from (select x.partition_id, x."offset", x.payload is null as unreadable from queen.log_dlq x
-                where x.consumer_group = any (array[p_group.consumer_group]) and x.queue_id = p_group.queue_id
+                where x.consumer_group = any (array[p_group.consumer_group]) and x.queue_id = p_group.queue_id and x.rewound_for is null
                 order by x.consumer_group, x.failed_at desc, x.sort_id offset 0) as d
           group by d.partition_id) as l
     cross join lateral queen.job_position_v1(p_group, l.partition_id, p_now) as p

@@ -7,7 +7,8 @@
 --             segments of the partition `id` below the offset `number`, whose hashes are purged.
 -- Algorithm:  a waiting timer comes first, then an open row, then the newest message. The search goes back in rounds of
 --             growing age, so that a recent job in one partition does not cost the history of another.
--- Tables:     log_timers, cancelled_timers, log_jobs, job_attempts, log_partitions, log_catalog, log_dlq, those of job_search_v1 and job_status_v1 (read)
+-- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq, job_attempts,
+--             those of job_position_v1, job_latest_v1, job_search_v1 and job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_find_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
                                              p_offset bigint, out source text, out id uuid, out number bigint)
@@ -39,9 +40,9 @@ begin
     from (select x.* from unnest(c_only) as u (id), queen.job_row_v1(p_group.id, u.id, p_offset) as x
           union all
           select x.* from queen.jobs_returned_v1(p_group.id, p_hash) as x where p_offset is null
-          union all -- saves most running jobs the search through a backlog
-          (select x.* from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c, queen.jobs_open_v1(p_group.id, c_jobs, c.jobs_floor) as x
-           where p_offset is null limit 100)) as j
+          union all -- first deliveries
+          select x.* from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c, queen.jobs_with_lease_v1(p_group.id, c_jobs, c.jobs_floor) as x
+          where p_offset is null) as j
     where j.hash = p_hash and (j.due_at < 'infinity' or p_offset is not null) is true and (c_only is null or array[j.partition_id] <@ c_only)
     order by j."offset" + 0 desc limit 1;
     if found then
@@ -51,16 +52,11 @@ begin
     select t.message_id, t.cancelled_at into v_cancelled from queen.cancelled_timers t
     where p_offset is null and t.hash = p_hash and (t.queue_id = p_group.queue_id and p_partition in ('', t.partition)) is true
     order by t.cancelled_at desc limit 1;
-    -- An entry of the history spares the search through finished jobs. A later job with that id is near the cursor or ahead of it.
-    select 'log', c_jobs, coalesce(queen.job_search_v1(c_jobs, p_hash, greatest(h.off, p.committed - 100), p.last),
-                                   queen.job_search_v1(c_jobs, p_hash, h.off, h.off))
-    into source, id, number
-    from (select max(a."offset" + 0) as off from queen.job_attempts a
-          where a.hash = queen.job_attempt_hash_v1(p_hash) and (a.group_id = p_group.id) is true) as h,
-         queen.job_position_v1(p_group, c_jobs, c_now) as p
-    where h.off >= p.first and p_offset is null and p_partition in ('', 'Default') and v_cancelled.cancelled_at is null;
-    if number is not null then
-        return;
+    if p_offset is null and p_partition in ('', 'Default') and v_cancelled.cancelled_at is null then
+        select 'log', c_jobs, queen.job_latest_v1(p_group, c_jobs, p_txn, p_hash) into source, id, number;
+        if number is not null then
+            return;
+        end if;
     end if;
 
     foreach v_since in array c_rounds || '-infinity'::timestamptz loop
@@ -87,6 +83,19 @@ begin
         v_until := v_since;
     end loop;
 
+    -- A dead letter or a row outlasts the hashes. It must not hide a later job, of which the history tells.
+    if p_offset is null and p_partition in ('', 'Default') then
+        select 'log', c_jobs, max(a."offset" + 0) into source, id, number from queen.job_attempts a
+        where a.hash = queen.job_attempt_hash_v1(p_hash) and (a.group_id = p_group.id) is true;
+        if number >= (queen.job_position_v1(p_group, c_jobs, c_now)).first and number > greatest(
+               (select max(j."offset" + 0) from queen.jobs_returned_v1(p_group.id, p_hash) as j where (j.partition_id = c_jobs) is true),
+               (select max(d."offset") from queen.dlq_of_address_v1(c_jobs, p_txn) as l,
+                       lateral (select * from queen.log_dlq x where x.id = l.id limit 1) as d
+                where d.consumer_group = p_group.consumer_group)) then
+            return;
+        end if;
+    end if;
+
     select d.id, d.failed_at, d.partition_id, d."offset" into v_letter
     from unnest(coalesce(c_only, array(select k.id from queen.log_catalog k where k.queue_id = p_group.queue_id and k.dead > 0
                                        union
@@ -105,9 +114,9 @@ begin
         return;
     end if;
 
-    -- A cancelled row may outlast its message or that one's hash.
+    -- A cancelled row may outlast its message or that one's hash. One that was never delivered leaves the search to the worker.
     select 'log', j.partition_id, j."offset" into source, id, number from queen.jobs_returned_v1(p_group.id, p_hash) as j
-    where p_offset is null and (c_only is null or array[j.partition_id] <@ c_only)
+    where p_offset is null and (c_only is null or array[j.partition_id] <@ c_only) and (j.attempts > 0 or j.blob is not null)
     order by j.ended_at desc limit 1;
     if found then
         return;

@@ -16,7 +16,7 @@ declare
 begin
     return query
     select d.sort_id, queen.job_number_v1(d.failed_at) from queen.log_dlq d
-    where d.consumer_group = any (array[p_group.consumer_group]) and d.queue_id = p_group.queue_id
+    where d.consumer_group = any (array[p_group.consumer_group]) and d.queue_id = p_group.queue_id and d.rewound_for is null
       and d.failed_at <= c_at and (d.failed_at < c_at or d.sort_id > p_id) is true and (d.partition_id = any (p_only)) is not false
     order by d.consumer_group, d.failed_at desc, d.sort_id limit p_limit;
 end

@@ -29,7 +29,7 @@ begin
                 where d.queue_id = any (array[p_queue_id]) and d.payload is not null
                   and (d.partition_id, d."offset") >= (p_partition_id, p_offset)
                   and (not p_one or (d.partition_id = p_partition_id and d."offset" <= p_offset))
-                  and (d.consumer_group = p_group and d.failed_at <= c_before) is true
+                  and (d.consumer_group = p_group and d.failed_at <= c_before and (p_one or d.rewound_for is null)) is true
                 order by d.queue_id, d.partition_id, d."offset" limit 500) as l) as s
     where s.bytes_before < c_step_bytes;
 end

@@ -1,9 +1,9 @@
 -- job_message_v1: the stored message of a job.
 --
 -- Parameters: as of job_status_v1
--- Returns:    no row if it is gone. Either a segment with the job's index in it, or the columns of a dead letter.
+-- Returns:    a segment with the job's index in it, or the columns of a dead letter. Neither if only its history is left, and otherwise no row.
 --             segment: the same for all jobs that share a blob; NULL for a blob of its own
--- Tables:     log_timers, cancelled_timers, log_jobs, log_segments, log_dlq, log_catalog (read)
+-- Tables:     log_timers, cancelled_timers, log_jobs, log_segments, log_dlq, job_attempts, log_catalog (read)
 -- Locks:      none
 create or replace function queen.job_message_v1(p_group queen.log_groups, p_source text, p_id uuid, p_number bigint)
 returns table (partition text, partition_id uuid, "offset" bigint, created_at timestamptz, segment text, blob bytea, index int,
@@ -27,6 +27,9 @@ begin
         if not found then
             select s.created_at, s.blob, p_number - s.base_offset, p_id || '/' || s.base_offset into created_at, blob, index, segment
             from queen.log_segments_at_v1(array[p_id], array[p_number]) as s;
+        end if;
+        if not found then
+            select e.created_at into created_at from queen.job_entries_v1(p_group.id, p_id, p_number) as e limit 1;
         end if;
         partition_id := p_id;
         "offset" := p_number;

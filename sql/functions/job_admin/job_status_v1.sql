@@ -5,7 +5,7 @@
 -- Returns:    state  NULL = the job is gone. attempts: NULL for a completed job.
 --             partition_id, "offset"  NULL unless it has reached the log
 --             reason  of a job that has ended although nobody completed or cancelled it
--- Tables:     log_timers, cancelled_timers, log_jobs, log_dlq, those of job_position_v1 (read)
+-- Tables:     log_timers, cancelled_timers, log_jobs, log_dlq, job_attempts, those of job_position_v1 (read)
 -- Locks:      none
 create or replace function queen.job_status_v1(p_group queen.log_groups, p_source text, p_id uuid, p_number bigint, p_now timestamptz,
                                                out state text, out attempts int, out last_error text, out run_at timestamptz,
@@ -19,6 +19,7 @@ declare
     v_at record;
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
+    v_record queen.job_attempts;
 begin
     can_cancel := false;
     if p_source in ('timer', 'cancelled') then
@@ -67,6 +68,10 @@ begin
         if state = 'running' then
             select v_cursor.lease_acquired_at, v_cursor.lease_expires_at into started_at, lease_expires_at;
         end if;
+        if state = 'ready' and p_number > queen.job_due_upto_v1(p_group.queue_id, p_id, p_now) then
+            select 'scheduled', h.created_at + make_interval(secs => q.delayed_processing) into state, run_at
+            from queen.queues q left join queen.log_head_v1(p_id, p_number) as h on true where q.id = p_group.queue_id;
+        end if;
         if (v_cursor.last_error)."offset" = p_number then
             select (v_cursor.last_error).error, (v_cursor.last_error).at into last_error, failed_at;
         end if;
@@ -74,8 +79,17 @@ begin
         state := 'completed';
         reason := nullif(queen.search_group_state_v1(p_number, v_at.committed, v_cursor, p_now, false, (
             select h.created_at < queen.group_start_time_v1(p_group.id) from queen.log_head_v1(p_id, p_number) as h)), 'completed');
+    else
+        select r.* into v_record
+        from queen.queues q, queen.job_record_v1(q, p_group.id, p_id, p_number, p_now) as r where q.id = p_group.queue_id;
+        if 'completed' in (v_record.outcome, v_record.reason) then
+            state := 'completed';
+        elsif found then
+            select 'cancelled', v_record.attempts, v_record.error, v_record.ended_at, v_record.reason
+            into state, attempts, last_error, cancelled_at, reason;
+        end if;
     end if;
     can_cancel := (state in ('ready', 'retrying') and v_job.due_at is not null)
-                  or (state in ('ready', 'running') and queen.job_cursor_is_v1(p_id, p_group.consumer_group));
+                  or (state in ('scheduled', 'ready', 'running') and queen.job_cursor_is_v1(p_id, p_group.consumer_group));
 end
 $$;

@@ -1,4 +1,4 @@
--- job_attempts_v1: the entries of one job, newest first.
+-- job_attempts_v1: the entries of one job that are attempts, newest first.
 --
 -- Tables:     job_attempts (read)
 -- Locks:      none
@@ -6,7 +6,5 @@ create or replace function queen.job_attempts_v1(p_group_id bigint, p_partition_
 returns setof queen.job_attempts
 language sql stable
 as $$
-    select a.* from queen.job_attempts a
-    where a.group_id = p_group_id and a."offset" = p_offset and queen.job_partition_is_v1(p_partition_id)
-    order by a.seq desc;
+    select a.* from queen.job_entries_v1(p_group_id, p_partition_id, p_offset) as a where a.outcome <> 'ended' order by a.seq desc;
 $$;

@@ -1,12 +1,13 @@
 -- job_keys_claim_v1: job_key_claim_v1 for the items of a request.
 --
 -- Parameters: aligned; p_delays_us  as of log_timers_apply_v1
+--             p_patient  as of job_key_claim_v1
 -- Returns:    a row for each item that need not be stored. It names a stored job, or as `leader` the request's earliest with that key.
 --             A row without an ordinal voids all others: nothing is claimed, and the caller should try again.
 -- Tables:     those of job_key_claim_v1
 -- Locks:      job_keys ascending, waiting at most 0.2 s for each
 create or replace function queen.job_keys_claim_v1(p_queues text[], p_keys bytea[], p_hashes bytea[], p_txns bytea[], p_message_ids uuid[],
-                                                   p_delays_us bigint[])
+                                                   p_delays_us bigint[], p_patient boolean default true)
 returns table (ordinal int, leader int, digest bytea, message_id uuid, txn bytea)
 language plpgsql
 set lock_timeout = '200ms'
@@ -15,6 +16,7 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_item record;
+    v_claimed bytea;
     v_waiting queen.job_keys;
 begin
     for v_item in
@@ -24,9 +26,10 @@ begin
         order by key_digest, due_at, u.ord
     loop
         ordinal := v_item.ord;
-        if v_item.key_digest is distinct from digest then
-            v_waiting := queen.job_key_claim_v1(v_item.queue, v_item.key, v_item.hash, v_item.own_txn, v_item.id, v_item.due_at, true);
-            digest := v_item.key_digest;
+        if v_item.key_digest is distinct from v_claimed then
+            v_waiting := queen.job_key_claim_v1(v_item.queue, v_item.key, v_item.hash, v_item.own_txn, v_item.id, v_item.due_at, p_patient);
+            v_claimed := v_item.key_digest;
+            digest := coalesce(v_waiting.digest, v_claimed);
             message_id := v_waiting.message_id;
             txn := v_waiting.txn;
             leader := case when txn is null then ordinal end;

@@ -6,9 +6,9 @@
 --             p_due_upto as of claim_hold_v1; p_due  some row is due
 --             p_claims   their numbers
 -- Returns:    as job_redeliver_v2 and job_deal_v2, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
--- Algorithm:  when it is the new jobs' turn, they get as many claims as they can use.
+-- Algorithm:  when it is the new jobs' turn, they get as many claims as they can use, and due rows get the others.
 -- Tables:     those of the functions called
--- Locks, in order: the cursor FOR UPDATE, those of group_usage_take_v1 and job_redeliver_v2
+-- Locks, in order: the cursor FOR UPDATE, those of group_admit_v1 and job_redeliver_v2
 create or replace function queen.job_claim_v2(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint, p_last bigint,
                                               p_oldest timestamptz, p_due_upto timestamptz, p_due boolean, p_claims int[], p_pops queen.pop_requests)
 returns table (claim int, "offset" bigint, lease_seconds int, attempt int, base_offset bigint, take int, created_at timestamptz,
@@ -21,7 +21,7 @@ declare
     c_limited constant boolean := queen.claim_is_restricted_v1(p_queue, p_seen.consumer_group);
     v_cursor queen.log_consumers;
     v_now timestamptz;
-    v_usage queen.group_usage;
+    v_admitted record;
     v_room int;                             -- jobs that the limits allow; NULL = any number
     v_pace record;
     v_widths int[] := p_pops.max_partitions;
@@ -38,9 +38,8 @@ begin
         return;
     end if;
     if c_limited then
-        v_usage := queen.group_usage_take_v1(p_queue, v_cursor.consumer_group);
-        select case when v_usage is null or r.reason is not null then 0 else least(r.places, r.messages) end into v_room
-        from queen.claim_room_v1(p_queue, v_cursor.consumer_group, clock_timestamp(), v_usage, cardinality(v_usage.leased), null) as r;
+        v_admitted := queen.group_admit_v1(p_queue, v_cursor.consumer_group);
+        v_room := least(v_admitted.places, v_admitted.messages);
         if v_room = 0 then
             return;
         end if;
@@ -54,14 +53,16 @@ begin
     if p_oldest is not null and queen.cursor_owes_turn_v1(v_cursor) and (v_full_ms > 0) is not true then
         v_owed := least(greatest(p_last - p_start + 1, 0), cardinality(p_claims), v_room);
     end if;
-    if p_due and v_owed < cardinality(p_claims) then
+    if not p_due then
+        v_cursor.passed_over := null;
+    elsif v_owed < cardinality(p_claims) then
         width := 1;
         for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
             select * from queen.job_redeliver_v2(p_queue, v_cursor, p_group_id, v_now, p_claims[v_owed + 1 :], p_pops, v_room - v_owed)
         loop
             if take >= 0 then
                 v_cursor.released_at := v_now;
-                v_cursor.passed_over := case when p_oldest is not null then p_start - 1 end;
+                v_cursor.passed_over := case when p_oldest is not null then queen.cursor_passed_over_v1(v_cursor.passed_over, p_start - 1) end;
             end if;
             return next;
             v_open := array_remove(v_open, claim);
@@ -102,15 +103,26 @@ begin
     loop
         width := v_widths[claim];
         return next;
+        v_open := array_remove(v_open, claim);
         if c_limited then
             v_ids := v_ids || array(select queen.job_id_v1(v_cursor.partition_id, o) from generate_series("offset", "offset" + take - 1) as o);
         end if;
     end loop;
 
+    if p_due and v_owed > 0 and v_open <> '{}' then
+        width := 1;
+        for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob, last_error in
+            select * from queen.job_redeliver_v2(p_queue, v_cursor, p_group_id, v_now, v_open, p_pops, v_room - cardinality(v_ids))
+        loop
+            return next;
+            if c_limited and take > 0 then
+                v_ids := v_ids || queen.job_id_v1(v_cursor.partition_id, "offset");
+            end if;
+        end loop;
+    end if;
+
     if c_limited then
-        v_usage.leased := v_usage.leased || case when p_queue.max_concurrency > 0 then v_ids end;
-        perform queen.group_usage_put_v1(v_usage);
-        perform queen.log_pop_charge_v1(array[v_cursor.partition_id], array[v_cursor.consumer_group], array[cardinality(v_ids)]);
+        perform queen.group_charge_v1(p_queue, v_admitted.usage, v_ids, cardinality(v_ids));
     end if;
 end
 $$;

@@ -36,6 +36,7 @@ declare
     v_run_bases bigint[];
     v_run_offsets bigint[];
     v_run_takes int[];
+    v_run_times timestamptz[];
 begin
     foreach claim in array p_claims loop
         v_want := v_want + p_pops.budgets[claim];
@@ -83,6 +84,7 @@ begin
                         v_run_bases := v_run_bases || base_offset;
                         v_run_offsets := v_run_offsets || v_next;
                         v_run_takes := v_run_takes || take;
+                        v_run_times := v_run_times || created_at;
                     end if;
                     if p_sized[claim] and v_dealt[claim] = 0 then
                         p_cursor.job_leases := p_cursor.job_leases || row(p_now, v_next, take, false)::queen.job_lease;
@@ -108,9 +110,10 @@ begin
     end loop;
 
     with leased as (
-        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, renews, alone, worker_id, hash)
-        select p_group_id, c_id, r.first + n, l.due_at, p_now, 1, l.renews, v_dealt[r.claim] = 1, l.worker, substr(l.hashes, 16 * n + 1, 16)
-        from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes) as r (claim, base, first, take)
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, renews, alone, worker_id, hash, created_at)
+        select p_group_id, c_id, r.first + n, l.due_at, p_now, 1, l.renews, v_dealt[r.claim] = 1, l.worker, substr(l.hashes, 16 * n + 1, 16),
+               r.created_at
+        from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes, v_run_times) as r (claim, base, first, take, created_at)
         cross join lateral (
             select queen.job_lease_end_at_v1(p_now, s.seconds, p_sized[r.claim]) as due_at,
                    case when p_sized[r.claim] and v_dealt[r.claim] > 1 then s.seconds end as renews, p_pops.workers[r.claim] as worker,

@@ -4,11 +4,12 @@
 --                     It is served if nothing is to be chosen: at most one job is new, and no row is due that it would take in a batch.
 -- Returns:    as log_pop_multi_v1, one row for each of the first claims. The caller serves the others. It reports no sizes.
 --             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
--- Algorithm:  a plain group (claim_is_plain_v1) that reads no other partition needs no turns, limits or widths, so two short
---             statements serve it. New jobs are dealt only if each is stored, small enough and without a row.
+-- Algorithm:  an undelayed group (claim_is_undelayed_v1) that reads no other partition needs no turns or widths, so two short
+--             statements serve it, if its limits have room for all claims.
+--             New jobs are dealt only if each is stored, small enough and without a row.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_catalog, log_work, log_partitions, log_segments, log_txns (read),
 --             log_consumers (update), log_jobs (insert), those of job_redeliver_v2
--- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of job_redeliver_v2
+-- Locks, in order: the cursor FOR UPDATE, waiting at most 0.2 s; those of group_admit_v1 and job_redeliver_v2
 create or replace function queen.job_pop_one_v2(p_queue text, p_group text, p_pops queen.pop_requests)
 returns setof queen.pop_result
 language plpgsql
@@ -26,6 +27,9 @@ declare
     v_served int := 0;
     v_first bigint;     -- the new jobs
     v_last bigint;
+    v_admitted record;
+    v_ids uuid[];       -- of the jobs that count for a limit; NULL = there is none
+    v_dealt int;
 begin
     select q, g.id as group_id, p.last_offset, d.due, k as cursor into v_seen
     from queen.queues q
@@ -39,7 +43,7 @@ begin
         select x.* from queen.log_consumers x
         where x.partition_id = n.id and x.consumer_group = p_group
           and (c.committed < p.last_offset or d.due) and c.epoch >= g.id and queen.job_partition_is_v1(n.id)
-          and queen.claim_is_plain_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, g.keeps_state)
+          and queen.claim_is_undelayed_v1(row(q.*), row(m.*)) and not g.seeding and not queen.job_group_is_ordered_v1(p_group, g.keeps_state)
           and (p.last_offset <= c.committed + 1 or not c_sized and (least(p_pops.budgets[1], p_pops.max_partitions[1]) > 1) is not true)
           and (d.due and p_pops.retry_widths[1] > 1) is not true
           and not exists (select from queen.log_listed_v1(q.id, g.id) as l where l.partition_id <> n.id)
@@ -50,6 +54,13 @@ begin
     end if;
     v_queue := v_seen.q;
     v_cursor := v_seen.cursor;
+    if queen.claim_is_restricted_v1(v_queue, p_group) then
+        v_admitted := queen.group_admit_v1(v_queue, p_group);
+        if least(v_admitted.places, v_admitted.messages) < cardinality(p_pops.workers) then
+            return;
+        end if;
+        v_ids := '{}';
+    end if;
     v_now := clock_timestamp();
 
     if v_seen.due and v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor) then
@@ -72,9 +83,13 @@ begin
             v_out.start_idx := v_out.batch_end - v_out.base_offset;
             return next v_out;
             v_served := v_served + 1;
+            if v_ids is not null and v_out.take > 0 then
+                v_ids := v_ids || v_out.partition_id;
+            end if;
             if v_out.take >= 0 then
                 v_cursor.released_at := v_now;
-                v_cursor.passed_over := case when v_cursor.committed < v_seen.last_offset then v_cursor.committed end;
+                v_cursor.passed_over := case when v_cursor.committed < v_seen.last_offset
+                                             then queen.cursor_passed_over_v1(v_cursor.passed_over, v_cursor.committed) end;
             end if;
         end loop;
     end if;
@@ -95,7 +110,8 @@ begin
     ), moved as (
         update queen.log_consumers c
         set committed = c.committed + w.jobs, total_consumed = c.total_consumed + w.jobs,
-            released_at = case when w.jobs > 0 then v_now else v_cursor.released_at end, passed_over = v_cursor.passed_over,
+            released_at = case when w.jobs > 0 then v_now else v_cursor.released_at end,
+            passed_over = case when v_seen.due then v_cursor.passed_over end,
             jobs_floor = coalesce((select j.due_at from queen.jobs_open_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
                                    limit 1), v_now),
             job_leases = case when c_sized and w.jobs > 0 then queen.job_leases_add_v1(v_cursor, v_seen.group_id, v_now) else c.job_leases end,
@@ -115,9 +131,9 @@ begin
         from stored s, generate_series(s.first, s.last) as o, lateral (select (v_served + o - v_first + 1)::int as claim) as n
         where (select m.jobs > 0 from moved m)
     ), leased as (
-        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
+        insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash, created_at)
         select v_seen.group_id, v_cursor.partition_id, d.o, queen.job_lease_end_at_v1(v_now, d.seconds, c_sized),
-               v_now, 1, p_pops.workers[d.claim], d.hash
+               v_now, 1, p_pops.workers[d.claim], d.hash, d.created_at
         from dealt d
     )
     select d.claim, p_queue, queen.job_id_v1(v_cursor.partition_id, d.o), 'Default', d.o, d.seconds, 1, d.base_offset,
@@ -126,6 +142,13 @@ begin
             from queen.job_wait_ms_v1(v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 0) as w),
            false, null::int, false, null::int, null::int, false, null::text
     from dealt d;
+    if v_ids is not null then
+        get diagnostics v_dealt = row_count;
+        for n in 0 .. v_dealt - 1 loop
+            v_ids := v_ids || queen.job_id_v1(v_cursor.partition_id, v_first + n);
+        end loop;
+        perform queen.group_charge_v1(v_queue, v_admitted.usage, v_ids, cardinality(v_ids));
+    end if;
 exception when lock_not_available then
     if v_served > 0 then -- their rows are returned already
         raise;

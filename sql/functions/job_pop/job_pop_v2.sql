@@ -3,6 +3,7 @@
 -- Parameters: p_partition  the name that the claims ask for; NULL = any
 --             p_has_turn   job_turn_v1 has chosen the partition already
 --             p_claims     their numbers
+--             p_named      the ready board has chosen it, and is told when it has jobs again even if it is not alone
 -- Returns:    as log_pop_multi_v1. partition_id is the id of a run's first job. A claim without any row is left to the
 --             search of ordered partitions, which also mends a missing cursor and reports pauses and limits.
 -- Algorithm:  it looks without a lock first, so that an empty claim writes nothing. One cursor serves all consumers, so it
@@ -10,7 +11,7 @@
 -- Tables:     queues, log_groups, log_work, log_partitions (read), those of job_claim_v2 and job_turn_v1
 -- Locks:      those of job_claim_v2, waiting at most 0.2 s. The caller may hold only job cursors with lower keys.
 create or replace function queen.job_pop_v2(p_partition_id uuid, p_partition text, p_group text, p_has_turn boolean, p_claims int[],
-                                            p_pops queen.pop_requests)
+                                            p_pops queen.pop_requests, p_named boolean default false)
 returns setof queen.pop_result
 language plpgsql
 set lock_timeout = '200ms'
@@ -46,7 +47,7 @@ begin
     cross join lateral queen.claim_hold_v1(row(c.*), v_now, row(q.*), p.last_offset - c.committed, h.created_at) as hold;
     if not found then
         return;
-    elsif (v_seen.contested or v_seen.restricted) and not p_has_turn then
+    elsif (v_seen.contested or v_seen.restricted) and not p_has_turn and not p_named then
         if queen.job_turn_v1(array[(v_seen.q).id], p_partition, p_group) is null then
             return;
         end if;
@@ -69,7 +70,7 @@ begin
                 v_out.take := case when not v_out.held then v_run.take end;
                 v_out.batch_end := v_run."offset" + greatest(v_out.take, 1) - 1;
                 v_out.retry_after_ms := coalesce(v_run.hold_ms, 0);
-                if v_out.take > 0 and not v_seen.contested and (v_out.batch_end >= v_seen.last_offset or v_seen.oldest is null) then
+                if v_out.take > 0 and (p_named or not v_seen.contested) and (v_out.batch_end >= v_seen.last_offset or v_seen.oldest is null) then
                     v_now := clock_timestamp();
                     v_at := coalesce(v_at, queen.job_claimable_at_v1(p_partition_id, p_group, v_now));
                     v_out.retry_after_ms := greatest(ceil(1000 * extract(epoch from v_at - v_now)), 0);

@@ -73,7 +73,7 @@ begin
         end if;
         continue when v_out.take is null;
         if v_seen.waits and v_out.take >= 0 then
-            update queen.log_consumers c set passed_over = c.committed
+            update queen.log_consumers c set passed_over = queen.cursor_passed_over_v1(c.passed_over, c.committed)
             where c.ctid = (select r.place from queen.log_cursor_row_v1(v_cursor.partition_id, v_group) as r);
         end if;
         v_out.queue := (v_seen.q).name;

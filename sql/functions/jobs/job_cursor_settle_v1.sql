@@ -24,6 +24,9 @@ begin
         v_floor := (select j.due_at from queen.log_jobs j
                     where j.group_id = p_group_id and j.partition_id = p_partition_id and j.due_at >= v_floor
                     order by j.due_at limit 1);
+        if v_cursor.passed_over < v_cursor.committed and (v_floor <= clock_timestamp()) is not true then
+            v_cursor.passed_over := null; -- no turns are saved up while nothing is due
+        end if;
     end if;
     if queen.lease_is_retry_v1(v_cursor) and not exists (select from queen.jobs_leased_v1(v_cursor.worker_id)) then
         update queen.log_consumers c
@@ -31,10 +34,10 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
              released_upto, released_signal, released_offset)
             = (select * from queen.cursor_released_v1(c, clock_timestamp(), c.worker_id, c.committed + 1, c.committed, 0, 'job', p_offset)),
-            last_change = nextval('queen.log_cursor_changes'), jobs_floor = v_floor
+            last_change = nextval('queen.log_cursor_changes'), jobs_floor = v_floor, passed_over = v_cursor.passed_over
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation;
     elsif v_floor is distinct from v_cursor.jobs_floor then
-        update queen.log_consumers c set jobs_floor = v_floor
+        update queen.log_consumers c set jobs_floor = v_floor, passed_over = v_cursor.passed_over
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation;
     end if;
 end

@@ -5,6 +5,7 @@
 -- Returns:    leases  the running rows that go
 -- Algorithm:  a message is skipped if it is pending only before the move, and redelivered if it is pending only after it.
 --             The open rows are counted apart from the cancelled ones, because the index has all that they need.
+--             With p_drops, a cancelled job that the cursor has passed counts like any other message, so its row is not read.
 -- Tables:     those of jobs_open_v1 and jobs_counted_v1 (read)
 -- Locks:      none
 create or replace function queen.jobs_move_v1(p_partition queen.log_partitions, p_cursor queen.log_consumers, p_group_id bigint,
@@ -28,7 +29,7 @@ begin
     select skipped - count(*) filter (where j."offset" <= c_to),
            redelivered + count(*) filter (where p_drops and j."offset" > c_to) - count(*) filter (where j."offset" <= c_from)
     into skipped, redelivered
-    from queen.jobs_counted_v1(p_group_id, p_partition.id, 'infinity', least(c_from, c_to) + 1) as j
+    from queen.jobs_counted_v1(p_group_id, p_partition.id, 'infinity', case when p_drops then c_from else least(c_from, c_to) end + 1) as j
     where p_cursor.jobs_floor is not null
       and (j."offset" > c_from or (queen.job_is_withdrawn_v1(j) and (select queen.job_cursor_is_v1(p_partition.id, p_cursor.consumer_group))));
 end

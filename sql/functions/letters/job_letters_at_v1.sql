@@ -1,4 +1,4 @@
--- job_letters_at_v1: a group's dead letters in a range of offsets, inclusive.
+-- job_letters_at_v1: a group's dead letters in a range of offsets, inclusive, without the rewound ones.
 --
 -- Algorithm:  only the index of offsets gives this order.
 -- Tables:     log_dlq (read)
@@ -11,9 +11,9 @@ as $$
 begin
     return query
     select l.id, l."offset", l.failed_at
-    from (select d.id, d."offset", d.failed_at, d.consumer_group from queen.log_dlq d
+    from (select d.id, d."offset", d.failed_at, d.consumer_group, d.rewound_for from queen.log_dlq d
           where d.partition_id = p_partition_id and d."offset" between p_from and p_upto
           order by d."offset" offset 0) as l
-    where l.consumer_group = p_group;
+    where l.consumer_group = p_group and l.rewound_for is null;
 end
 $$;

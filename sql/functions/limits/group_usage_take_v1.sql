@@ -18,6 +18,11 @@ begin
     end if;
     v_now := clock_timestamp();
     v_usage := queen.group_usage_v1(p_queue.id, p_group);
+    if (p_queue.max_concurrency > 0) is not true then
+        v_usage.leased := '{}';
+        v_usage.counted_at := null;
+        return v_usage;
+    end if;
     v_usage.leased := array(
         select l.partition_id from queen.group_leases_v1(p_queue, v_usage, v_now) as l
         where case when l.live then true
@@ -32,7 +37,7 @@ begin
                                       and x."offset" = queen.job_offset_v1(l.partition_id) and (x.due_at < v_now) is true
                                     for update skip locked) end);
     if not queen.group_usage_is_complete_v1(p_queue, v_usage) then
-        v_usage.counted_at := case when p_queue.max_concurrency > 0 then v_now end;
+        v_usage.counted_at := v_now;
     end if;
     return v_usage;
 end

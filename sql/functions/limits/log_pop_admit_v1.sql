@@ -6,7 +6,7 @@
 -- Algorithm:  the search has seen the room without a lock. Here it is counted again in the group's turn, and dealt out claim by claim.
 --             A row whose group has no room, or is another call's turn, is left out. log_pop_charge_v1 records what was served.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_consumers, log_work (read), group_usage (insert, update)
--- Locks:      those of group_usage_take_v1: never waits
+-- Locks:      those of group_admit_v1: never waits
 create or replace function queen.log_pop_admit_v1(p_claims int[], p_partition_ids uuid[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], out claims int[], out partition_ids uuid[], out caps int[])
 language plpgsql
@@ -16,7 +16,6 @@ declare
     v_caps int[] := array_fill(null::int, array[cardinality(p_claims)]);
     v_group record;
     v_usage queen.group_usage;
-    v_now timestamptz;
     v_room record;
     v_rank int;
     v_searched uuid;                    -- the last partition that a search has found
@@ -41,13 +40,12 @@ begin
             v_caps[v_rank] := 0;
         end loop;
         continue when v_group.nth > c_most_turns;
-        v_usage := queen.group_usage_take_v1(v_group.queue, v_group.name);
+        v_room := queen.group_admit_v1(v_group.queue, v_group.name);
+        v_usage := v_room.usage;
         continue when v_usage is null;
-        v_now := clock_timestamp();
-        select * into v_room from queen.claim_room_v1(v_group.queue, v_group.name, v_now, v_usage, cardinality(v_usage.leased), null);
         v_searched := null;
         for i in 1 .. cardinality(v_group.ranks) loop
-            exit when v_room.reason is not null or v_room.places = 0 or v_room.messages = 0;
+            exit when v_room.places = 0 or v_room.messages = 0;
             v_rank := v_group.ranks[i];
             v_caps[v_rank] := greatest(least(v_group.wanted[i], v_room.messages), 0);
             v_room.messages := v_room.messages - v_caps[v_rank];

@@ -25,11 +25,13 @@ as $$
     select g.name, g.follows, r.partitions, max(r.partitions) over (),
            case when g.lacks then max(r.total) over () - r.total else 0 end,
            case when g.lacks then max(r.filled) over () - r.filled else 0 end,
-           r.filled, r.total, r.pushed, r.consumed, r.dead, r.settled, r.unread, r.unread_filled, t.has_consumed is true, t.active_at
-    from (select 0::bigint, null, false, false
+           r.filled, r.total, r.pushed, r.consumed, r.dead, r.settled, r.unread, r.unread_filled, t.has_consumed is true,
+           greatest(t.active_at, g.sought_at)
+    from (select 0::bigint, null, false, false, null::timestamptz
           union all
-          select x.id, x.consumer_group, x.cursors_from is not null, x.cursors_from is null or (x.seeding and x.cursors_from <= 'epoch')
-          from queen.log_groups x where x.queue_id = p_queue_id) as g (id, name, follows, lacks)
+          select x.id, x.consumer_group, x.cursors_from is not null, x.cursors_from is null or (x.seeding and x.cursors_from <= 'epoch'),
+                 x.sought_at
+          from queen.log_groups x where x.queue_id = p_queue_id) as g (id, name, follows, lacks, sought_at)
     left join lateral queen.log_totals_v1(p_queue_id, g.id) as t on true
     cross join (select count(*) as kept from queen.queues q where q.id = p_queue_id and q.cleared_before is null) as k
     cross join lateral (

@@ -2,8 +2,8 @@
 --
 -- Parameters: p_id  NULL = the newest with p_partition_id and p_txn
 -- Returns:    one row, or none. A receipt has an empty payload, which dlq_move_v2 never stores.
--- Tables:     log_dlq, dlq_receipts, log_catalog, queues (read)
--- Locks:      none
+-- Tables:     log_dlq, dlq_receipts, log_catalog, queues (read), those of job_letters_settle_v1
+-- Locks:      those of job_letters_settle_v1
 create or replace function queen.dlq_read_v2(p_id uuid, p_partition_id uuid, p_txn bytea)
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea,
                queue text, partition text, consumer_group text)
@@ -15,6 +15,8 @@ declare
     c_id constant uuid := coalesce(p_id, (select a.id from queen.dlq_of_address_v1(p_partition_id, p_txn) as a
                                           order by a.failed_at desc, a.id limit 1));
 begin
+    perform queen.job_letters_settle_v1(row(g.*), d.partition_id)
+    from queen.log_dlq d, lateral (select * from queen.log_groups x where x.id = d.rewound_for limit 1) as g where d.id = c_id;
     return query
     select d.id, d.message_id, d.transaction_id, d.payload, n.queue, n.partition, d.consumer_group
     from queen.log_dlq d

@@ -14,8 +14,8 @@
 --             one for each original, by partition id and offset; the others have no payload.
 --             A step ends once it holds 4 MiB.
 -- Algorithm:  the step is the start of the index log_dlq_replayable. As in dlq_matching_v1, the orders select the indexes.
--- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1 and dlq_pending_copy_v1
--- Locks:      none
+-- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1, dlq_pending_copy_v1 and job_letters_settle_v1
+-- Locks:      those of job_letters_settle_v1
 create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, p_partition text, p_from timestamptz,
                                                     p_to timestamptz, p_reason text, p_limit int, p_cause text default '',
                                                     p_start_at uuid default null, p_each boolean default false)
@@ -40,6 +40,25 @@ begin
         return;
     end if;
     select d.partition_id, d."offset" into v_start from queen.log_dlq d where d.id = p_start_at and d.queue_id = v_queue;
+    -- A dry run must count no job that has succeeded after a seek.
+    perform queen.job_letters_settle_v1(row(g.*), s.partition_id)
+    from queen.log_groups g,
+         lateral (select distinct on (d.rewound_for, d.partition_id) d.partition_id from queen.log_dlq d
+                  where d.rewound_for between g.id and g.id order by d.rewound_for, d.partition_id) as s
+    where p_limit = 0 and g.queue_id = v_queue;
+    -- Nor may a step hold one. When those go, later dead letters move into it.
+    while queen.job_letters_are_rewound_v1() loop
+        exit when (
+            select coalesce(sum(queen.job_letters_settle_v1(row(g.*), s.partition_id)), 0) = 0
+            from (select distinct f.partition_id
+                  from (select d.partition_id from queen.log_dlq d
+                        where d.queue_id = any (array[v_queue]) and (coalesce(p_partition, '') = '' or d.partition_id = any (v_partitions))
+                          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause) and d.payload is not null
+                          and (v_start.partition_id is null or (d.partition_id, d."offset") >= (v_start.partition_id, v_start."offset"))
+                        order by d.queue_id, d.partition_id, d."offset", d.failed_at limit p_limit) as f) as s
+            join queen.log_groups g on g.queue_id = v_queue
+            where exists (select from queen.job_letters_rewound_v1(g.id, s.partition_id, 0, 1::bigint << 62)));
+    end loop;
     return query
     with matching as not materialized (
         select d.* from queen.log_dlq d

@@ -4,7 +4,7 @@
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Algorithm:  the row has the letter's place, a segment of its own and a fresh budget. If the group has that message open
 --             already, the open row stands for the copy. So does a stored job ahead of the cursor.
--- Tables:     log_dlq (delete), log_jobs, log_work (insert), those of dlq_retry_target_v1 and job_cursor_settle_v1
+-- Tables:     log_dlq (delete), log_jobs, log_failures, log_work (insert), those of dlq_retry_target_v1 and job_cursor_settle_v1
 -- Locks, in order: those of log_cursors_ensure_v1, the cursors FOR UPDATE ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(p_ids uuid[], p_message_ids uuid[], p_txns bytea[],
                                                    p_counts int[], p_hashes bytea[], p_blobs bytea[])
@@ -45,18 +45,22 @@ begin
                                   from ahead a))
     )
     delete from queen.log_dlq d where d.id = any (array(select a.id from ahead a));
-    insert into queen.log_jobs as j (group_id, partition_id, "offset", due_at, hash, created_at, copied_at, blob)
-    select distinct on (t.group_id, d.partition_id, d."offset")
-           t.group_id, d.partition_id, d."offset", v_now, u.hash, coalesce(d.created_at, v_now), v_now, u.blob
-    from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
-    join queen.log_dlq d on d.id = u.id
-    cross join lateral queen.dlq_retry_target_v1(u.id) as t
-    where u.blob is not null
-    order by t.group_id, d.partition_id, d."offset", d.failed_at desc
-    on conflict (group_id, partition_id, "offset") do update
-    set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason, progress)
-        = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob, null, null)
-    where j.due_at = 'infinity';
+    with opened as (
+        insert into queen.log_jobs as j (group_id, partition_id, "offset", due_at, hash, created_at, copied_at, blob)
+        select distinct on (t.group_id, d.partition_id, d."offset")
+               t.group_id, d.partition_id, d."offset", v_now, u.hash, coalesce(d.created_at, v_now), v_now, u.blob
+        from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
+        join queen.log_dlq d on d.id = u.id
+        cross join lateral queen.dlq_retry_target_v1(u.id) as t
+        where u.blob is not null
+        order by t.group_id, d.partition_id, d."offset", d.failed_at desc
+        on conflict (group_id, partition_id, "offset") do update
+        set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason, progress)
+            = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob, null, null)
+        where j.due_at = 'infinity'
+        returning j.partition_id
+    )
+    insert into queen.log_failures (partition_id, is_replay) select o.partition_id, true from opened o;
     delete from queen.log_dlq d where d.id = any (p_ids);
     perform queen.job_cursor_settle_v1(u.id, u.name, g.id, v_now), queen.log_work_add_v1(g.queue_id, g.id, array[u.id])
     from unnest(v_ids, v_groups) as u (id, name)

@@ -5,7 +5,9 @@
 -- Locks:      none
 create or replace function queen.encryption_key_seen_v1()
 returns boolean
-language sql stable
+language plpgsql stable
 as $$
-    select exists (select from queen.system_state s where s.key = 'encryption_key');
+begin
+    return exists (select from queen.system_state s where s.key = 'encryption_key');
+end
 $$;

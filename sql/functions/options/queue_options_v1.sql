@@ -2,7 +2,8 @@
 --
 -- Returns:    a row for each option, in the order of the form. A row leaves out what does not apply.
 --             option, col    its name on the wire, and its column of queues
---             type           integer, boolean, string, choice (one of choices), choices (a list of them) or rate
+--             type           integer, boolean, string, choice (one of choices), choices (a list of them), rate or object.
+--                            A trigger checks the members of an object, and the form has no field for it.
 --             default_value  what is stored when nobody sets it. An option with null is reported only when set.
 --             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
 --             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
@@ -136,6 +137,10 @@ as $$
         {"option": "enforce", "col": "enforce", "section": "Size and priority",
          "type": "choices", "unset": [], "choices": ["retryDelay", "maxSize", "priority"],
          "description": "These options take effect only when they are listed here."},
+
+        {"option": "sqs", "col": "sqs", "section": "SQS",
+         "type": "object", "is_kept": true,
+         "description": "The tags of the SQS endpoint, and those of its attributes that no other option expresses."},
 
         {"option": "ttl", "col": "ttl", "section": "Without effect",
          "type": "integer", "default": 3600, "low": 0, "unit": "seconds",

@@ -5,9 +5,8 @@
 -- Returns:    in how many milliseconds the first of them is due; NULL = none was moved
 -- Algorithm:  queen.push cannot see every timer that will have its key, and its caller has committed by now.
 --             So a message whose key is taken gets another one.
--- Tables:     outbox (delete), those of job_key_claim_v1 and log_timer_push_v1
--- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key). Rows with a unique key go
---             first and in push order, so that the first one wins.
+-- Tables:     outbox (delete), those of log_timer_push_v1
+-- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key)
 create or replace function queen.outbox_delay_v1(p_counts int[], p_hashes bytea[], p_blobs bytea[], p_ids bigint[])
 returns bigint
 language plpgsql
@@ -21,16 +20,12 @@ declare
 begin
     perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
     for v in
-        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.unique_key, o.undelayed, u.hash, u.blob
+        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, u.hash, u.blob
         from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
         cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
-        order by o.queue collate "C", case when o.unique_key is not null then o.id end, o.transaction_id collate "C", o.id
+        order by o.queue collate "C", o.transaction_id collate "C", o.id
     loop
         v_first := least(v_first, v.deliver_at);
-        if v.unique_key is not null and queen.queue_spread_v1(v.queue) < 0 then
-            continue when (queen.job_key_claim_v1(v.queue, convert_to(v.unique_key, 'UTF8'), v.hash, convert_to(v.transaction_id, 'UTF8'),
-                                                  v.message_id, greatest(v.deliver_at, now()), false)).digest is not null;
-        end if;
         foreach v_key in array array[v.transaction_id, 'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
                                      v.message_id::text] loop
             exit when queen.log_timer_push_v1(v.queue, v_key, v.partition, greatest(v.deliver_at, now()),

@@ -1,11 +1,11 @@
--- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message of the log.
+-- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message of the log, or a job waits under their key.
 --
 -- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used
 --             p_timer_*, p_ids    as outbox_delay_v1
 -- Returns:    the rows of log_push_multi_v1, each with the result of outbox_delay_v1 and the number of its postponements;
 --             none if no row was moved. dropped: in its queue, a duplicate may have been meant to postpone a delayed message
--- Tables:     those of push_receipt_v1, push_fired_is_held_v1, outbox_delay_v1, log_push_multi_v1 and push_repeats_settle_v1
--- Locks, in order: those of outbox_delay_v1, queues_take_delays_v1 and log_push_multi_v1
+-- Tables:     those of push_receipt_v1, push_fired_is_held_v1, outbox_delay_v1, log_push_multi_v1, push_repeats_settle_v1 and job_keys_merge_v1
+-- Locks, in order: those of outbox_delay_v1, queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
 create or replace function queen.outbox_delay_v2(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
@@ -21,20 +21,26 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
-    c_ahead constant uuid[] := array(
-        select o.message_id from unnest(p_ids) as u (id), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
-        where o.deliver_at > o.pushed_at);
     c_dropped_in constant text[] := array(
         select distinct o.queue
         from unnest(p_ids, p_timer_hashes) as u (id, hash)
         cross join lateral (select * from queen.outbox x where x.id = u.id and x.deliver_at > x.pushed_at limit 1) as o
         cross join lateral queen.push_receipt_v1(o.queue, queen.push_digest_v1(o.partition, o.transaction_id), now()) as r
         where case when r.in_window then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
-    c_wait_ms constant bigint := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
+    v_rows record;
+    v_wait_ms bigint;
     v_row queen.push_result;
     v_postponed int;
 begin
-    if c_wait_ms is null then
+    select coalesce(array_agg(o.message_id) filter (where o.deliver_at > o.pushed_at), '{}') as ahead,
+           array_agg(o.queue) filter (where o.unique_key is not null) as queues,
+           array_agg(o.unique_key) filter (where o.unique_key is not null) as keys,
+           array_agg(u.hash) filter (where o.unique_key is not null) as hashes,
+           array_agg(o.message_id) filter (where o.unique_key is not null) as ids
+    into v_rows
+    from unnest(p_ids, p_timer_hashes) as u (id, hash), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o;
+    v_wait_ms := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
+    if v_wait_ms is null then
         return;
     end if;
     perform queen.queues_take_delays_v1(p_queues);
@@ -44,9 +50,10 @@ begin
                                               p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
     loop
         select count(*) into v_postponed
-        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, case when v_row.dup_index is not null then array[v_row] end, c_ahead) as r
+        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, case when v_row.dup_index is not null then array[v_row] end, v_rows.ahead) as r
         where r.postponers <> '{}';
-        return query select v_row.*, c_wait_ms, v_postponed, p_queues[v_row.ordinal] = any (c_dropped_in);
+        return query select v_row.*, v_wait_ms, v_postponed, p_queues[v_row.ordinal] = any (c_dropped_in);
     end loop;
+    perform queen.job_keys_merge_v1(v_rows.queues, v_rows.keys, v_rows.hashes, v_rows.ids);
 end
 $$;

@@ -16,7 +16,7 @@ create or replace function queen.outbox_store_v1(
     p_suspect_offsets bigint[], p_tell int, p_ids bigint[], p_repeats bigint[], p_spread_to text[] default null)
 returns setof queen.push_result
 language plpgsql
-set enable_seqscan = off set enable_bitmapscan = off
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

@@ -28,7 +28,8 @@ begin
         raise exception 'payload must be json, jsonb or text, found %', pg_typeof(payload) using errcode = '22023';
     end if;
     v_payload := queen.outbox_field_v1('payload', btrim(payload::text, e' \t\r\n'), 16 << 20)::json;
-    v_queue := queen.name_stored_v1(tenant::text, queen.outbox_field_v1('queue', queue, 512));
+    v_queue := queen.outbox_field_v1('queue', queue, 512);
+    v_queue := queen.name_stored_v1(tenant::text, v_queue); -- inlined only with a plain argument
     if exists (select from queen.queues q where q.name = v_queue and q.encryption_enabled) then
         raise exception 'queue "%" is encrypted, and the database has no key: push over HTTP', queue
             using errcode = '22023';

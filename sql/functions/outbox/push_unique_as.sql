@@ -1,6 +1,6 @@
 -- push_unique_as: queen.push_unique for any tenant.
 --
--- Algorithm:  the row always gets a time, so that outbox_delay_v1 claims its key. That is after the caller's commit, so a job
+-- Algorithm:  the row always gets a time, so that outbox_delay_v2 claims its key. That is after the caller's commit, so a job
 --             that has not started by then sees the caller's changes.
 -- Tables:     outbox (update), queues (read), those of push_as
 -- Locks:      none but the new row

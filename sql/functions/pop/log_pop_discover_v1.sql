@@ -1,7 +1,9 @@
 -- log_pop_discover_v1: one pop over every queue of a namespace or task.
 --
 -- Parameters: p_namespace, p_task  '' = any; the rest as log_pop_multi_v1
--- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ
+--             p_queues  names: the others have no work, and are not read; NULL = not known
+-- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ.
+--             With p_queues, an empty result has a row for each of them where something is pending, with its place as claim.
 -- Algorithm:  registers the group on each matching queue, then claims as log_pop_multi_v1 does, from the
 --             partitions of all of them, by priority, then oldest claimable first. Each queue is served by the group's
 --             policy there; when all of them conflate, the number of partitions is the only limit.
@@ -15,7 +17,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_conflate boolean default null,
                                                      p_width int default null, p_most_bytes int default null,
                                                      p_cut_bytes int default null, p_chosen text default null,
-                                                     p_retry_width int default 1)
+                                                     p_retry_width int default 1, p_queues text[] default null)
 returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -41,13 +43,20 @@ declare
     v_budget int := p_budget;
     v_max_partitions int := p_max_partitions;
     v_served boolean := false;
+    v_names text[] := p_queues;
 begin
+    -- The sizes of a conflating pop depend on the policies of all its queues.
+    if v_names is null or exists (select from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
+                                  cross join lateral queen.group_metadata_v1(q.id, p_group) as m where m.conflation) then
+        v_names := array(select l.name from queen.pop_labelled_queues_v1(p_namespace, p_task, null) as l);
+    end if;
     select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority')),
            bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null)
     into v_ids, v_ranked, v_restricted, v_has_jobs
-    from queen.queues q
+    from unnest(v_names) as u (name)
+    cross join lateral (select x.* from queen.queues x where x.name = u.name limit 1) as q
     left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1()
-    where (p_namespace = '' or q.namespace = p_namespace) and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
+    where p_namespace in ('', q.namespace) and p_task in ('', q.task);
     if v_ids is not null then
         select array_agg(u.id) filter (where u.registered), array_agg(u.id) filter (where u.conflation),
                case when bool_and(coalesce(u.conflation, p_conflate, false))
@@ -63,7 +72,10 @@ begin
         if v_job_id is not null then
             for v_row in select * from queen.job_pop_v2(v_job_id, null, p_group, true, '{1}', v_pops) loop
                 v_row.conflation := v_conflation;
-                return next v_row;
+                for v_claim in 1 .. case when v_row.take is null then coalesce(cardinality(p_queues), 1) else 1 end loop
+                    v_row.claim := v_claim; -- without jobs, the row says that no queue was searched
+                    return next v_row;
+                end loop;
             end loop;
             if found then
                 return;
@@ -115,7 +127,24 @@ begin
         order by s.conflated is not null, s.rank, s.base_offset;
         v_served := found;
     end if;
-    if not v_served then
+    if not v_served and p_queues is not null then
+        for v_row.claim, v_row.retry_after_ms, v_row.held, v_row.blocked in
+            select u.ord, r.ms, false, r.blocked
+            from unnest(p_queues) with ordinality as u (name, ord)
+            cross join lateral (select x.* from queen.queues x where x.name = u.name limit 1) as q
+            cross join lateral (
+                select 0 as ms, false as blocked where q.id <> all (v_known) is not false
+                union all
+                select x.ms, x.blocked
+                from queen.pop_may_have_work_v1(q.id, p_group) as w,
+                     queen.log_pop_retry_v1(array[q.id], null, p_group, w.found and queen.claim_is_restricted_v1(row(q.*), p_group)) as x
+                where q.id = any (v_known)) as r
+            where p_namespace in ('', q.namespace) and p_task in ('', q.task)
+            order by u.ord
+        loop
+            return next v_row;
+        end loop;
+    elsif not v_served then
         select 1, r.ms, v_conflation, false, r.blocked into v_row.claim, v_row.retry_after_ms, v_row.conflation, v_row.held, v_row.blocked
         from (select 0 as ms, false as blocked where cardinality(v_known) is distinct from cardinality(v_ids)
               union all

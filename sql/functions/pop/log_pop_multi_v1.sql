@@ -15,6 +15,9 @@
 --             p_chosen    as of log_pop_serve_v1, for a claim whose budget is a default instead of 0
 --             p_one_job   the caller expects that job_pop_one_v2 can serve the claims
 --             p_retry_widths  jobs at most, if they come back (batchRetries); NULL = one
+--             p_job_turns  the ready board has given the claim to the job partition
+--             p_must_exist  its queue is not created (pop_queues_v1)
+--             p_one_in_order  its budget is for jobs, and ordered partitions give it one message in all
 -- Returns:    per served segment one row. A claim's rows follow each other, by partition in claim order and base_offset; a claim
 --             that got nothing one row with partition_id NULL and retry_after_ms: how long until something
 --             may become claimable, 0 = now: the group or its cursor rows are being made, NULL = nothing pending. On every row: conflation: the policy that
@@ -39,7 +42,9 @@ create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions 
                                                   p_hold_ms int[] default null,
                                                   p_widths int[] default null, p_most_bytes int default null,
                                                   p_cut_bytes int default null, p_chosen text[] default null,
-                                                  p_one_job boolean default false, p_retry_widths int[] default null)
+                                                  p_one_job boolean default false, p_retry_widths int[] default null,
+                                                  p_job_turns boolean[] default null, p_must_exist boolean[] default null,
+                                                  p_one_in_order boolean[] default null)
 returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -81,7 +86,7 @@ begin
             return;
         end if;
     end if;
-    select * into v_ids, v_waits, v_job_ids, v_restricted from queen.pop_queues_v1(p_queues, p_groups);
+    select * into v_ids, v_waits, v_job_ids, v_restricted from queen.pop_queues_v1(p_queues, p_groups, p_must_exist);
     select r.registered, r.conflation into v_registered, v_conflation
     from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate) as r;
     if v_served > 0 then
@@ -91,11 +96,11 @@ begin
 
     if array_remove(v_job_ids, null) <> '{}' and queen.host_knows_jobs_v1() then
         for v_jobs in
-            select * from queen.pop_job_cursors_v1(v_job_ids, p_partitions, p_groups, v_registered, v_conflation) as u
-            order by u.id, u.name
+            select * from queen.pop_job_cursors_v1(v_job_ids, p_partitions, p_groups, v_registered, v_conflation, p_job_turns) as u
+            order by u.id, u.name, u.named
         loop
             for v_row in
-                select * from queen.job_pop_v2(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, v_pops)
+                select * from queen.job_pop_v2(v_jobs.id, v_jobs.partition, v_jobs.name, false, v_jobs.claims, v_pops, v_jobs.named)
             loop
                 return next v_row;
                 v_registered[v_row.claim] := null;
@@ -116,6 +121,10 @@ begin
         p_chosen := array(select case when u.budget = 0 then 'batch' when u.max_partitions = 0 then 'partitions' else u.chosen end
                           from unnest(p_budgets, p_max_partitions, p_chosen) with ordinality as u (budget, max_partitions, chosen, ord)
                           order by u.ord);
+    end if;
+    if p_one_in_order is not null then
+        v_budgets := array(select case when u.one then 1 else u.budget end
+                           from unnest(v_budgets, p_one_in_order) with ordinality as u (budget, one, ord) order by u.ord);
     end if;
     if 0 < any (v_waits) and 0 < any (p_hold_ms) then
         v_holds := queen.log_pop_hold_v1(v_ids, p_partitions, p_groups, v_budgets, v_waits,

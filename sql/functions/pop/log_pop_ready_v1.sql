@@ -5,18 +5,21 @@
 --             p_after             aligned: look only at the next p_limit rows of the work list, from here on
 --                                 ('-infinity' = the first); NULL = at all
 --             p_jobs              the board can list a job cursor
+--             p_limits            it can list a limited group
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
---             claims are plain (claim_is_plain_v1), and need no job partition that the board cannot list.
+--             claims are undelayed (claim_is_undelayed_v1), and need no job partition that the board cannot list.
+--             A limited group is listed whole or not at all, and only if it has room for all its ready partitions.
 --             next_ms: in how many milliseconds there may be others; 0 = there are now, or the group is
 --             not registered yet; NULL = nothing else is pending, or ready is NULL for good.
 --             reached: the p_after that goes on; NULL = nothing is left to look at
 -- Algorithm:  log_pop_pending_v2. Where it finds something to mend, log_pop_wait_v1 does that as it does
 --             for the pops that ask PostgreSQL themselves, and says when to ask again.
 --             Hosts keep p_after as a time, so a position travels as microseconds since 1970.
--- Tables:     those of log_pop_wait_v1
+-- Tables:     those of log_pop_wait_v1 and job_group_is_idle_v1
 -- Locks:      those of log_pop_wait_v1
 create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text[], p_limit int,
-                                                  p_after timestamptz[] default null, p_jobs boolean default false)
+                                                  p_after timestamptz[] default null, p_jobs boolean default false,
+                                                  p_limits boolean default false)
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -25,6 +28,7 @@ as $$
 #variable_conflict use_column
 declare
     c_soon constant int := 20; -- ms, as in log_pop_wait_v1
+    c_offered constant int := 200; -- claimable partitions after which log_pop_offer_v1 stops
     v_now constant timestamptz := clock_timestamp();
 begin
     return query
@@ -42,9 +46,11 @@ begin
     left join queen.log_groups g on g.queue_id = q.id and g.consumer_group = u.consumer_group
     left join lateral (
         select a.after, w.upto, k.*
-        from (select (1000000 * extract(epoch from greatest(u.after, 'epoch')))::bigint as after) as a
+        from (select (1000000 * extract(epoch from greatest(u.after, 'epoch')))::bigint as after,
+                     queen.claim_is_restricted_v1(q, u.consumer_group) as limited) as a
         left join lateral ( -- the last row of this look; none = all that are left
             select l.position as upto from queen.log_listed_v1(q.id, g.id, a.after) as l
+            where not a.limited
             offset p_limit - 1 limit 1) as w on u.after is not null
         cross join lateral (
             select coalesce(array_agg(k.partition_id order by k.claimable_at, k.partition_id)
@@ -53,8 +59,13 @@ begin
                    bool_or(k.behind and k.claimable_at is null) as emptied,
                    queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
             from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
-                                          coalesce(w.upto, 9223372036854775807)) as k) as k
-        where queen.claim_is_plain_v1(q, m) and g.cursors_from is not null
+                                          coalesce(w.upto, 9223372036854775807)) as k
+            where case when q.lease_scope = 'message' then not queen.job_group_is_idle_v1(q.id, g.id, u.consumer_group) else true end) as k
+        where queen.claim_is_undelayed_v1(q, m) and g.cursors_from is not null
+          and case when a.limited then p_limits and (select x.reason is null from queen.group_room_v1(q, u.consumer_group, v_now) as x) else true end
+          and case when a.limited and k.ids <> '{}'
+                   then (select cardinality(k.ids) <= least(x.places, x.messages, c_offered - 1) from queen.group_room_v1(q, u.consumer_group, v_now) as x)
+                   else true end
           and (p_jobs and not queen.job_group_is_ordered_v1(u.consumer_group, g.keeps_state) or not queen.job_partition_is_read_v1(q, g.id))
         offset 0
     ) as r on true;

@@ -3,8 +3,8 @@
 -- Parameters: p_claims, p_partition_ids, p_groups  the rows, aligned, in claim order; a row that is named
 --                       twice is served once
 --             p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers, p_auto_ack  by claim number
---             p_queues  by claim number: the partition must be this queue's, and the claim plain
---                       (claim_is_plain_v1); NULL = the caller has chosen the rows, and holds them
+--             p_queues  by claim number: the partition must be this queue's, and the claim undelayed
+--                       (claim_is_undelayed_v1); NULL = the caller has chosen and admitted the rows, and holds them
 --             p_most_bytes  the largest answer that a claim may have; NULL = any
 --             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
 --             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
@@ -22,11 +22,12 @@
 --             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
 --             A due retry goes first (job_retries_serve_v2). A job cursor gives nothing here.
+--             With p_queues, log_pop_limited_v1 admits the claims under a limit, and passes them back without it.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update), those of lease_partitions_put_v1
--- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED: never waits.
+-- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of log_pop_limited_v1: never waits.
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_queues text[] default null,
@@ -153,5 +154,13 @@ begin
     from served s
     where case when s.answer > c_most then s.before = 0
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
+    if p_queues is null then
+        return;
+    elsif (select true from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
+           where queen.claim_is_restricted_v1(row(q.*), null) limit 1) then
+        return query
+        select * from queen.log_pop_limited_v1(p_claims, p_partition_ids, p_groups, p_queues,
+                                               (p_budgets, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, p_chosen, null));
+    end if;
 end
 $$;

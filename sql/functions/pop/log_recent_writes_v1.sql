@@ -6,11 +6,15 @@
 -- Locks:      none
 create or replace function queen.log_recent_writes_v1(p_since timestamptz)
 returns table (queue text, is_new boolean)
-language sql stable
-set enable_seqscan = off set enable_bitmapscan = off
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
+begin
+    return query
     select q.name, q.created_at >= p_since and not queen.claim_is_restricted_v1(row(q.*), q.paused_groups[1])
     from (select distinct p.queue_id from queen.log_partitions p
           where p.last_write_at >= p_since and p.queue_id <> '00000000-0000-0000-0000-000000000000') as t
     join queen.queues q on q.id = t.queue_id;
+end
 $$;

@@ -3,10 +3,11 @@
 -- Parameters: by claim, as of log_pop_multi_v1
 -- Returns:    p_ids, p_waits, p_job_ids  by claim: the queue, its minPopWaitTime and its job partition
 --             p_restricted  the claims that a pause or limit applies to
+-- Raises:     QP001 if a queue is missing that must exist
 -- Tables:     queues, log_catalog (read)
 -- Locks:      those of log_queue_create_v1
 create or replace function queen.pop_queues_v1(p_queues text[], p_groups text[], out p_ids uuid[], out p_waits int[], out p_job_ids uuid[],
-                                               out p_restricted int[])
+                                               out p_restricted int[], p_must_exist boolean[] default null)
 language plpgsql
 as $$
 begin
@@ -18,6 +19,9 @@ begin
         left join queen.queues q on q.name = u.name
         left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1();
         exit when array_position(p_ids, null) is null;
+        if true in (select p_must_exist[n] from unnest(array_positions(p_ids, null)) as n) then
+            raise exception 'the queue does not exist' using errcode = 'QP001';
+        end if;
         perform queen.log_queue_create_v1(p_queues);
     end loop;
 end

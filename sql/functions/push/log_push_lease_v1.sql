@@ -1,24 +1,25 @@
 -- log_push_lease_v1: stores segments like log_allocate_v1, and leases them to consumers that wait for just that.
 --
--- Parameters: p_partition_ids .. p_unknown_at, p_tell  as of log_allocate_v1
+-- Parameters: p_partition_ids .. p_unknown_at, p_tell, p_limited  as of log_allocate_v1
 --             p_groups, p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers  aligned: the call that is to
 --                              get the segment; a NULL group = none
 --             p_chosen, p_jobs  aligned: as of log_pop_serve_v1, and how many jobs the call takes; NULL = none
 -- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the batch as
 --             log_pop_serve_v1 gives it, or a job as log_pop_multi_v1 does; else batch_end and all behind it are NULL.
 -- Algorithm:  leased is what a claim right after the commit would lease: the group has consumed everything before
---             the segment, the cursor is free, and the claim is plain. Anything else is left to the next claim,
+--             the segment, the cursor is free, and the claim is undelayed and has room. Anything else is left to the next claim,
 --             and so are several jobs for one call, a due row and a batch that autopilot may have to shorten.
 --             Rows are read in a later statement than the one that locks the cursor, or the floor could pass a nacked job.
--- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_plain_claim_v1 (read)
--- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED: never waits.
+-- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_undelayed_claim_v1 (read),
+--             those of group_charge_v1
+-- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of group_admit_v1: never waits.
 --             Fails with 55P03 where the former would wait for long: the consumers may have other things to get.
 create or replace function queen.log_push_lease_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
                                                    p_blobs bytea[], p_request_id uuid, p_known_from bigint[],
                                                    p_known_upto bigint[], p_known_at timestamptz[],
                                                    p_unknown_at timestamptz[], p_groups text[], p_budgets int[],
                                                    p_lease_seconds int[], p_workers text[], p_chosen text[] default null,
-                                                   p_jobs int[] default null, p_tell int default 0)
+                                                   p_jobs int[] default null, p_tell int default 0, p_limited boolean default false)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, queue text, partition_id uuid,
                partition text, batch_end bigint, lease_seconds int, attempt int, start_idx int, take int,
                blob bytea, more boolean, retry_after_ms int, told bytea)
@@ -34,27 +35,34 @@ declare
     s record;   -- a stored segment
     k record;   -- its cursor
     v_sizing queen.lease_sizing;
+    v_admitted record;
 begin
     for s in
         select a.ordinal as i, a.base_offset, a.created_at, p_partition_ids[a.ordinal] as id, p_counts[a.ordinal] as count,
                least(p_counts[a.ordinal], p_budgets[a.ordinal]) as take, a.told
         from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, p_request_id, p_known_from,
-                                   p_known_upto, p_known_at, p_unknown_at, p_tell) as a
+                                   p_known_upto, p_known_at, p_unknown_at, p_tell, p_limited) as a
     loop
         v_now := clock_timestamp();
-        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds, q.dies_whole into k
+        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds, q.dies_whole, q.limited into k
         from (select x.ctid as place, x as cursor
               from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
               where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.i]) as r)
                 and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
               for update of x skip locked) as c
         cross join queen.log_partition_v1(s.id) as p
-        cross join lateral queen.log_plain_claim_v1(p.queue_id, null, p_groups[s.i], p_lease_seconds[s.i]) as q;
+        cross join lateral queen.log_undelayed_claim_v1(p.queue_id, null, p_groups[s.i], p_lease_seconds[s.i]) as q;
+        if k.limited then
+            select q as queue, a.usage, a.messages into v_admitted
+            from queen.queues q, queen.group_admit_v1(q, p_groups[s.i]) as a
+            where q.id = k.queue_id and (a.places = 0) is not true;
+            s.take := least(s.take, v_admitted.messages);
+        end if;
         if found and queen.job_partition_is_v1(s.id) then
             return query
             with moved as (
                 update queen.log_consumers c
-                set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now,
+                set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now, passed_over = null,
                     job_leases = case when p_chosen[s.i] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, f.group_id, v_now) end,
                     last_change = f.change, generation = queen.cursor_generation_v1(row(c.*), f.change)
                 from (select g.id as group_id, w.ms, nextval('queen.log_cursor_changes') as change
@@ -65,9 +73,9 @@ begin
                 where c.ctid = k.place and f.ms > 0
                 returning f.*
             ), leased as (
-                insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash)
+                insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash, created_at)
                 select m.group_id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, k.lease_seconds, p_chosen[s.i] is not null),
-                       v_now, 1, p_workers[s.i], substr(p_hashes[s.i], 1, 16)
+                       v_now, 1, p_workers[s.i], substr(p_hashes[s.i], 1, 16), s.created_at
                 from moved m
             )
             select s.i, s.base_offset, s.created_at, k.queue, queen.job_id_v1(s.id, s.base_offset), 'Default', s.base_offset,
@@ -94,6 +102,10 @@ begin
             created_at := s.created_at;
             told := s.told;
             return next;
+        elsif k.limited and queen.job_partition_is_v1(s.id) then
+            perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[queen.job_id_v1(s.id, s.base_offset)], 1);
+        elsif k.limited then
+            perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[s.id], s.take);
         end if;
     end loop;
 end

@@ -23,7 +23,7 @@
 --             For the caller's memory: accepted (the vouch held; NULL = there is nothing to remember), told
 --             (hashes of the offsets before base_offset that it did not cover, if they are few enough),
 --             unknown_at (not accepted: what lies below those was created then or before), behind (more
---             than those had to be searched).
+--             than those had to be searched; false while accepted is NULL = the queue has no dedup window).
 -- Algorithm:  resolve the names, create what is missing; lock the partitions; then, with a snapshot
 --             taken under the locks, look for retried segments and for duplicates: at the suspects' offsets,
 --             and in what is inside the window and not vouched for; allocate the rest.
@@ -106,6 +106,9 @@ begin
     end if;
 
     for i in 1 .. v_count loop
+        if v_complete[i] is null then
+            v_behind[i] := false;
+        end if;
         continue when v_ids[i] is null or coalesce(v_complete[i], true);
         if v_quiet[i] then -- what the search would answer
             v_told[i] := '';

@@ -1,7 +1,7 @@
 -- push_earlier_try_v1: the segment that a request has stored in a partition in the last ten minutes, if any.
 --
 -- Tables:     log_txns (read)
--- Locks:      none; the caller holds the partition
+-- Locks:      none; the caller holds the partition, or the lock of the request id
 create or replace function queen.push_earlier_try_v1(p_partition_id uuid, p_request_id uuid)
 returns table (base_offset bigint, created_at timestamptz)
 language plpgsql

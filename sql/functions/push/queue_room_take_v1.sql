@@ -15,6 +15,7 @@ declare
     v_ids uuid[];
     v_sizes bigint[];
     v_counts bigint[];
+    v_locked boolean;
 begin
     select array_agg(t.queue_id), array_agg(t.max_size), array_agg(t.pushed) into v_ids, v_sizes, v_counts
     from (select d.queue_id, d.max_size, sum(d.pushed) as pushed
@@ -23,9 +24,9 @@ begin
     if v_ids is null then
         return true;
     end if;
-    perform queen.queue_limits_lock_v1(v_ids);
+    v_locked := queen.queue_limits_lock_v1(v_ids);
 
     return not exists (select from unnest(v_ids, v_sizes, v_counts) as u (id, max_size, count)
-                       where queen.queue_size_v1(u.id, u.max_size - u.count) + u.count > u.max_size);
+                       where queen.queue_size_v1(u.id, u.max_size - u.count, v_locked) + u.count > u.max_size);
 end
 $$;

@@ -45,5 +45,6 @@ begin
     return query select 'warning', coalesce(v_result.weakened[w.n], w.warning), null, null
                  from jsonb_array_elements_text(v_result.warnings) with ordinality as w (warning, n)
                  where not p_is_new or w.n > cardinality(v_result.weakened);
+    return query select 'warning', w, null, null from queen.queue_file_omissions_v1(v_old, v_new, p_options) as w where not p_is_new;
 end
 $$;

@@ -1,5 +1,6 @@
 -- jobs_purge_v1: one bounded step of deleting the rows of removed groups, and the copies that have reached their queue's age limit.
--- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone, and calls job_attempts_purge_v1.
+-- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone, and calls job_letters_sweep_v1
+-- and job_attempts_purge_v1.
 --
 -- Returns:    rows deleted
 -- Algorithm:  it steps through the groups that have rows. A copy's age counts from when it was made, because a replay of an old
@@ -37,9 +38,7 @@ begin
     while v_total < p_max_rows loop
         select j.group_id into v_group_id from queen.log_jobs j where j.group_id > v_group_id order by j.group_id limit 1;
         exit when not found;
-        select now() - make_interval(secs => least(nullif(q.max_wait_time_seconds, 0),
-                                                   case when q.retention_enabled then nullif(q.retention_seconds, 0) end)),
-               now() - queen.job_cancel_kept_v1(q)
+        select now() - queen.job_age_limit_v1(q), now() - queen.job_cancel_kept_v1(q)
         into v_aged, v_forgotten
         from queen.log_groups g join queen.queues q on q.id = g.queue_id where g.id = v_group_id;
         if not found then
@@ -59,6 +58,6 @@ begin
         get diagnostics v_rows = row_count;
         v_total := v_total + v_rows;
     end loop;
-    return v_total + queen.job_attempts_purge_v1(p_max_rows);
+    return v_total + queen.job_letters_sweep_v1(p_max_rows) + queen.job_attempts_purge_v1(p_max_rows);
 end
 $$;

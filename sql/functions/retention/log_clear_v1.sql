@@ -7,7 +7,7 @@
 --             unfinished  the partitions that still have some
 -- Algorithm:  the cursors move first, and their rows go; then segments go, and log_start moves behind them. The hash rows stay until
 --             their time: a push that is repeated is still a duplicate.
--- Tables:     log_partitions (update), log_segments (delete), those of log_cursors_clear_v1 and jobs_delete_v1
+-- Tables:     log_partitions (update), log_segments (delete), those of job_letters_seek_v1, log_cursors_clear_v1 and jobs_delete_v1
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group), then their rows of log_jobs
 create or replace function queen.log_clear_v1(p_partition_ids uuid[], p_all boolean, p_step int,
                                               out cleared bigint, out unfinished uuid[])
@@ -24,6 +24,11 @@ begin
     from unnest(p_partition_ids, c_uptos) as u (id, upto), queen.log_partition_v1(u.id) as p, queen.log_cursors_v1(row(p.*)) as c
     where (c.cursor).committed < u.upto or (p_all and ((c.cursor).committed > u.upto or (c.cursor).batch_end is not null));
     perform from queen.log_cursors_lock_v1(v_ids, v_groups);
+    if queen.job_letters_are_rewound_v1() then
+        perform queen.job_letters_seek_v1(row(g.*), p.id, u.upto, u.upto, true)
+        from unnest(p_partition_ids, c_uptos) as u (id, upto), queen.log_partition_v1(u.id) as p, queen.log_groups g
+        where g.queue_id = p.queue_id and u.upto is not null;
+    end if;
     perform queen.log_cursors_clear_v1(v_ids, v_groups, p_all);
     perform queen.jobs_delete_v1(c.group_id, p.id, 0, case when p_all then 9223372036854775807 else u.upto end, p_all)
     from unnest(p_partition_ids, c_uptos) as u (id, upto), queen.log_partition_v1(u.id) as p, queen.log_cursors_v1(row(p.*)) as c

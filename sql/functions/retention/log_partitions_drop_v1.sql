@@ -2,7 +2,7 @@
 --
 -- Returns:    their rows of the catalog
 -- Algorithm:  the catalog goes first, which waits for whoever is making a cursor. log_sweep_v1 removes their work.
--- Tables:     log_catalog, dlq_copies (by cascade), log_partitions, log_consumers (delete)
+-- Tables:     log_catalog, dlq_copies (by cascade), log_partitions, log_consumers (delete), that of queue_size_forget_v1
 -- Locks, in order: log_catalog rows, log_consumers FOR UPDATE ascending by (partition_id, consumer_group)
 create or replace function queen.log_partitions_drop_v1(p_ids uuid[])
 returns queen.log_catalog[]
@@ -17,6 +17,7 @@ begin
     delete from queen.log_partitions p where p.id = any (p_ids);
     perform from queen.log_consumers c where c.partition_id = any (p_ids) order by c.partition_id, c.consumer_group for update;
     delete from queen.log_consumers c where c.partition_id = any (p_ids);
+    perform queen.queue_size_forget_v1(k.queue_id) from (select distinct r.queue_id from unnest(v_rows) as r) as k;
     return v_rows;
 end
 $$;

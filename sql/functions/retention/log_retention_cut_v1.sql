@@ -9,7 +9,7 @@
 --             to delete. log_start moves behind what went, oldest_live_at to the first segment left. Cursors
 --             do not move: a pop steps over the gap. Where somebody else deleted all segments,
 --             oldest_live_at is cleared, or the partition would be found due for ever.
--- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1 and jobs_delete_v1
+-- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1, job_records_add_v1 and jobs_delete_v1
 -- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1 and jobs_delete_v1.
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
@@ -39,6 +39,11 @@ begin
         return;
     end if;
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
+    if queen.job_partition_is_v1(p_partition_id) then
+        perform queen.job_records_add_v1(c.group_id, p.id, p.log_start, v_end)
+        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+        where (c.cursor).committed is not null;
+    end if;
     perform queen.jobs_delete_v1(c.group_id, p.id, p.log_start, v_end, false)
     from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
     where (c.cursor).committed is not null;

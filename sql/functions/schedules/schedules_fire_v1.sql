@@ -14,7 +14,7 @@
 create or replace function queen.schedules_fire_v1(p_counts int[], p_hashes bytea[], p_blobs bytea[], p_queues text[],
                                                    p_keys text[], p_versions bigint[], p_ticks timestamptz[],
                                                    p_nexts timestamptz[], p_payloads bytea[])
-returns table (queue text, partition text, fired bigint)
+returns table (queue text, partition text, fired bigint, partition_id uuid, last_offset bigint)
 language plpgsql
 set lock_timeout = '1s'
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan

@@ -6,8 +6,8 @@
 --             five minutes after the queue's own delays have passed. Of timers and schedules, only the caller's that are due
 --             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
 --             because a group whose jobs are all dead has nothing pending.
--- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1
---             and host_defaults_differing_v1 (read)
+-- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1,
+--             queue_unread_v1, host_defaults_differing_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
@@ -19,8 +19,8 @@ declare
     c_late constant timestamptz := c_now - interval '5 minutes';
     c_due constant int := 10000;
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
-    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue,
-                                   defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
+    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer,
+                                   schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
         with mine as materialized (
@@ -71,11 +71,15 @@ begin
                                        ('full', queen.queue_is_limited_v1(q.max_size, q.enforce) and l.pending >= q.max_size)) as v (state, applies)
             where v.applies
             union all
+            select 'no_consumer', q.name, null, u.pending, u.oldest from mine q, queen.queue_unread_v1(q) as u where u.is_late
+            union all
             select 'dead_letters', q.name, null, (select d.letters from queen.queue_dead_v1(q.id) as d), null
             from mine q
             cross join lateral (select d.failed_at from queen.log_dlq d where d.queue_id = any (array[q.id])
                                 order by d.queue_id, d.failed_at desc limit 1) as newest
             where newest.failed_at > c_now - interval '1 hour'
+            union all
+            select 'schedules_blocked', b.queue, b.consumer_group, b.count, b.since from queen.schedules_blocked_v1(null, true) as b
             union all
             select t.state, t.queue collate "default", null, count(*), min(t.due_at)
             from ((select 'timers_overdue' as state, x.queue, greatest(x.deliver_at, x.updated_at) as due_at from queen.log_timers x

@@ -6,7 +6,7 @@
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
 --             the outbox are counted up to 10,000.
 -- Tables:     stats, queue_metrics_minute, queues, log_timers, schedules, kv, outbox, pg_stat_activity,
---             pg_prepared_xacts (read)
+--             pg_prepared_xacts, those of schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -33,6 +33,7 @@ as $$
         ('queen_queue_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the queue.'),
         ('queen_group_pending_messages', 'gauge', 'Messages that the group has not acknowledged.'),
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group.'),
+        ('queen_queue_no_consumer_seconds', 'gauge', 'Present while messages are ready in a queue that has no consumer: how long the oldest has been.'),
         ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
         ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
@@ -49,6 +50,7 @@ as $$
         ('queen_timers_due', 'gauge', 'Timers and schedules that are due and not fired yet, up to 10,000.'),
         ('queen_timers_due_capped', 'gauge', 'Whether there may be more.'),
         ('queen_timers_oldest_late_seconds', 'gauge', 'How long the oldest of them has been due.'),
+        ('queen_schedule_blocked_seconds', 'gauge', 'Age of the oldest job that waits for a consumer of the group while its schedule skips ticks.'),
         ('queen_kv_expired_not_pruned', 'gauge', 'Expired keys that are not deleted yet, up to 10,000.'),
         ('queen_kv_expired_not_pruned_capped', 'gauge', 'Whether there may be more.'),
         ('queen_kv_expiry_lag_seconds', 'gauge', 'How long ago the oldest of them expired.')
@@ -122,6 +124,12 @@ as $$
         cross join (values (0, ',stat="avg"'), (1, ',stat="max"')) as v (place, stat)
         where s.topic = 'queue_lag'
         union all
+        select 'queen_queue_no_consumer_seconds', '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
+        from queen.stats s
+        cross join lateral jsonb_each_text(s.value) as e
+        join queen.queues q on q.id = e.key::uuid
+        where s.topic = 'no_consumer'
+        union all
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all
         select b.prefix || 'oldest_pending_age_seconds', b.labels, b.age from backlog b
@@ -142,6 +150,11 @@ as $$
         cross join lateral jsonb_each_text(j.value -> v.member) as e
         union all
         select 'queen_jobs_oldest_ready_age_seconds', '{' || j.labels || '}', (j.value ->> 'age')::bigint from jobs j
+        union all
+        select 'queen_schedule_blocked_seconds',
+               '{' || concat_ws(',', queen.prometheus_queue_v1(b.queue), queen.prometheus_label_v1('group', b.consumer_group)) || '}',
+               queen.seconds_since_v1(b.since)
+        from queen.schedules_blocked_v1(null, false) as b
         union all
         select 'queen_jobs_omitted_groups', '', queen.json_number_v1(s.value, 'omitted')
         from queen.stats s where s.topic = 'jobs' and exists (select from jobs)

@@ -9,9 +9,10 @@
 --             written nor consumed gets no row in the series, and what did not change is not written again. What was there before the first look at a
 --             queue counts only when the queue is young:
 --             made since the last look at any, or in the last five minutes.
--- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
+-- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, queue_unread_v1, jobs_cancelled_between_v1,
+--             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
---             backlog_minutes, backlog_changes (delete)
+--             queue_fetches, backlog_minutes, backlog_changes (delete)
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -88,17 +89,20 @@ begin
         cross join lateral queen.log_catalog_v1(s.partition_id) as p
         group by p.queue_id
     ), taken as (
-        delete from queen.log_failures returning partition_id
+        delete from queen.log_failures returning partition_id, is_replay
     ), failures as (
-        select p.queue_id, count(*) as failed from taken t, queen.log_catalog_v1(t.partition_id) as p group by p.queue_id
+        select p.queue_id, count(*) filter (where not t.is_replay) as failed, count(*) filter (where t.is_replay) as replays
+        from taken t, queen.log_catalog_v1(t.partition_id) as p group by p.queue_id
     ), look as materialized (
         select q.id, coalesce(l.partitions, 0) as partitions, coalesce(l.pushed, 0) as pushed,
                coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending, coalesce(l.processing, 0) as processing,
                coalesce(o.pending, 0) as old_pending, coalesce(o.processing, 0) as old_processing,
                coalesce(u.segments, 0) as segments, coalesce(u.bytes, 0) as bytes, g.avg_ms, g.max_ms, coalesce(f.failed, 0) as failed,
+               coalesce(r.replays, 0) as replays, coalesce(o.replays, 0) + coalesce(f.replays, 0) - coalesce(r.replays, 0) as replays_ended,
                extract(epoch from v_now - case when o.queue_id is null then q.created_at else v_last end) as seconds,
-               o.queue_id is null or (o.segments, o.bytes, o.pushed, o.consumed)
-                   is distinct from (coalesce(u.segments, 0), coalesce(u.bytes, 0), coalesce(l.pushed, 0), coalesce(l.consumed, 0)) as changed,
+               o.queue_id is null or (o.segments, o.bytes, o.pushed, o.consumed, o.replays)
+                   is distinct from (coalesce(u.segments, 0), coalesce(u.bytes, 0), coalesce(l.pushed, 0), coalesce(l.consumed, 0),
+                                     coalesce(r.replays, 0)) as changed,
                coalesce(o.pushed, case when q.created_at > v_young then 0 else l.pushed end) as old_pushed,
                coalesce(o.consumed, case when q.created_at > v_young then 0 else l.consumed end) as old_consumed
         from queen.queues q
@@ -107,19 +111,21 @@ begin
         left join queen.queue_usage o on o.queue_id = q.id
         left join queue_lag g on g.queue_id = q.id
         left join failures f on f.queue_id = q.id
+        left join queen.replays_open_v1() as r on r.queue_id = q.id
     ), series as (
         insert into queen.queue_metrics_minute as m (minute, queue_id, seconds, pushed, consumed, pending, partitions,
-                                                     lag_avg_ms, lag_max_ms, failed)
+                                                     lag_avg_ms, lag_max_ms, failed, replays, cancelled)
         select date_trunc('minute', v_now - make_interval(secs => k.seconds::double precision / 2)), k.id,
                greatest(k.seconds, 0.001), greatest(k.pushed - k.old_pushed, 0), greatest(k.consumed - k.old_consumed, 0),
-               k.pending, k.partitions, k.avg_ms, k.max_ms, k.failed
+               k.pending, k.partitions, k.avg_ms, k.max_ms, k.failed, k.replays_ended,
+               queen.jobs_cancelled_between_v1(k.id, coalesce(v_last, '-infinity'), v_now)
         from look k
-        where k.pushed > k.old_pushed or k.consumed > k.old_consumed or k.failed > 0
+        where k.pushed > k.old_pushed or k.consumed > k.old_consumed or k.failed > 0 or k.replays_ended > 0
         on conflict (minute, queue_id) do update
         set seconds = m.seconds + excluded.seconds, pushed = m.pushed + excluded.pushed,
             consumed = m.consumed + excluded.consumed, failed = m.failed + excluded.failed, pending = excluded.pending,
-            partitions = excluded.partitions, lag_avg_ms = excluded.lag_avg_ms,
-            lag_max_ms = greatest(m.lag_max_ms, excluded.lag_max_ms)
+            cancelled = m.cancelled + excluded.cancelled, partitions = excluded.partitions, lag_avg_ms = excluded.lag_avg_ms,
+            replays = m.replays + excluded.replays, lag_max_ms = greatest(m.lag_max_ms, excluded.lag_max_ms)
     ), history as (
         insert into queen.backlog_changes as c (queue_id, minute, pending, processing)
         select k.id, c_minute, k.pending - k.old_pending, k.processing - k.old_processing from look k
@@ -127,24 +133,28 @@ begin
         on conflict (queue_id, minute) do update
         set pending = c.pending + excluded.pending, processing = c.processing + excluded.processing
     ), used as (
-        insert into queen.queue_usage as u (queue_id, segments, bytes, pushed, consumed, pending, processing, measured_at)
-        select k.id, k.segments, k.bytes, k.pushed, k.consumed, k.pending, k.processing, v_now from look k
+        insert into queen.queue_usage as u (queue_id, segments, bytes, pushed, consumed, pending, processing, replays, measured_at)
+        select k.id, k.segments, k.bytes, k.pushed, k.consumed, k.pending, k.processing, k.replays, v_now from look k
         where k.changed or (k.pending, k.processing) <> (k.old_pending, k.old_processing)
         on conflict (queue_id) do update
         set segments = excluded.segments, bytes = excluded.bytes, pushed = excluded.pushed,
             consumed = excluded.consumed, pending = excluded.pending, processing = excluded.processing,
-            measured_at = excluded.measured_at
+            replays = excluded.replays, measured_at = excluded.measured_at
     )
     select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
 
     insert into queen.stats (topic, value, measured_at)
-    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now)
+    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
+           ('no_consumer', (select coalesce(jsonb_object_agg(n.id, queen.seconds_since_v1(n.ready_at)), '{}')
+                            from (select q.id, u.ready_at from queen.queues q, queen.queue_unread_v1(q) as u
+                                  where u.ready_at <= clock_timestamp() order by u.ready_at, q.id limit 1000) as n), v_now)
     on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at;
 
     insert into queen.backlog_minutes (minute) values (c_minute) on conflict do nothing;
     delete from queen.backlog_minutes m where m.minute < c_minute - c_history;
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
-    delete from queen.queue_sizes s where not exists (select 1 from queen.queues q where q.id = s.queue_id);
+    delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
+    delete from queen.queue_sizes s where s.counted_at < v_now - interval '5 minutes' or not exists (select 1 from queen.queues q where q.id = s.queue_id);
 end
 $$;

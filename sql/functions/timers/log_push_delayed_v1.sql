@@ -2,6 +2,8 @@
 --
 -- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used, because a timer knows its own message
 --             p_timer_*           as log_timers_apply_v1
+--             p_new_ids           the broker has just made every transaction id, so the log has none of them. The probes then
+--                                 only create their partitions: they lock none, and have no rows in the result.
 -- Returns:    the rows of log_push_multi_v1, and then a row for each timer in input order: timer_status and txn as from
 --             log_timers_apply_v1, or the status logged if it repeats a message of the log. postpones: it repeats one, and was stored
 -- Tables:     those of log_timers_apply_v1, log_push_multi_v1 and push_repeats_settle_v1
@@ -12,7 +14,7 @@ create or replace function queen.log_push_delayed_v1(
     p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
     p_suspect_offsets bigint[], p_tell int,
     p_timer_ops text[], p_timer_queues text[], p_timer_keys text[], p_timer_partitions text[], p_timer_delays_us bigint[],
-    p_timer_txns bytea[], p_timer_ids uuid[], p_timer_hashes bytea[], p_timer_blobs bytea[])
+    p_timer_txns bytea[], p_timer_ids uuid[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_new_ids boolean default false)
 returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, timer_status text, txn bytea, postpones boolean)
@@ -33,6 +35,16 @@ begin
     from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
                                    p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null) as t;
     perform queen.queues_take_delays_v1(p_queues);
+    if p_new_ids then
+        perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, false);
+        postpones := false;
+        for i in 1 .. cardinality(v_statuses) loop
+            timer_status := v_statuses[i];
+            txn := v_txns[i];
+            return next;
+        end loop;
+        return;
+    end if;
     for v_row in
         select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
                                               p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,

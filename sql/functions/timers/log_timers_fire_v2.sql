@@ -6,9 +6,10 @@
 --                         first. A timer that commits over a second late may lie before it, so pass NULL regularly.
 --             p_ahead_ms  how far to look for the next timer; NULL = no limit
 --             p_queue     fire only the timers of this queue; NULL = of all
--- Returns:    a row per partition whose timers were fired, and one with NULL as queue: how many were, and in how
+--             p_pace_ms   how long the caller may pause for the sake of a larger batch
+-- Returns:    the rows of log_timers_store_v1 for the timers that were fired, and one with NULL as queue: how many were, and in how
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
---             and resume_at
+--             and resume_at. prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1).
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
 --             they were set. After a full batch, half of the session's next one goes to other queues in turn.
 --             They share the bytes too, and chance decides which large timer goes first.
@@ -19,8 +20,9 @@
 -- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1, those of push_receipts_add_v1
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
-                                                    p_queue text default null)
-returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz)
+                                                    p_queue text default null, p_pace_ms int default 0)
+returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz, prompt_us bigint,
+               partition_id uuid, last_offset bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
@@ -32,6 +34,7 @@ declare
                                      where t.visible_at between coalesce(p_from, '-infinity') and v_until
                                      order by t.visible_at limit 1);
     v_next timestamptz := v_first;
+    v_prompt timestamptz;
     c_turn constant text := current_setting('queen.timers_turn', true); -- '' unless the last batch was full; then '<' and p_below
     v_below text := coalesce(substr(c_turn, 2), '');
     v_others text[] := '{}';
@@ -81,16 +84,24 @@ begin
 
     if v_queues is not null then
         return query
-        select s.queue, s.partition, s.fired, null::bigint, null::timestamptz
+        select s.queue, s.partition, s.fired, null::bigint, null::timestamptz, null::bigint, s.partition_id, s.last_offset
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
     end if;
     if v_digests is not null then
         perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids);
     end if;
+    if v_next <= v_now then
+        v_prompt := v_next;
+    elsif v_next <= v_now + p_pace_ms * interval '1 ms' then
+        v_prompt := queen.timers_prompt_at_v1(v_next, v_now + p_pace_ms * interval '1 ms', p_limit);
+    end if;
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
            (select greatest(ceil(extract(epoch from v_next - clock_timestamp()) * 1000000), 0)::bigint
             where v_next is not null),
-           least(coalesce(v_next, v_first), v_now - interval '1 second');
+           least(coalesce(v_next, v_first), v_now - interval '1 second'),
+           (select greatest(ceil(extract(epoch from v_prompt - clock_timestamp()) * 1000000), 0)::bigint
+            where v_prompt is not null),
+           null::uuid, null::bigint;
 end
 $$;

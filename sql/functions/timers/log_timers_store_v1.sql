@@ -1,13 +1,13 @@
 -- log_timers_store_v1: stores the messages of fired timers or schedules, without deduplication or a size limit.
 --
 -- Parameters: p_queues, p_partitions, p_counts, p_hashes, p_blobs  aligned: one segment for each partition
--- Returns:    a row per partition, with its number of messages
+-- Returns:    a row per partition, with its number of messages and the offset of the last one
 -- Tables:     queues (read), those of log_provision_v1 and log_allocate_v1
 -- Locks, in order: those of log_provision_v1 (only when something is missing), log_partitions FOR NO KEY UPDATE
 --             ascending by id
 create or replace function queen.log_timers_store_v1(p_queues text[], p_partitions text[], p_counts int[],
                                                      p_hashes bytea[], p_blobs bytea[])
-returns table (queue text, partition text, fired bigint)
+returns table (queue text, partition text, fired bigint, partition_id uuid, last_offset bigint)
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -34,7 +34,8 @@ begin
     end loop;
     perform queen.log_partitions_lock_v1(v_ids, true);
     return query
-    select p_queues[a.ordinal], p_partitions[a.ordinal], p_counts[a.ordinal]::bigint
+    select p_queues[a.ordinal], p_partitions[a.ordinal], p_counts[a.ordinal]::bigint,
+           v_ids[a.ordinal], a.base_offset + p_counts[a.ordinal] - 1
     from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, null) as a;
     get diagnostics v_stored = row_count;
     if v_stored < cardinality(p_queues) then

@@ -6,8 +6,9 @@
 -- Locks:      those rows of push_receipts. The caller holds their timers, and the purge never waits.
 create or replace function queen.push_receipts_add_v1(p_queues text[], p_digests bytea[], p_message_ids uuid[])
 returns void
-language sql
+language plpgsql
 as $$
+begin
     insert into queen.push_receipts (queue_id, digest, message_id, delivered_at, kept_until)
     select distinct on (q.id, u.digest) q.id, u.digest, u.message_id, clock_timestamp(),
            clock_timestamp() + make_interval(secs => greatest(q.dedup_window_seconds, 600))
@@ -15,4 +16,5 @@ as $$
     cross join lateral (select * from queen.queues x where x.name = u.queue collate "default" limit 1) as q
     on conflict (queue_id, digest) do update
     set message_id = excluded.message_id, delivered_at = excluded.delivered_at, kept_until = excluded.kept_until;
+end
 $$;

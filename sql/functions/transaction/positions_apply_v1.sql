@@ -3,7 +3,8 @@
 -- Parameters: p_leases  as of positions_settle_v1
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
 --             A position that settles jobs moves no cursor. Each cursor gets the metadata of its last position, of either kind.
--- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read), those of jobs_seek_v1
+--             A resting partition is listed, so that reports see the group's activity.
+-- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups (read), those of job_letters_seek_v1 and jobs_seek_v1
 -- Locks:      those of positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(p_positions jsonb, p_leases text[] default '{}')
 returns void
@@ -15,6 +16,14 @@ declare
     v_back record;
 begin
     v_moves := queen.positions_settle_v1(p_positions, p_leases);
+    perform queen.job_letters_seek_v1(row(g.*), r.partition_id, c.committed,
+                                      coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)), false)
+    from queen.positions_rows_v1(v_moves) as r
+    cross join lateral (select from queen.log_dlq d where d.partition_id = r.partition_id limit 1) as d
+    cross join lateral queen.log_cursor_v1(r.partition_id, r.consumer_group) as c
+    cross join lateral queen.log_group_v1(r.queue_id, r.consumer_group) as g
+    cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
+    cross join lateral queen.log_subscription_start_v1(m) as s;
     perform queen.jobs_seek_v1(c, g.id, coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))
     from queen.positions_rows_v1(v_moves) as r
     join queen.log_cursor_v1(r.partition_id, r.consumer_group) as c on c.jobs_floor is not null
@@ -39,10 +48,10 @@ begin
             where c.ctid = seen.place
             returning r.queue_id, r.consumer_group, r.partition_id, c.committed < earlier.committed as back
         )
-        select g.queue_id, g.id, array_agg(x.partition_id) as partition_ids
+        select g.queue_id, case when x.back then g.id else 0 end as id, array_agg(x.partition_id) as partition_ids
         from moved x, queen.log_group_v1(x.queue_id, x.consumer_group) as g
-        where x.back
-        group by g.queue_id, g.id
+        where x.back or (select true from queen.log_work w where w.partition_id = x.partition_id limit 1) is null
+        group by 1, 2
     loop
         perform queen.log_work_add_v1(v_back.queue_id, v_back.id, v_back.partition_ids);
     end loop;

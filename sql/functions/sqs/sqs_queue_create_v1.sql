@@ -1,0 +1,66 @@
+-- sqs_queue_create_v1: CreateQueue. A queue that exists is only compared with the given attributes.
+--
+-- Returns:    as configure_v2
+-- Algorithm:  the rules for names apply only to a new queue, so that a client can "create" any native one.
+-- Raises:     22Q01 to 22Q04, 22Q06, 22Q07
+-- Tables, Locks: those of configure_v2; none for a queue that has been configured
+create or replace function queen.sqs_queue_create_v1(p_queue text, p_attributes jsonb, p_tags jsonb,
+                                                     out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
+language plpgsql
+as $$
+declare
+    c_name constant text := queen.name_plain_v1(p_queue);
+    c_fifo constant boolean := c_name like '%.fifo';
+    v_queue queen.queues;
+    v_given jsonb;
+    v_differing text;
+begin
+    select * into v_queue from queen.queues q where q.name = p_queue;
+    if not found then
+        if c_name !~ '^[A-Za-z0-9_-]+(\.fifo)?$' or length(c_name) > 80 then
+            raise exception 'QueueName must have 1 to 80 letters, digits, hyphens or underscores, including .fifo at the end for a FIFO queue'
+                using errcode = '22Q03';
+        elsif c_fifo <> queen.sqs_attribute_value_v1('FifoQueue', coalesce(p_attributes ->> 'FifoQueue', 'false'))::boolean then
+            raise exception 'QueueName must end in .fifo if FifoQueue is true, and only then' using errcode = '22Q03';
+        end if;
+    end if;
+    if v_queue.id is null or (v_queue.made_by_schedule and (v_queue.sqs_closed_until > now()) is not true) then
+        v_queue.name := p_queue;
+        v_queue.lease_scope := case when c_fifo then 'partition' else 'message' end;
+        v_given := (select jsonb_object_agg(a.name, a.usual) from queen.sqs_attributes_v1() as a where a.name in ('VisibilityTimeout', 'MessageRetentionPeriod'))
+                   || queen.sqs_attributes_given_v1(p_attributes, c_fifo);
+        begin
+            select * into answer, warnings, changed, weakened from queen.configure_v2(p_queue, jsonb_build_object('mode', 'create', 'options',
+                jsonb_build_object('profile', case when c_fifo then 'none' else 'jobs' end, 'maxDeliveries', 0, 'dedupWindowSeconds', 0)
+                || queen.sqs_queue_options_v1(v_queue, v_given, p_tags)), false, p_literal => true);
+            return;
+        exception when duplicate_object then
+            select * into v_queue from queen.queues q where q.name = p_queue;
+            if not found then
+                raise serialization_failure using message = 'the queue was created and deleted meanwhile';
+            end if;
+        end;
+    end if;
+
+    if v_queue.sqs_closed_until > now() then
+        raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
+    end if;
+    v_given := queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue));
+    select string_agg(g.key, ', ') into v_differing
+    from jsonb_each_text(v_given) as g
+    join queen.sqs_attributes_v1() as a on a.name = g.key
+    cross join lateral (select ('{"FifoQueue": "false"}' || queen.sqs_queue_attributes_v1(v_queue)) ->> g.key as value) as s
+    where case a.type when 'json' then g.value::jsonb is distinct from s.value::jsonb
+                      when 'redrive' then exists (select * from queen.sqs_redrive_policy_v1(g.value) except select * from queen.sqs_redrive_policy_v1(s.value))
+                      when 'choice' then g.value is distinct from queen.sqs_attribute_value_v1(g.key, s.value)
+                      else g.value is distinct from s.value end;
+    if v_differing is not null then
+        raise exception 'the queue "%" exists with another value for %', left(c_name, 80), v_differing using errcode = '22Q06';
+    end if;
+    perform queen.sqs_tags_check_v1(p_tags), queen.await_standby_v1();
+    answer := '{"options": {"encryptionEnabled": false}}';
+    warnings := case when coalesce(v_queue.sqs -> 'tags', '{}') @> p_tags then '[]' else '["tags were ignored, because the queue exists; use TagQueue"]' end;
+    changed := '{}';
+    weakened := '{}';
+end
+$$;
