@@ -335,17 +335,27 @@ static enum json_kind json_type_at(char c)
     }
 }
 
-bool json_validate(struct slice text, struct json_value *out, struct err *err)
+bool json_validate_at(struct slice text, struct json_value *out, size_t *fault, struct err *err)
 {
     struct json_scan s = {text.p, text.p, text.p + text.n, err};
+    *fault = 0;
     if (text.n == 0)
         return err_set(err, "empty text, expected a JSON value");
     const char *first = json_skip_space(s.p, s.end);
-    if (!json_scan_value(&s))
-        return false;
-    *out = (struct json_value){json_type_at(*first), {first, (size_t)(s.p - first)}};
-    s.p = json_skip_space(s.p, s.end);
-    return s.p == s.end || json_expected(&s, "the end of the text");
+    bool valid = json_scan_value(&s);
+    if (valid) {
+        *out = (struct json_value){json_type_at(*first), {first, (size_t)(s.p - first)}};
+        s.p = json_skip_space(s.p, s.end);
+        valid = s.p == s.end || json_expected(&s, "the end of the text");
+    }
+    *fault = (size_t)(s.p - s.start);
+    return valid;
+}
+
+bool json_validate(struct slice text, struct json_value *out, struct err *err)
+{
+    size_t fault;
+    return json_validate_at(text, out, &fault, err);
 }
 
 /* --- walking a validated text --- */

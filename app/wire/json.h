@@ -35,6 +35,10 @@ struct json_value {
  * recurse. */
 MUST_CHECK bool json_validate(struct slice text, struct json_value *out, struct err *err);
 
+/* The same. On failure, *fault is the offset of that place. */
+MUST_CHECK bool json_validate_at(struct slice text, struct json_value *out, size_t *fault,
+                                 struct err *err);
+
 /* Walks an array or object of a validated text; any other value is walked as if it were empty. */
 struct json_iter {
     const char *p, *end;

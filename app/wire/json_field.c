@@ -1,6 +1,7 @@
 /* Reads the JSON that clients send. */
 #include "wire/json_field.h"
 
+#include "wire/json_cause.h"
 #include "wire/timestamp.h"
 
 #include <ctype.h>
@@ -57,12 +58,16 @@ const char *json_field_foreign_encoding(struct slice text)
 
 bool json_field_document(struct slice text, struct json_value *out, struct err *err)
 {
-    if (json_validate(skip_byte_order_mark(text), out, err))
+    size_t fault;
+    struct err found;
+    if (json_validate_at(skip_byte_order_mark(text), out, &fault, &found))
         return true;
     const char *encoding = json_field_foreign_encoding(text);
     if (encoding != NULL)
-        (void)err_set(err, "%s is not supported; send uncompressed JSON in UTF-8", encoding);
-    return false;
+        return err_set(err, "%s is not supported; send uncompressed JSON in UTF-8", encoding);
+    const char *cause = json_cause(skip_byte_order_mark(text), fault);
+    return cause != NULL ? err_set(err, "%s; %s", found.text, cause)
+                         : err_set(err, "%s", found.text);
 }
 
 bool json_field_body(struct slice text, const struct json_field *fields, size_t count,

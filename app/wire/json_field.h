@@ -16,7 +16,7 @@ const char *json_field_foreign_encoding(struct slice text);
 struct json_value json_field_as_object(struct json_value v);
 
 /* Validates a body of any JSON type. Skips a UTF-8 byte order mark; the error names any other
- * encoding or compression that it recognises. */
+ * encoding or compression that it recognises, or the cause from wire/json_cause.h. */
 MUST_CHECK bool json_field_document(struct slice text, struct json_value *out, struct err *err);
 
 /* The same, where a blank body, null and [] count as {}. */

@@ -1,0 +1,10 @@
+/* Names the habit or the other format that has made a text invalid JSON. */
+#ifndef WIRE_JSON_CAUSE_H
+#define WIRE_JSON_CAUSE_H
+
+#include "base/slice.h"
+
+/* The cause with its remedy, or NULL. `fault` is the offset from json_validate_at(). */
+const char *json_cause(struct slice text, size_t fault);
+
+#endif
