@@ -94,18 +94,28 @@ void request_answer(struct request *r, int status, const char *content_type, str
     if (c->stage != CHANNEL_OPEN && c->stage != CHANNEL_PARKED)
         die("answer to a request in stage %d", (int)c->stage);
     c->stage = CHANNEL_OPEN;
-    if (r->capture != NULL) {
-        struct request_capture *capture = r->capture;
-        r->capture = NULL;
-        capture->answered(capture, status, body);
-        return;
-    }
-    r->answer = *body;
+    struct buf answer = *body;
     *body = (struct buf){0};
     request_input_report(r, status);
-    answer_put_head(c, status, content_type, headers, r->answer.n);
+    if (r->watch != NULL)
+        r->watch->answered(r->watch);
     if (s->config.answered != NULL)
-        s->config.answered(r, status, buf_slice(&r->answer), s->config.owner);
+        s->config.answered(r, status, buf_slice(&answer), s->config.owner);
+    if (r->translator != NULL)
+        r->translator->translate(r->translator, status, headers, &answer);
+    else
+        request_send(r, status, content_type, headers, &answer);
+}
+
+void request_send(struct request *r, int status, const char *content_type, struct slice headers,
+                  struct buf *body)
+{
+    struct channel *c = channel_of(r);
+    struct fcgi_server *s = c->server;
+    c->stage = CHANNEL_OPEN;
+    r->answer = *body;
+    *body = (struct buf){0};
+    answer_put_head(c, status, content_type, headers, r->answer.n);
     if (status == 204 || slice_is(r->head.method, "HEAD"))
         buf_clear(&r->answer);
     /* The application is done with the body; a slow reader of the answer must not hold it. */
@@ -119,11 +129,6 @@ void request_answer(struct request *r, int status, const char *content_type, str
     answer_put(c, buf_slice(&r->answer));
     FCGX_Finish_r(&c->fcgi);
     channel_finished(c);
-}
-
-void request_capture_answer(struct request *r, struct request_capture *capture)
-{
-    r->capture = capture;
 }
 
 void answer_free(struct channel *c)

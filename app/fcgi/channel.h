@@ -53,10 +53,11 @@ struct request {
     struct arena arena;
     struct buf answer_headers; /* complete lines, from request_add_header() */
     struct input input;
-    struct request_capture *capture;
+    struct request_translator *translator;
     const void *identity;            /* the application's */
     void *state;                     /* the application's */
     void *scope;                     /* the application's */
+    struct request_watch *watch;     /* the application's */
     void *audit;                     /* the application's */
     void *ticket;                    /* the application's */
     void (*gone)(struct request *r); /* while parked */

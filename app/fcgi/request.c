@@ -109,6 +109,21 @@ void *request_audit(const struct request *r)
     return r->audit;
 }
 
+void request_watch_answer(struct request *r, struct request_watch *watch)
+{
+    r->watch = watch;
+}
+
+void request_set_translator(struct request *r, struct request_translator *translator)
+{
+    r->translator = translator;
+}
+
+struct request_translator *request_translator(const struct request *r)
+{
+    return r->translator;
+}
+
 void request_park(struct request *r, void (*gone)(struct request *r))
 {
     struct channel *c = channel_of(r);

@@ -36,9 +36,12 @@ struct request_labels {
     const char *masked_path; /* logged instead of a path that holds a secret; may be NULL */
     unsigned queue_part;     /* the variable part that a failure logs as its queue, from 1; or 0 */
     bool long_poll;          /* requests with wait=true are counted apart */
+    bool waits;              /* this request is counted apart, whatever its query says */
+    struct slice queue;      /* what a failure logs as the queue, if the handler knows it */
 };
 
-/* The route that took the request, for figures and logs. Constants; NULL until one is set. */
+/* The route that took the request, for figures and logs. NULL until one is set. The labels live as
+ * long as the request, and the texts are constants. */
 struct request_route {
     const char *method, *path;
     const struct request_labels *labels;
@@ -112,13 +115,26 @@ void request_drop(struct request *r);
 void request_answer(struct request *r, int status, const char *content_type, struct slice headers,
                     struct buf *body);
 
-/* Lets a handler serve a part of another's request. The next answer goes to answered(), which takes
- * the bytes out of body. The request stays open, and is no longer parked. */
-struct request_capture {
-    void (*answered)(struct request_capture *capture, int status, struct buf *body);
+/* answered() is called with the answer, while the request can still be read. A second watch
+ * replaces the first. */
+struct request_watch {
+    void (*answered)(struct request_watch *watch);
 };
-/* NULL: the next answer goes to the client. */
-void request_capture_answer(struct request *r, struct request_capture *capture);
+void request_watch_answer(struct request *r, struct request_watch *watch);
+
+/* For a client that speaks another protocol. translate() gets the arguments of request_answer(),
+ * after that answer has been counted and logged as it is. It ends in request_send(), and may park
+ * the request first. `headers` is valid until it returns. */
+struct request_translator {
+    void (*translate)(struct request_translator *translator, int status, struct slice headers,
+                      struct buf *body);
+};
+void request_set_translator(struct request *r, struct request_translator *translator);
+struct request_translator *request_translator(const struct request *r);
+
+/* For a translator: sends an answer and ends the request, without counting or logging it. */
+void request_send(struct request *r, int status, const char *content_type, struct slice headers,
+                  struct buf *body);
 
 /* Answers with a json-c tree (wire/json_tree.h), and releases it. */
 void request_answer_json(struct request *r, int status, struct json_object *tree);

@@ -30,15 +30,19 @@ struct hints {
     uint64_t lost;      /* pg_lane_lost() so far */
     uint32_t generations[SLOT_MOST_WORKERS]; /* of the workers seen last, by slot */
     int writers[SLOT_MOST_WORKERS];          /* wake FIFOs by slot; -1 = not open */
+    struct wake_record noted[WAKES_MAX];     /* see hints_note_push() */
+    size_t noted_count;
+    int64_t *digests; /* of the writes that the last look found, ascending */
+    size_t digest_count;
 };
 
 PG_STATEMENT(look_statement, "recent_writes",
-             "select queue, null::text, not is_new from queen.log_recent_writes_v1("
+             "select queue, null::text, not is_new, digest from queen.log_recent_writes_v2("
              "clock_timestamp() - $1 * interval '1 millisecond')"
-             " union all select queue, consumer_group, false from queen.log_recent_room_v1("
+             " union all select queue, consumer_group, false, 0 from queen.log_recent_room_v1("
              "clock_timestamp() - $1 * interval '1 millisecond') where $2",
              PG_INT8, PG_BOOL);
-enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED };
+enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED, LOOK_DIGEST };
 
 static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record *records,
                        size_t count)
@@ -70,7 +74,7 @@ static void hints_pass(struct hints *h, const struct wake_record *records, size_
     uint32_t workers[SLOT_MOST_WORKERS];
     size_t n = slot_workers(h->keeper->shm, NULL, workers, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < n; i++) {
-        if (slot_parked(h->keeper->shm, workers[i]) == 0)
+        if (slot_parked(h->keeper->shm, workers[i]) == 0 && !board_keeps_labels(h->keeper->shm))
             continue;
         /* The second try is for a worker that was restarted in the same slot. */
         if (!wake_write(h, workers[i], records, count))
@@ -84,47 +88,46 @@ static void hints_heard(void *owner, const struct wake_record *records, size_t c
     hints_pass(owner, records, count);
 }
 
-static void hints_written(struct hints *h, const struct wake_record *records, size_t count)
+void hints_wake_all(struct hints *h)
 {
-    for (size_t i = 0; i < count; i++)
-        if (records[i].queue == 0)
-            board_doubt(h->keeper->shm, (struct board_key){0});
-        else
-            board_written(h->keeper->shm, records[i].queue);
-    hints_pass(h, records, count);
+    const struct wake_record everything = {0};
+    board_doubt(h->keeper->shm, (struct board_key){0});
+    hints_pass(h, &everything, 1);
+    hosts_tell(h->hosts, &everything, 1);
 }
 
-void hints_wake(struct hints *h, const struct wake_record *records, size_t count)
+void hints_wake_noted(struct hints *h)
 {
-    for (size_t i = 0; i < count; i++)
-        board_doubt(h->keeper->shm, (struct board_key){records[i].queue, 0});
-    hints_pass(h, records, count);
-    hosts_tell(h->hosts, records, count);
+    if (h->noted_count > 0)
+        hints_pass(h, h->noted, h->noted_count);
+    h->noted_count = 0;
+}
+
+void hints_note_push(struct hints *h, struct slice queue, struct slice partition,
+                     struct uuid partition_id, int64_t last)
+{
+    const struct slice none = {0};
+    struct board_event push = {
+        .key.queue = table_hash(queue, none), .partition = partition_id, .last = last};
+    board_pushed(h->keeper->shm, push.key.queue, &push.partition, push.last);
+    hosts_tell_push(h->hosts, &push);
+    h->noted[h->noted_count++] =
+        (struct wake_record){push.key.queue, table_hash(partition, none), 0};
+    if (h->noted_count == WAKES_MAX)
+        hints_wake_noted(h);
 }
 
 void hints_wake_stored(struct hints *h, const struct store_segment *segments, size_t count,
                        const PGresult *r)
 {
-    struct wake_record records[WAKES_MAX];
-    size_t n = 0;
     for (int row = 0; row < PQntuples(r); row++) {
         if (store_row_duplicates(r, row) > 0)
             continue;
         const struct store_segment *s = &segments[store_row_segment(r, row, count)];
-        struct board_event push = {.key.queue = table_hash(s->queue, (struct slice){0}),
-                                   .partition = pg_get_uuid(r, row, STORE_PARTITION_ID),
-                                   .last = pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1};
-        board_pushed(h->keeper->shm, push.key.queue, &push.partition, push.last);
-        hosts_tell_push(h->hosts, &push);
-        records[n++] =
-            (struct wake_record){push.key.queue, table_hash(s->partition, (struct slice){0}), 0};
-        if (n == WAKES_MAX) {
-            hints_pass(h, records, n);
-            n = 0;
-        }
+        hints_note_push(h, s->queue, s->partition, pg_get_uuid(r, row, STORE_PARTITION_ID),
+                        pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1);
     }
-    if (n > 0)
-        hints_pass(h, records, n);
+    hints_wake_noted(h);
 }
 
 static struct wake_record look_record(const PGresult *r, int row)
@@ -138,26 +141,56 @@ static struct wake_record look_record(const PGresult *r, int row)
     };
 }
 
+static int digest_compare(const void *left, const void *right)
+{
+    const int64_t *a = left, *b = right;
+    return (*a > *b) - (*a < *b);
+}
+
+/* Looks overlap, so several find the same writes. The ready board hears of them once. */
+static bool look_repeats(const struct hints *h, const PGresult *r, int row)
+{
+    int64_t digest = pg_get_int8(r, row, LOOK_DIGEST);
+    return h->digest_count > 0 &&
+           bsearch(&digest, h->digests, h->digest_count, sizeof digest, digest_compare) != NULL;
+}
+
+static void look_remember(struct hints *h, const PGresult *r)
+{
+    h->digest_count = (size_t)PQntuples(r);
+    h->digests = mem_realloc(h->digests, (h->digest_count + 1) * sizeof *h->digests);
+    for (int row = 0; row < PQntuples(r); row++)
+        h->digests[row] = pg_get_int8(r, row, LOOK_DIGEST);
+    qsort(h->digests, h->digest_count, sizeof *h->digests, digest_compare);
+}
+
 static void hints_tell(struct hints *h, const PGresult *r)
 {
-    /* With many queues, the first record stands for all pushes. */
+    /* With many queues, the first record wakes the polls for all pushes. */
     struct wake_record records[WAKES_MAX] = {{.partition = WAKE_SOME_PARTITION}};
     bool many = PQntuples(r) > WAKES_MAX;
     size_t count = many;
     for (int row = 0; row < PQntuples(r) && !h->everything; row++) {
-        if (many && pg_get_bool(r, row, LOOK_ONLY_PUSHED))
+        struct wake_record record = look_record(r, row);
+        bool pushed = wake_is_push(record.partition, record.group);
+        if (!pushed)
+            board_doubt(h->keeper->shm, (struct board_key){record.queue, record.group});
+        else if (!look_repeats(h, r, row))
+            board_written(h->keeper->shm, record.queue);
+        if (many && pushed)
             continue;
         h->everything = count == WAKES_MAX;
         if (!h->everything)
-            records[count++] = look_record(r, row);
+            records[count++] = record;
     }
     if (h->everything) {
         h->everything = false; /* hints_pass() sets it again where a FIFO is full */
+        board_doubt(h->keeper->shm, (struct board_key){0});
         records[0] = (struct wake_record){0};
         count = 1;
     }
     if (count > 0)
-        hints_written(h, records, count);
+        hints_pass(h, records, count);
 }
 
 static void look_build(struct pg_job *job, struct pg_params *params)
@@ -173,9 +206,11 @@ static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct hints *h = TABLE_OWNER(job, struct hints, look.job);
     if (outcome->status == PG_DONE) {
-        h->looked_ms = h->look.began_ms;
         slot_count(&h->keeper->slot.counters->keeper_looks, 1);
         hints_tell(h, outcome->result);
+        look_remember(h, outcome->result);
+        board_watched(h->keeper->shm, h->looked_ms * 1000, h->look.began_ms * 1000);
+        h->looked_ms = h->look.began_ms;
     } else {
         h->everything = true;
     }
@@ -209,7 +244,7 @@ static uint64_t look_skip(struct pg_job *job)
     uint64_t now = loop_now_ms(k->loop), lost = pg_lane_lost(k->lane);
     h->everything |= lost != h->lost;
     h->lost = lost;
-    if (hints_count_parked(h) == 0) {
+    if (hints_count_parked(h) == 0 && !board_needs_watch(k->shm)) {
         /* A pop that parks later looks for itself first. */
         h->looked_ms = now;
         slot_count(&k->slot.counters->keeper_looks, 1);
@@ -249,5 +284,6 @@ void hints_free(struct hints *hints)
     for (size_t i = 0; i < SLOT_MOST_WORKERS; i++)
         if (hints->writers[i] >= 0)
             (void)close(hints->writers[i]);
+    free(hints->digests);
     free(hints);
 }

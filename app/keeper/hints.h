@@ -11,10 +11,14 @@ struct hints;
 
 /* Listens to other hosts, and looks every QUEEN_FALLBACK_POLL_MS, from now on. NULL with err. */
 struct hints *hints_new(struct keeper *keeper, struct err *err);
-/* Tells every worker of this host that has somebody waiting, and the other hosts; at most PIPE_BUF
- * bytes of records. */
-void hints_wake(struct hints *hints, const struct wake_record *records, size_t count);
-/* The same for the segments that a result with STORE_COLUMNS shows as stored. */
+/* Tells every waiting poll, on all hosts, that anything may have changed. */
+void hints_wake_all(struct hints *hints);
+/* Tells the ready board and the other hosts of messages that were stored up to the offset `last`.
+ * Call hints_wake_noted() after the last partition: it wakes the polls of this host. */
+void hints_note_push(struct hints *hints, struct slice queue, struct slice partition,
+                     struct uuid partition_id, int64_t last);
+void hints_wake_noted(struct hints *hints);
+/* Both for the segments that a result with STORE_COLUMNS shows as stored. */
 void hints_wake_stored(struct hints *hints, const struct store_segment *segments, size_t count,
                        const PGresult *r);
 /* See hosts_lane(). */

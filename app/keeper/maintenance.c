@@ -41,8 +41,7 @@ static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
         return LOOK_MS;
     logger_info("maintenance", "push maintenance is %s, pop maintenance is %s", push ? "on" : "off",
                 pop ? "on" : "off");
-    struct wake_record everything = {0};
-    hints_wake(m->hints, &everything, 1);
+    hints_wake_all(m->hints);
     return LOOK_MS;
 }
 

@@ -1,10 +1,12 @@
 /* The drain reads the oldest rows, packs them, and stores and deletes them in one statement. It
  * keeps no state between rounds, so a crash, a lost answer or a race with another host's keeper
- * only costs another read. Rows with a delay become timers, in a statement before that one. */
+ * only costs another read. Rows with a delay become timers, in a statement before that one.
+ * The rounds are paced (pace.h). */
 #include "keeper/outbox.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "keeper/pace.h"
 #include "keeper/spool_batch.h"
 #include "log/spread.h"
 #include "pg/periodic.h"
@@ -14,13 +16,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { FAILED_PAUSE_MS = 500 };
+enum { FAILED_PAUSE_MS = 500, READ_MAX_ROWS = 1000, READ_MAX_BYTES = 8 << 20 };
 #define FAILURE "cannot drain, still trying"
 
 struct outbox {
     struct keeper *keeper;
     struct hints *hints;
     struct pg_periodic drain;
+    struct pace pace;
     struct spool_batch batch;
     struct buf ids, repeats;       /* int64_t, as outbox_store_v1 takes them */
     struct buf partitions;         /* struct slice, aligned with ids; in the batch's arena */
@@ -29,12 +32,15 @@ struct outbox {
     struct spool_batch probes;     /* their ids, by the partitions that they will go to */
     struct buf marks;              /* uint64_t: outbox_mark() of the rows without a delay */
     bool notified;                 /* since the last read began */
+    bool announced;                /* a notification came before the round's read */
+    bool left;                     /* the round leaves rows that were committed before its read */
 };
 
 PG_STATEMENT(
     read_statement, "outbox_read",
     "select id, message_id, queue, partition, transaction_id, payload, dedups, spread, delayed"
-    " from queen.outbox_read_v1(true)");
+    " from queen.outbox_read_v1(true, $1, $2)",
+    PG_INT4, PG_INT4);
 enum {
     ROW_ID,
     ROW_MESSAGE_ID,
@@ -80,7 +86,8 @@ static void outbox_add_delayed(struct outbox *o, int64_t id, const struct spool_
     (void)!spool_batch_add(&o->probes, &probe);
 }
 
-static void outbox_gather(struct outbox *o, const PGresult *r)
+/* Returns whether the batch has every row. */
+static bool outbox_gather(struct outbox *o, const PGresult *r)
 {
     o->delayed = arena_zarray(&o->batch.arena, (size_t)PQntuples(r), sizeof *o->delayed);
     for (int row = 0; row < PQntuples(r); row++) {
@@ -97,7 +104,7 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
         uint64_t mark = outbox_mark(&record);
         if (pg_get_bool(r, row, ROW_DELAYED)) {
             if (o->marks.n > 0 && memmem(o->marks.p, o->marks.n, &mark, sizeof mark) != NULL)
-                return; /* its timer would be set before the row that it repeats is stored */
+                return false; /* its timer would be set before the row that it repeats is stored */
             outbox_add_delayed(o, id, &record);
         } else if (spool_batch_add(&o->batch, &record)) {
             buf_put(&o->marks, &mark, sizeof mark);
@@ -106,9 +113,28 @@ static void outbox_gather(struct outbox *o, const PGresult *r)
         } else if (pg_get_bool(r, row, ROW_DEDUPS)) {
             buf_put(&o->repeats, &id, sizeof id);
         } else {
-            return; /* a segment holds an id once: the repeat starts the next batch */
+            return false; /* a segment holds an id once: the repeat starts the next batch */
         }
     }
+    return true;
+}
+
+static bool read_is_full(const PGresult *r)
+{
+    size_t bytes = 0;
+    for (int row = 0; row < PQntuples(r); row++)
+        bytes += pg_get_bytes(r, row, ROW_PAYLOAD).n;
+    return PQntuples(r) >= READ_MAX_ROWS || bytes >= READ_MAX_BYTES;
+}
+
+/* Returns the pause. A row that commits after the read is announced, or found by the fallback.
+ * Rows that came unannounced may be followed by more of their kind. */
+static uint64_t outbox_end_round(struct outbox *o, bool moved)
+{
+    pace_note_round(&o->pace, o->drain.began_ms, moved, o->left);
+    bool more = o->left || o->notified || (moved && !o->announced);
+    return more ? pace_pause_ms(&o->pace, clock_mono_ms(), 0)
+                : (uint64_t)o->keeper->settings.fallback_poll_ms;
 }
 
 static void put_ids(const struct buf *ids, struct pg_params *params)
@@ -128,13 +154,16 @@ static void move_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, o->partitions.n / sizeof *partitions, partitions[i]);
 }
 
-static void outbox_committed(const struct outbox *o, const PGresult *r)
+static void outbox_committed(struct outbox *o, const PGresult *r)
 {
+    o->left |= PQntuples(r) == 0; /* another keeper has moved some of the rows */
     for (int row = 0; row < PQntuples(r); row++) {
         const struct store_segment *s = &o->batch.views[store_row_segment(r, row, o->batch.count)];
         (void)store_note_row(o->keeper->store, s, r, row);
         if (store_row_duplicates(r, row) == 0)
             slot_count(&o->keeper->slot.counters->push_messages, s->count);
+        else
+            o->left = true; /* the rest of the segment */
     }
     hints_wake_stored(o->hints, o->batch.views, o->batch.count, r);
 }
@@ -145,7 +174,7 @@ static uint64_t move_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     outbox_committed(o, outcome->result);
-    return 0;
+    return outbox_end_round(o, true);
 }
 
 static const struct pg_step move_step = {&move_statement, move_build, move_done, FAILURE};
@@ -165,7 +194,8 @@ static void delay_build(struct pg_job *job, struct pg_params *params)
 /* As a worker does. A hint that gets lost costs one fallback interval. */
 static void outbox_tell_timers(const struct outbox *o, int64_t wait_ms)
 {
-    struct timer_record record = {clock_mono_ms() + (uint64_t)(wait_ms > 0 ? wait_ms : 0)};
+    struct timer_record record =
+        timer_record_of(clock_mono_ms() + (uint64_t)(wait_ms > 0 ? wait_ms : 0), false);
     char path[PATH_MAX];
     fifo_path_timers(o->keeper->settings.run_dir, path, sizeof path);
     int fd = fifo_open_writer(path);
@@ -198,15 +228,19 @@ static uint64_t delay_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     if (PQntuples(r) > 0)
         outbox_tell_timers(o, pg_get_int8(r, 0, DELAY_WAIT_MS));
-    return o->batch.count > 0 ? pg_periodic_continue(&o->drain, &move_step) : 0;
+    return o->batch.count > 0 ? pg_periodic_continue(&o->drain, &move_step)
+                              : outbox_end_round(o, true);
 }
 
 static const struct pg_step delay_step = {&delay_statement, delay_build, delay_done, FAILURE};
 
 static void read_build(struct pg_job *job, struct pg_params *params)
 {
-    (void)params;
-    TABLE_OWNER(job, struct outbox, drain.job)->notified = false;
+    struct outbox *o = TABLE_OWNER(job, struct outbox, drain.job);
+    o->announced = o->notified;
+    o->notified = false;
+    pg_param_int4(params, READ_MAX_ROWS);
+    pg_param_int4(params, READ_MAX_BYTES);
 }
 
 static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -221,9 +255,9 @@ static uint64_t read_done(struct pg_job *job, const struct pg_outcome *outcome)
     buf_clear(&o->marks);
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
+    o->left = !outbox_gather(o, outcome->result) || read_is_full(outcome->result);
     if (PQntuples(outcome->result) == 0)
-        return o->notified ? 0 : (uint64_t)o->keeper->settings.fallback_poll_ms;
-    outbox_gather(o, outcome->result);
+        return outbox_end_round(o, false);
     return pg_periodic_continue(&o->drain, o->delayed_ids.n > 0 ? &delay_step : &move_step);
 }
 
@@ -241,7 +275,7 @@ void outbox_notified(void *keeper, const char *payload)
     struct outbox *o = ((struct keeper *)keeper)->outbox;
     o->notified = true;
     if (pg_periodic_pausing(&o->drain) && !o->drain.failing)
-        pg_periodic_wake(&o->drain, loop_now_ms(o->keeper->loop));
+        pg_periodic_wake(&o->drain, pace_begin_ms(&o->pace, loop_now_ms(o->keeper->loop)));
 }
 
 struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
@@ -251,6 +285,7 @@ struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)
         .keeper = keeper,
         .hints = hints,
         .drain = {.first = &read_step, .component = "outbox", .skip = drain_skip},
+        .pace = {.interval_ms = PACE_OUTBOX_MS},
     };
     pg_periodic_start(&o->drain, keeper->loop, keeper->lane);
     return o;

@@ -2,12 +2,14 @@
  * the next one is due, all in one transaction: a keeper that dies at any moment neither loses nor
  * repeats one. The statement also says when a schedule is due. The round then goes on to read the
  * due schedules and to store their ticks, so timers and schedules take turns. While both
- * are due, timers get at least half of the time. */
+ * are due, timers get at least half of the time.
+ * Delayed pushes are paced (pace.h). Other timers and schedules begin a round at their time. */
 #include "keeper/timers.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
+#include "keeper/pace.h"
 #include "keeper/ticks.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
@@ -25,7 +27,6 @@ enum {
     FAILED_PAUSE_MS = 200,
     FULL_SCAN_MS = 1000, /* between searches from the first timer, which find late commits */
     LATE_MS = 1000,      /* how far back log_timers_fire_v2 resumes */
-    WAKES_MAX = PIPE_BUF / sizeof(struct wake_record),
     RECORDS_MAX = PIPE_BUF / sizeof(struct timer_record),
 };
 
@@ -35,6 +36,7 @@ struct timers {
     struct pg_lane *lane; /* its own: no purge step may make a timer late */
     struct loop_io in;
     struct pg_periodic fire;
+    struct pace pace;
     int32_t limit;           /* timers of the next statement; 1 while looking for one that fails */
     int32_t alone;           /* how many of them are left to try */
     bool everything;         /* a commit whose outcome is unknown may have stored something */
@@ -50,12 +52,22 @@ struct timers {
     uint64_t timers_turn_ms; /* until then, schedules wait for timers that are due */
 };
 
-PG_STATEMENT(
-    fire_statement, "timers_fire",
-    "select queue, partition, fired, next_us, least(resume_at, first_at), first_at, wait_us"
-    " from queen.schedules_next_v1($2, $3, $4, $5), queen.log_timers_fire_v2($1, $2, $3)",
-    PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL, PG_INT4);
-enum { FIRE_QUEUE, FIRE_PARTITION, FIRE_FIRED, FIRE_NEXT_US, FIRE_RESUME_AT };
+PG_STATEMENT(fire_statement, "timers_fire",
+             "select queue, partition, fired, partition_id, last_offset, next_us, prompt_us,"
+             " least(resume_at, first_at), first_at, wait_us"
+             " from queen.schedules_next_v1($2, $3, $4, $5),"
+             " queen.log_timers_fire_v2($1, $2, $3, p_pace_ms => $6)",
+             PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL, PG_INT4, PG_INT4);
+enum {
+    FIRE_QUEUE,
+    FIRE_PARTITION,
+    FIRE_FIRED,
+    FIRE_PARTITION_ID,
+    FIRE_LAST,
+    FIRE_NEXT_US,
+    FIRE_PROMPT_US,
+    FIRE_RESUME_AT
+};
 
 /* Like fire_statement, it ends with the two columns of schedules_next_v1. */
 PG_STATEMENT(defer_statement, "timers_defer",
@@ -69,7 +81,7 @@ PG_STATEMENT(due_statement, "schedules_due",
 
 /* Its columns are the first of fire_statement. */
 PG_STATEMENT(push_statement, "schedules_fire",
-             "select queue, partition, fired"
+             "select queue, partition, fired, partition_id, last_offset"
              " from queen.schedules_fire_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
              STORE_FRAMES_TYPES, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,
              PG_TIMESTAMPTZ_ARRAY, PG_BYTEA_ARRAY);
@@ -93,8 +105,10 @@ static void timers_read(struct loop_io *io, uint32_t events)
     struct timer_record records[RECORDS_MAX];
     ssize_t n = read(io->fd, records, sizeof records);
     for (ssize_t i = 0; i < n / (ssize_t)sizeof *records; i++) {
-        t->late |= records[i].due_ms + LATE_MS <= clock_mono_ms();
-        pg_periodic_wake(&t->fire, records[i].due_ms);
+        uint64_t due_ms = records[i].due_ms;
+        t->late |= due_ms + LATE_MS <= clock_mono_ms();
+        bool paced = timer_record_is_paced(records[i]);
+        pg_periodic_wake(&t->fire, paced ? pace_begin_ms(&t->pace, due_ms) : due_ms);
     }
 }
 
@@ -105,10 +119,12 @@ static uint64_t timers_wait_ms(const PGresult *r, int column)
                                        : ((uint64_t)pg_get_int8(r, last, column) + 999) / 1000;
 }
 
-/* The pause until the next timer is due. */
+/* The pause until the next timer is due, and until its pace allows a round. */
 static uint64_t timers_wait(const struct timers *t, const PGresult *r, uint64_t when_now_ms)
 {
-    uint64_t wait_ms = timers_wait_ms(r, FIRE_NEXT_US);
+    uint64_t paced_ms = pace_pause_ms(&t->pace, clock_mono_ms(), timers_wait_ms(r, FIRE_NEXT_US));
+    uint64_t prompt_ms = timers_wait_ms(r, FIRE_PROMPT_US);
+    uint64_t wait_ms = prompt_ms < paced_ms ? prompt_ms : paced_ms;
     return timers_pause(t, wait_ms == 0 ? when_now_ms : wait_ms);
 }
 
@@ -126,28 +142,20 @@ static void fire_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
     ticks_bind_abilities(t->keeper->cipher, params);
+    pg_param_int4(params, PACE_TIMERS_MS);
 }
 
 static void timers_wake(struct timers *t, const PGresult *r)
 {
-    struct wake_record records[WAKES_MAX] = {{0}};
-    size_t count = 0;
     if (t->everything)
-        hints_wake(t->hints, records, 1);
+        hints_wake_all(t->hints);
     t->everything = false;
-    for (int row = 0; row < PQntuples(r); row++) {
-        if (pg_is_null(r, row, FIRE_QUEUE))
-            continue;
-        if (count == WAKES_MAX) {
-            hints_wake(t->hints, records, count);
-            count = 0;
-        }
-        records[count++] = (struct wake_record){
-            .queue = table_hash(pg_get_bytes(r, row, FIRE_QUEUE), (struct slice){0}),
-            .partition = table_hash(pg_get_bytes(r, row, FIRE_PARTITION), (struct slice){0})};
-    }
-    if (count > 0)
-        hints_wake(t->hints, records, count);
+    for (int row = 0; row < PQntuples(r); row++)
+        if (!pg_is_null(r, row, FIRE_QUEUE))
+            hints_note_push(t->hints, pg_get_bytes(r, row, FIRE_QUEUE),
+                            pg_get_bytes(r, row, FIRE_PARTITION),
+                            pg_get_uuid(r, row, FIRE_PARTITION_ID), pg_get_int8(r, row, FIRE_LAST));
+    hints_wake_noted(t->hints);
 }
 
 static void put_off_build(struct pg_job *job, struct pg_params *params)
@@ -267,6 +275,7 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
     else
         t->full_scan_ms = loop_now_ms(t->keeper->loop) + FULL_SCAN_MS;
     slot_count(&t->keeper->slot.counters->timers_fired, (uint64_t)fired);
+    pace_note_round(&t->pace, t->fire.began_ms, fired > 0, timers_wait_ms(r, FIRE_PROMPT_US) == 0);
     timers_wake(t, r);
     return timers_attend_schedules(t, r, timers_wait(t, r, fired == 0 ? LOCKED_PAUSE_MS : 0));
 }
@@ -334,6 +343,7 @@ struct timers *timers_new(struct keeper *keeper, struct hints *hints, struct err
     t->keeper = keeper;
     t->hints = hints;
     t->limit = FIRE_MAX;
+    t->pace.interval_ms = PACE_TIMERS_MS;
     t->fire = (struct pg_periodic){.first = &fire_step, .component = "timers", .skip = fire_skip};
     struct pg_lane_config lane = {.name = "timers",
                                   .conninfo = keeper->settings.database_url,

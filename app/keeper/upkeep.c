@@ -2,6 +2,7 @@
  * long as something is due. */
 #include "keeper/upkeep.h"
 
+#include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
 #include "pg/periodic.h"
@@ -18,6 +19,10 @@ struct upkeep_task {
     struct pg_statement statement; /* two int4 arguments, one int8: how much was done */
     int32_t arguments[2];
     uint64_t interval_ms;
+    /* The interval after a round that took under arguments[1] ms, so left nothing out. 0 = the
+     * same.
+     */
+    uint64_t rest_ms;
     bool routine;              /* has work all the time, so only failures are logged */
     _Atomic uint64_t *counter; /* NULL = none */
     const struct space *space;
@@ -55,7 +60,10 @@ static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
         logger_info("upkeep", "%s: %" PRId64, t->what, t->done);
     t->done = 0;
     bool urgent = t->space->full && t->interval_ms > FULL_DISK_INTERVAL_MS;
-    return pg_periodic_every(&t->periodic, urgent ? FULL_DISK_INTERVAL_MS : t->interval_ms);
+    bool rests = t->rest_ms > 0 && outcome->status == PG_DONE &&
+                 clock_mono_ms() - t->periodic.began_ms < (uint64_t)t->arguments[1];
+    uint64_t interval_ms = rests ? t->rest_ms : t->interval_ms;
+    return pg_periodic_every(&t->periodic, urgent ? FULL_DISK_INTERVAL_MS : interval_ms);
 }
 
 static void upkeep_add(struct upkeep *u, struct upkeep_task task)
@@ -100,6 +108,7 @@ static void upkeep_add_work(struct upkeep *u)
                       .statement = {.name = "sweep", .sql = "select queen.log_sweep_v1($1, $2)"},
                       .arguments = {250, 20},
                       .interval_ms = 1000,
+                      .rest_ms = 5000,
                       .routine = true});
     upkeep_add(u, (struct upkeep_task){
                       .what = "steps through the partitions of changed groups and cleared queues",

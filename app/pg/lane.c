@@ -8,6 +8,7 @@
 #include "pg/limit.h"
 #include "pg/primary.h"
 #include "pg/retry.h"
+#include "pg/turns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,6 +33,13 @@ enum {
     UNNEEDED_MS = 10000,
 };
 
+/* The blocked jobs of one line. */
+struct retries {
+    struct job_list deferred; /* they wait for their turn to be queued */
+    struct pg_job *current;   /* the one that is queued or runs */
+    struct loop_timer timer;
+};
+
 struct pg_lane {
     LIST_ENTRY(pg_lane) link;
     enum pg_lane_kind kind;
@@ -41,11 +49,9 @@ struct pg_lane {
     void (*idle)(void *owner);
     void (*notified)(void *owner, const char *payload);
     void *owner;
-    TAILQ_HEAD(lane_queue, pg_job) queue;
-    size_t queued, expected;
-    struct lane_queue deferred; /* blocked jobs that wait for their turn to be queued */
-    struct pg_job *retrying;    /* the blocked job that is queued or runs */
-    struct loop_timer retry_timer;
+    struct turns turns;
+    struct retries retries[PG_LINES];
+    size_t expected;
     struct loop_task dispatch_task;
     size_t freed; /* connections that have become free since the owner was last told */
     size_t up;
@@ -85,9 +91,11 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
     lane->owner = config->owner;
     lane->connection_count = config->connections;
     lane->dispatch_task.run = lane_dispatch;
-    TAILQ_INIT(&lane->queue);
-    TAILQ_INIT(&lane->deferred);
-    lane->retry_timer.fire = lane_retry;
+    turns_init(&lane->turns);
+    for (size_t i = 0; i < PG_LINES; i++) {
+        TAILQ_INIT(&lane->retries[i].deferred);
+        lane->retries[i].timer.fire = lane_retry;
+    }
     lane->kind = config->kind;
     lane->grow_timer.fire = lane_grow;
     LIST_INSERT_HEAD(&lanes, lane, link);
@@ -102,15 +110,18 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
 
 static void job_leave(struct pg_lane *lane, struct pg_job *job)
 {
+    struct retries *retries = &lane->retries[job->line];
     if (job->state == PG_JOB_QUEUED) {
-        TAILQ_REMOVE(&lane->queue, job, link);
-        lane->queued--;
+        turns_remove(&lane->turns, job);
     } else if (job->state == PG_JOB_DEFERRED) {
-        TAILQ_REMOVE(&lane->deferred, job, link);
+        TAILQ_REMOVE(&retries->deferred, job, link);
+    } else if (job->state == PG_JOB_RUNNING) {
+        turns_end(&lane->turns, job, loop_now_ms(lane->loop) - job->started_ms);
+        loop_task_queue(lane->loop, &lane->dispatch_task); /* the next large job may start */
     }
-    if (job == lane->retrying) {
-        lane->retrying = NULL;
-        loop_timer_set(lane->loop, &lane->retry_timer, loop_now_ms(lane->loop));
+    if (job == retries->current) {
+        retries->current = NULL;
+        loop_timer_set(lane->loop, &retries->timer, loop_now_ms(lane->loop));
     }
     loop_timer_cancel(lane->loop, &job->timer);
     job->state = PG_JOB_IDLE;
@@ -119,20 +130,19 @@ static void job_leave(struct pg_lane *lane, struct pg_job *job)
 static void job_queue(struct pg_lane *lane, struct pg_job *job)
 {
     job->state = PG_JOB_QUEUED;
-    TAILQ_INSERT_TAIL(&lane->queue, job, link);
-    lane->queued++;
+    turns_add(&lane->turns, job, false);
     loop_task_queue(lane->loop, &lane->dispatch_task);
 }
 
 static void lane_retry(struct loop_timer *timer)
 {
-    struct pg_lane *lane = TABLE_OWNER(timer, struct pg_lane, retry_timer);
-    struct pg_job *job = TAILQ_FIRST(&lane->deferred);
-    if (job == NULL || lane->retrying != NULL || loop_timer_armed(timer))
+    struct retries *retries = TABLE_OWNER(timer, struct retries, timer);
+    struct pg_job *job = TAILQ_FIRST(&retries->deferred);
+    if (job == NULL || retries->current != NULL || loop_timer_armed(timer))
         return;
-    TAILQ_REMOVE(&lane->deferred, job, link);
-    lane->retrying = job;
-    job_queue(lane, job);
+    TAILQ_REMOVE(&retries->deferred, job, link);
+    retries->current = job;
+    job_queue(job->lane, job);
 }
 
 static void job_finish(struct pg_lane *lane, struct pg_job *job, enum pg_status status,
@@ -164,6 +174,18 @@ static bool lane_may_grow(const struct pg_lane *lane)
     return lane->up > 0 && !lane->paused;
 }
 
+/* The connections that the lane can have now. */
+static size_t lane_capacity(const struct pg_lane *lane)
+{
+    return lane->paused && lane->up > 0 ? lane->up : (size_t)lane->connection_count;
+}
+
+/* Jobs that wait only for a connection. */
+static size_t lane_ready(const struct pg_lane *lane)
+{
+    return turns_ready(&lane->turns, lane_capacity(lane));
+}
+
 /* Connections that are idle, and extra ones that can be had. */
 static size_t lane_free_count(const struct pg_lane *lane)
 {
@@ -179,7 +201,7 @@ static void lane_grow(struct loop_timer *timer)
     for (int i = 1; i < lane->connection_count; i++)
         coming +=
             lane->connections[i].state != CONN_UNUSED && lane->connections[i].state <= CONN_IDLE;
-    for (int i = 1; i < lane->connection_count && coming < lane->queued; i++) {
+    for (int i = 1; i < lane->connection_count && coming < lane_ready(lane); i++) {
         if (lane->connections[i].state == CONN_UNUSED && lane_may_grow(lane)) {
             connection_open(&lane->connections[i], primary_host());
             coming++;
@@ -251,14 +273,15 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job)
     }
     job->lane = lane;
     job->replanned = false;
+    job->lock_wait_end_ms = 0;
     job->timer.fire = job_timer;
     job->until_ms = job->deadline_ms != 0 ? job->deadline_ms
                                           : loop_now_ms(lane->loop) + lane->statement_timeout_ms;
     loop_timer_set(lane->loop, &job->timer, job->until_ms);
     if (job->blocked) {
         job->state = PG_JOB_DEFERRED;
-        TAILQ_INSERT_TAIL(&lane->deferred, job, link);
-        lane_retry(&lane->retry_timer);
+        TAILQ_INSERT_TAIL(&lane->retries[job->line].deferred, job, link);
+        lane_retry(&lane->retries[job->line].timer);
     } else {
         job_queue(lane, job);
     }
@@ -281,12 +304,15 @@ void pg_job_withdraw(struct pg_job *job)
 
 static void lane_run_next(struct pg_lane *lane, struct connection *c)
 {
-    struct pg_job *job = TAILQ_FIRST(&lane->queue);
+    struct pg_job *job = turns_start(&lane->turns, lane_capacity(lane));
+    const struct retries *retries = &lane->retries[job->line];
     uint64_t until = loop_now_ms(lane->loop) + lane->statement_timeout_ms;
-    TAILQ_REMOVE(&lane->queue, job, link);
-    lane->queued--;
+    job->hasty = job->line == PG_LINE_RENEWALS && !job->blocked &&
+                 (retries->current != NULL || !TAILQ_EMPTY(&retries->deferred));
     job->state = PG_JOB_RUNNING;
     job->started_ms = loop_now_ms(lane->loop);
+    if (job->lock_wait_end_ms == 0)
+        job->lock_wait_end_ms = job->started_ms + c->lock_timeout_ms;
     loop_timer_set(lane->loop, &job->timer, job->until_ms < until ? job->until_ms : until);
     connection_run(c, job);
 }
@@ -295,10 +321,10 @@ void pg_lane_dispatch(struct pg_lane *lane)
 {
     if (yielding)
         lane_shrink(lane, 0);
-    for (int i = 0; i < lane->connection_count && lane->queued > 0; i++)
+    for (int i = 0; i < lane->connection_count && lane_ready(lane) > 0; i++)
         if (lane->connections[i].state == CONN_IDLE)
             lane_run_next(lane, &lane->connections[i]);
-    if (lane->queued == 0 || lane_stands_back(lane))
+    if (lane_ready(lane) == 0 || lane_stands_back(lane))
         return;
     if (lane->connections[0].state == CONN_UNUSED) {
         lane->lost_ms = loop_now_ms(lane->loop);
@@ -376,11 +402,19 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
         took_ms = 2 * BACKLOG_MS;
     lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
     job_leave(lane, job);
-    if (job->blocked && pg_outcome_is_blocked(outcome) && lane->queued > 0) {
+    if (job->blocked && pg_outcome_is_blocked(outcome) && lane_ready(lane) > 0) {
         uint64_t now = loop_now_ms(lane->loop);
-        loop_timer_set(lane->loop, &lane->retry_timer, now + 2 * (now - job->started_ms));
+        loop_timer_set(lane->loop, &lane->retries[job->line].timer,
+                       now + 2 * (now - job->started_ms));
     }
     lane_freed(lane);
+    /* A hasty job is as patient as any other, but it waits in its line and not on a connection. */
+    if (job->hasty && pg_outcome_is_blocked(outcome) && !job->withdrawn &&
+        job->started_ms < job->lock_wait_end_ms) {
+        loop_timer_set(lane->loop, &job->timer, job->until_ms);
+        job_queue(lane, job);
+        return;
+    }
     job->done(job, outcome);
 }
 
@@ -388,8 +422,8 @@ void lane_job_again(struct pg_lane *lane, struct pg_job *job)
 {
     job->state = PG_JOB_QUEUED;
     loop_timer_set(lane->loop, &job->timer, job->until_ms);
-    TAILQ_INSERT_HEAD(&lane->queue, job, link);
-    lane->queued++;
+    turns_end(&lane->turns, job, 0);
+    turns_add(&lane->turns, job, true);
     loop_task_queue(lane->loop, &lane->dispatch_task);
     if (job->withdrawn)
         pg_job_withdraw(job);
@@ -408,11 +442,13 @@ void pg_lane_free(struct pg_lane *lane)
         if (job != NULL)
             job_finish(lane, job, may_happen ? PG_UNKNOWN : PG_NOT_SENT, "shutting down");
     }
-    struct pg_job *job;
-    while ((job = TAILQ_FIRST(&lane->queue)) != NULL ||
-           (job = TAILQ_FIRST(&lane->deferred)) != NULL)
-        job_finish(lane, job, PG_NOT_SENT, "shutting down");
-    loop_timer_cancel(lane->loop, &lane->retry_timer);
+    for (size_t i = 0; i < PG_LINES; i++) {
+        struct pg_job *job;
+        while ((job = TAILQ_FIRST(&lane->turns.lines[i].jobs)) != NULL ||
+               (job = TAILQ_FIRST(&lane->retries[i].deferred)) != NULL)
+            job_finish(lane, job, PG_NOT_SENT, "shutting down");
+        loop_timer_cancel(lane->loop, &lane->retries[i].timer);
+    }
     loop_task_cancel(lane->loop, &lane->dispatch_task);
     loop_timer_cancel(lane->loop, &lane->grow_timer);
     LIST_REMOVE(lane, link);
@@ -421,13 +457,13 @@ void pg_lane_free(struct pg_lane *lane)
 
 bool pg_lane_has_idle(const struct pg_lane *lane)
 {
-    return !lane->closing && lane_free_count(lane) > lane->queued;
+    return !lane->closing && lane_free_count(lane) > lane_ready(lane);
 }
 
-bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more)
+bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more)
 {
-    size_t jobs = lane->queued + lane->expected + more,
-           connections = lane->paused && lane->up > 0 ? lane->up : (size_t)lane->connection_count;
+    size_t jobs = lane->turns.lines[line].queued + lane->expected + more;
+    size_t connections = lane_capacity(lane);
     if (jobs < BACKLOG_MIN_JOBS + lane_free_count(lane))
         return true;
     return jobs < BACKLOG_MAX_JOBS * connections &&
@@ -473,7 +509,7 @@ bool pg_lane_is_pooled(const struct pg_lane *lane)
 
 size_t pg_lane_queued(const struct pg_lane *lane)
 {
-    return lane->queued;
+    return turns_queued(&lane->turns);
 }
 
 size_t pg_lane_up(const struct pg_lane *lane)
@@ -497,8 +533,8 @@ struct pg_shortage pg_lanes_shortage(void)
     const struct pg_lane *lane;
     LIST_FOREACH(lane, &lanes, link)
     {
-        bool needs =
-            lane->kind == PG_LANE_STANDING || (lane->kind == PG_LANE_ON_DEMAND && lane->queued > 0);
+        bool needs = lane->kind == PG_LANE_STANDING ||
+                     (lane->kind == PG_LANE_ON_DEMAND && pg_lane_queued(lane) > 0);
         if (needs && lane->up == 0 && lane->outage_logged &&
             loop_now_ms(lane->loop) >= lane->lost_ms + OUTAGE_AFTER_MS)
             *(lane->at_limit ? &shortage.at_limit : &shortage.other) += 1;
@@ -519,7 +555,7 @@ void pg_lanes_trim(bool yield)
         lane_shrink(lane, yield ? 0 : UNNEEDED_MS);
         if (lane_stands_back(lane))
             lane_rest(lane, 0);
-        else if (lane->kind != PG_LANE_STANDING && lane->queued == 0)
+        else if (lane->kind != PG_LANE_STANDING && pg_lane_queued(lane) == 0)
             lane_rest(lane, UNNEEDED_MS);
     }
 }

@@ -41,6 +41,16 @@ struct pg_outcome {
 
 struct pg_lane;
 
+/* The lines of a lane, which share its time equally (turns.h). */
+enum pg_line {
+    PG_LINE_COMMON,
+    /* Renewals, which are of no use when they are late. While one of them is blocked, the others
+     * wait only 10 ms for a lock on their first try, so many blocked ones do not fill the line. */
+    PG_LINE_RENEWALS,
+    PG_LINE_LARGE, /* parts of a large request; they leave one connection to the other lines */
+    PG_LINES,
+};
+
 /* One statement to run. Embedded in its owner, which must live until done() ran.
  * done() may submit again and may free the job. */
 struct pg_job {
@@ -54,25 +64,28 @@ struct pg_job {
     uint64_t deadline_ms;
     /* Unless empty, the value of the setting queen.scope during the statement's transaction. */
     struct slice scope;
+    enum pg_line line;
     /* Refused with 55P03 after waiting 100 ms for a lock: it serves requests that need not wait. */
     bool impatient;
     /* Refused with 57014 after running for 500 ms. */
     bool brief;
     /* Done before its commit is durable, unless it calls commit_durably_v1. */
     bool relaxed;
-    /* Its last try ran into the lock timeout. Such jobs run one at a time. If one is refused again
-     * and has kept other jobs waiting, they leave the lane alone for twice as long as it took. */
+    /* Its last try ran into the lock timeout. Such jobs of a line run one at a time. If one is
+     * refused again and has kept other jobs waiting, they pause for twice as long as it took. */
     bool blocked;
     bool withdrawn; /* see pg_job_withdraw() */
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;
     enum { PG_JOB_IDLE, PG_JOB_DEFERRED, PG_JOB_QUEUED, PG_JOB_RUNNING, PG_JOB_DROPPED } state;
+    bool hasty;     /* this try waits 10 ms for a lock */
     bool replanned; /* it has been prepared anew once already */
     struct pg_lane *lane;
     struct loop_timer timer; /* while deferred, queued or running */
     uint64_t until_ms;       /* the deadline that applies */
     uint64_t started_ms;
+    uint64_t lock_wait_end_ms; /* one lock timeout after its first try began */
 };
 
 /* When a lane has its first connection. Further ones are open only while jobs need them. */
@@ -109,8 +122,8 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
 /* Queued and running jobs get PG_NOT_SENT or PG_UNKNOWN. */
 void pg_lane_free(struct pg_lane *lane);
 
-/* FIFO; taken at the end of the current round when a connection is free. done() is never called
- * from in here, except when the lane is being freed (PG_NOT_SENT). */
+/* FIFO in its line; taken at the end of the current round when a connection is free. done() is
+ * never called from in here, except when the lane is being freed (PG_NOT_SENT). */
 void pg_lane_submit(struct pg_lane *lane, struct pg_job *job);
 
 /* Nobody needs the outcome. A job that is queued, or submitted later, gets PG_NOT_SENT; one that
@@ -120,11 +133,11 @@ void pg_job_withdraw(struct pg_job *job);
 /* Sends what is queued now, not at the end of the round. */
 void pg_lane_dispatch(struct pg_lane *lane);
 
-/* More connections are free, or may be opened, than jobs are queued: a job submitted now does not
+/* More connections are free, or may be opened, than jobs could take: a job submitted now does not
  * wait for another. */
 bool pg_lane_has_idle(const struct pg_lane *lane);
-/* The queued jobs and `more` others would all start within some tens of milliseconds. */
-bool pg_lane_keeps_up(const struct pg_lane *lane, size_t more);
+/* The queued jobs of a line and `more` others would all start within some tens of milliseconds. */
+bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more);
 /* About so many jobs are about to be submitted, which pg_lane_keeps_up() counts as queued. */
 void pg_lane_expect(struct pg_lane *lane, size_t jobs);
 /* No connection is up, and opening one has failed or takes long. */

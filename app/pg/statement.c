@@ -74,7 +74,8 @@ static bool statement_send_scope(struct connection *c)
 #define SET_RELAXED                                                                                \
     ", set_config('queen.commit_level', current_setting('synchronous_commit'), true),"             \
     " set_config('synchronous_commit', 'off', true)"
-    const char *sql = c->job->impatient ? SET_SCOPE ", set_config('lock_timeout', '100ms', true)"
+    const char *sql = c->job->hasty       ? SET_SCOPE ", set_config('lock_timeout', '10ms', true)"
+                      : c->job->impatient ? SET_SCOPE ", set_config('lock_timeout', '100ms', true)"
                       : c->job->brief ? SET_SCOPE ", set_config('statement_timeout', '500ms', true)"
                       : c->job->relaxed ? SET_SCOPE SET_RELAXED
                                         : SET_SCOPE;
@@ -89,8 +90,8 @@ static bool statement_send(struct connection *c, const char *const *values, cons
 {
     const struct pg_statement *s = c->job->statement;
     const struct pg_params *p = &c->params;
-    bool pooled = c->session.pooled,
-         scoped = c->job->scope.n > 0 || c->job->impatient || c->job->brief || c->job->relaxed;
+    bool pooled = c->session.pooled, scoped = c->job->scope.n > 0 || c->job->hasty ||
+                                              c->job->impatient || c->job->brief || c->job->relaxed;
     Oid types[PG_MAX_PARAMS];
     statement_types(s, types);
     c->setup_pending = pooled;

@@ -1,7 +1,5 @@
-/* What happens on the ready board. Its lists and partitions are in board_tables.h.
- *
- * What PostgreSQL said is as old as the moment it was asked: it changes nothing that happened here
- * later. */
+/* What happens on the ready board. Its lists and partitions are in board_tables.h, and
+ * board_looks.c enters the answers of PostgreSQL. */
 #include "shm/board_tables.h"
 
 #include "base/clock.h"
@@ -10,23 +8,12 @@
 enum {
     BOARD_LIST_MOST = 4, /* pushes fill at most one part in four of a shard with one list */
     BOARD_FEW = 1000,    /* ready partitions: with fewer, the next part of a queue is asked for */
-    BOARD_FREED_SHARE = 16,
-    BOARD_REST = 16, /* a complete answer counts for so many times what it took PostgreSQL */
+    BOARD_REST = 16,     /* a complete answer counts for so many times what it took PostgreSQL */
 };
 
-#define MS   UINT64_C(1000)
-#define SOON (20 * MS) /* claims and questions are normally answered within */
+#define MS       UINT64_C(1000)
+#define SOON     (20 * MS)  /* claims and questions are normally answered within */
 #define PATIENCE (250 * MS) /* of a ready partition, while others are leased again */
-
-struct board_head {
-    _Atomic uint64_t doubted; /* of every list */
-    _Atomic uint32_t wanted;  /* the same */
-};
-
-static struct board_head *board_head(const struct shm *shm)
-{
-    return (struct board_head *)(void *)shm->board;
-}
 
 /* Whether it is time to ask PostgreSQL again, if the last answer is no longer sure. */
 static bool list_is_stale(const struct board_list *list, uint64_t trust, uint64_t now)
@@ -45,16 +32,82 @@ static int64_t list_pause_ms(const struct board_list *list, bool sure, uint64_t 
     return list->due == BOARD_NEVER ? -1 : (int64_t)((list->due - now) / MS) + 1;
 }
 
+/* For how long the last answer counts. */
+static uint64_t list_term(const struct board_list *list, uint64_t trust)
+{
+    uint64_t rest = BOARD_REST * list->worked;
+    return rest > trust ? rest : trust;
+}
+
 /* Whether the last answer is complete and still true. doubted: of every list. */
 static bool list_sure(const struct board_list *list, uint64_t doubted, uint64_t trust, uint64_t now)
 {
-    uint64_t rest = BOARD_REST * list->worked;
     return list->reached == BOARD_END && !list->acked_elsewhere && list->began > list->doubted &&
-           list->began > doubted && now - list->began < (rest > trust ? rest : trust);
+           list->began > doubted && now - list->began < list_term(list, trust);
 }
 
-/* doubted: of every list. */
-static void list_take(const struct board_visit *v, struct board_list *list, uint64_t doubted,
+/* Whether the last answer is in the last third of its term, and nobody has asked for the next. */
+static bool list_is_ageing(const struct board_list *list, uint64_t trust, uint64_t now)
+{
+    return list->asked <= list->looked && now - list->began >= list_term(list, trust) / 3 * 2;
+}
+
+/* Whether a change that nobody announces can wait: the last answer left nothing pending, and what
+ * was claimed here since brings a look within `trust`. */
+static bool list_is_idle(const struct board_list *list, uint64_t trust, uint64_t now)
+{
+    return list->due == BOARD_NEVER ||
+           (list->soonest == BOARD_NEVER && list->queues[ENTRY_LEASED].length == 0 &&
+            list->due - now <= trust);
+}
+
+/* How long PostgreSQL's answer of `since` counts, if it left nothing pending. */
+static uint64_t board_idle_trust(struct board_head *head, uint64_t trust, struct board_terms terms,
+                                 uint64_t since, uint64_t now)
+{
+    if (terms.idle_trust_ms * MS <= trust)
+        return trust;
+    atomic_store(&head->watch_wanted, now);
+    bool watched = atomic_load(&head->watched_upto) + 2 * trust > now &&
+                   atomic_load(&head->watched_from) <= since;
+    return watched ? terms.idle_trust_ms * MS : trust;
+}
+
+/* A poll that relies on an answer older than `trust` looks again when that stops counting. */
+static int64_t idle_pause_ms(uint64_t age, uint64_t trust, uint64_t idle_trust)
+{
+    return age >= trust && age < idle_trust ? (int64_t)((idle_trust - age) / MS) + 1 : -1;
+}
+
+static void list_believe(const struct board_visit *v, const struct board_list *list,
+                         struct board_head *head, uint64_t trust, struct board_terms terms,
+                         struct board_turn *turn)
+{
+    uint64_t now = clock_mono_us();
+    const struct board_entry *e = board_list_search(v, list, atomic_load(&head->doubted), now);
+    if (e == NULL)
+        return;
+    bool idle = e->last == INT64_MAX;
+    uint64_t counts = idle ? board_idle_trust(head, trust, terms, e->since, now) : trust;
+    if (now - e->since >= counts)
+        return;
+    turn->answer = BOARD_EMPTY;
+    turn->sure = true;
+    turn->blocked = e->more;
+    turn->again_ms = idle ? idle_pause_ms(now - e->since, trust, counts)
+                          : (e->last - (int64_t)now) / (int64_t)MS + 1;
+}
+
+/* Only the result of that claim will tell whether more jobs are ready. */
+static bool list_claims_jobs(const struct board_visit *v, const struct board_list *list)
+{
+    const struct board_entry *e = board_entry_at(v, list->queues[ENTRY_CLAIMED].first);
+    while (e != NULL && !job_id_is(&e->partition))
+        e = board_entry_at(v, e->after);
+    return e != NULL;
+}
+
+static void list_take(const struct board_visit *v, struct board_list *list, struct board_head *head,
                       uint64_t trust, struct board_terms terms, struct board_turn *turn)
 {
     uint64_t now = clock_mono_us();
@@ -68,29 +121,46 @@ static void list_take(const struct board_visit *v, struct board_list *list, uint
     while ((e = board_entry_at(v, list->queues[ENTRY_CLAIMED].first)) != NULL &&
            now - e->since >= trust)
         board_entry_move(v, e, ENTRY_READY, true);
-    bool sure = list_sure(list, doubted, trust, now);
-    bool serves = board_list_serves(list);
     const struct board_queue *ready = &list->queues[ENTRY_READY];
+    bool idle = list_is_idle(list, trust, now);
+    uint64_t counts = idle ? board_idle_trust(head, trust, terms, list->began, now) : trust;
+    bool sure = list_sure(list, atomic_load(&head->doubted), counts, now);
+    bool serves = board_list_serves(list);
     e = serves ? board_entry_at(v, ready->first) : NULL;
+    if (e != NULL && terms.further && job_id_is(&e->partition))
+        e = board_entry_at(v, e->after);
     bool jobs = e != NULL && job_id_is(&e->partition);
+    turn->known = list->looked != 0;
     if (e != NULL && !jobs && terms.least == UINT32_MAX && ready->length > terms.few)
         return; /* PostgreSQL could only add to a backlog, which this pop searches anyway */
     turn->ask = !sure && list_is_stale(list, trust, now);
+    turn->ask |= terms.early && sure && list_is_ageing(list, counts, now);
     if (turn->ask) /* the others go on with what is there */
         list->asked = now;
     turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
+    if (!serves && terms.believes)
+        list_believe(v, list, head, trust, terms, turn);
     bool keeps_up = terms.few > 0 && ready->length <= (sure || !terms.all ? terms.few : 0);
     if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;
     if (e != NULL) {
         turn->backlog = e->more = jobs && e->more;
-        if (!turn->backlog)
+        turn->since_us = jobs || e->last >= 0 ? e->since : 0;
+        if (!turn->backlog && !terms.peek) {
             board_entry_move(v, e, ENTRY_CLAIMED, false);
+        } else if (!terms.peek) {
+            board_jobs_line_up(v, list, e);
+            e->since = now;
+        }
         turn->partition = e->partition;
         turn->answer = jobs ? BOARD_JOBS : BOARD_TAKEN;
     } else if (serves) {
         turn->answer = BOARD_EMPTY;
+        turn->sure = sure && !(terms.peek && list_claims_jobs(v, list));
         turn->again_ms = turn->ask ? (int64_t)(trust / MS) : list_pause_ms(list, sure, now);
+        int64_t idle_ms = idle_pause_ms(now - list->began, trust, counts);
+        if (turn->again_ms < 0 || (idle_ms >= 0 && idle_ms < turn->again_ms))
+            turn->again_ms = idle_ms;
     }
 }
 
@@ -103,20 +173,24 @@ struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t tru
     if (list == NULL)
         list = board_list_new(&v, key);
     if (list != NULL)
-        list_take(&v, list, atomic_load(&board_head(shm)->doubted), trust_ms * MS, terms, &turn);
-    v.shard->taken += turn.answer == BOARD_TAKEN;
+        list_take(&v, list, board_head(shm), trust_ms * MS, terms, &turn);
+    v.shard->taken += turn.answer == BOARD_TAKEN && !terms.peek;
     v.shard->asked += turn.ask;
     board_leave(&v);
     return turn;
 }
 
-/* -1: the board does not serve the key. */
+/* -1: SQL would have to search. */
 static int64_t board_count_ready(struct shm *shm, struct board_key key)
 {
     struct board_visit v = board_enter(shm, key.queue);
     const struct board_list *list = board_list_find(&v, key);
-    bool serves = board_list_serves(list);
-    int64_t count = serves ? (int64_t)list->queues[ENTRY_READY].length : -1;
+    int64_t count = -1;
+    if (board_list_serves(list))
+        count = list->queues[ENTRY_READY].length;
+    else if (list != NULL &&
+             board_list_search(&v, list, atomic_load(&board_head(shm)->doubted), clock_mono_us()))
+        count = 0;
     board_leave(&v);
     return count;
 }
@@ -212,7 +286,9 @@ void board_served(struct shm *shm, struct board_key key, const struct uuid *part
 {
     struct board_visit v = board_enter(shm, key.queue);
     struct board_list *list = board_list_find(&v, key);
-    if (list != NULL && !list->closed)
+    if (list != NULL && list->closed)
+        board_list_stir(list);
+    else if (list != NULL)
         list_served(&v, list, partition, lease_ms * MS, batch_end, more);
     board_leave(&v);
 }
@@ -222,8 +298,12 @@ void board_returned(struct shm *shm, struct board_key key, const struct uuid *pa
     struct board_visit v = board_enter(shm, key.queue);
     struct board_list *list = board_list_find(&v, key);
     struct board_entry *e = list == NULL ? NULL : board_entry_find(&v, list, partition);
-    if (e != NULL && e->state == ENTRY_CLAIMED)
+    if (e != NULL && e->state == ENTRY_CLAIMED) {
+        struct board_entry *first = board_entry_at(&v, list->queues[ENTRY_READY].first);
         board_entry_move(&v, e, ENTRY_READY, true);
+        if (first != NULL && job_id_is(&first->partition))
+            board_entry_move(&v, first, ENTRY_READY, true);
+    }
     board_leave(&v);
 }
 
@@ -303,6 +383,8 @@ bool board_released(struct shm *shm, struct board_key key, const struct uuid *pa
     struct board_visit v = board_enter(shm, key.queue);
     struct board_list *list = board_list_find(&v, key);
     bool ready = list == NULL || list->closed || board_list_released(&v, list, partition, again);
+    if (list != NULL && list->closed)
+        board_list_stir(list);
     board_leave(&v);
     return ready;
 }
@@ -360,97 +442,6 @@ void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition,
         if (l->key.queue == queue)
             board_list_pushed(shm, &v, l, partition, last);
     }
-    board_leave(&v);
-}
-
-/* Drops the partitions that are gone, unless another host may still hold them. */
-static void list_prune(const struct board_visit *v, const struct board_list *list,
-                       const struct board_look *look)
-{
-    struct board_entry *e, *next;
-    bool complete = look->from == BOARD_START && look->reached == BOARD_END;
-    for (e = board_entry_at(v, list->queues[ENTRY_GONE].first); e != NULL; e = next) {
-        next = board_entry_at(v, e->after);
-        bool held = e->more && (look->next_ms >= 0 || !complete || e->since > look->asked_us);
-        if (!held || e->since + BOARD_UNUSED < look->asked_us)
-            board_entry_free(v, e);
-    }
-}
-
-/* Puts what PostgreSQL named in front, the oldest first; or behind what earlier parts of the answer
- * named. False: there is no room for it. */
-static bool list_enter(const struct board_visit *v, struct board_list *list,
-                       const struct board_look *look)
-{
-    bool front = look->from == BOARD_START;
-    size_t freed = 0;
-    for (size_t i = 0; i < look->count; i++) {
-        const struct uuid *partition = &look->partitions[front ? look->count - 1 - i : i];
-        struct board_entry *e = board_entry_find(v, list, partition);
-        if (e == NULL)
-            e = board_entry_new(v, list, partition, ENTRY_READY);
-        if (e == NULL)
-            return false;
-        if (job_id_is(partition))
-            (void)board_jobs_ready(v, list, partition, BOARD_END);
-        freed += e->state == ENTRY_LEASED && e->since < look->asked_us;
-        if ((e->state == ENTRY_READY && front) ||
-            (e->state >= ENTRY_LEASED && e->since < look->asked_us))
-            board_entry_move(v, e, ENTRY_READY, front);
-        if (e->state == ENTRY_READY)
-            board_entry_hear(e);
-    }
-    /* Asking again and again pays only while an answer frees a good part of the leases. */
-    list->acked_elsewhere = front && look->reached == BOARD_END && freed > 1 &&
-                            freed * BOARD_FREED_SHARE >= list->queues[ENTRY_LEASED].length;
-    list_prune(v, list, look);
-    return true;
-}
-
-static void list_looked(const struct board_visit *v, struct board_list *list,
-                        const struct board_look *look)
-{
-    uint64_t now = clock_mono_us();
-    uint64_t next = look->next_ms < 0 ? BOARD_NEVER : now + (uint64_t)look->next_ms * MS;
-    if (look->from == BOARD_START) {
-        list->began = look->asked_us;
-        list->worked = 0;
-        list->soonest = BOARD_NEVER;
-    }
-    list->looked = look->asked_us;
-    if (look->from != BOARD_START || look->reached != BOARD_END)
-        list->worked += now - look->asked_us;
-    list->reached = look->reached;
-    list->soonest = next < list->soonest ? next : list->soonest;
-    if (look->reached != BOARD_END)
-        return;
-    const struct board_entry *leased = board_entry_at(v, list->queues[ENTRY_LEASED].last);
-    bool later = leased != NULL && leased->since >= list->began; /* it may end sooner */
-    const struct board_entry *gone = board_entry_at(v, list->queues[ENTRY_GONE].last);
-    later |= gone != NULL && gone->since >= list->began; /* a job may be due sooner */
-    list->due = later && list->due < list->soonest ? list->due : list->soonest;
-}
-
-void board_looked(struct shm *shm, struct board_key key, const struct board_look *look)
-{
-    struct board_visit v = board_enter(shm, key.queue);
-    struct board_list *list = board_list_find(&v, key);
-    bool next = list != NULL && (look->from == BOARD_START || look->from == list->reached);
-    if (next && look->asked_us > list->looked) {
-        list_looked(&v, list, look);
-        list->closed = look->closed || !list_enter(&v, list, look);
-        if (list->closed)
-            board_list_clear(&v, list);
-    }
-    board_leave(&v);
-}
-
-void board_forget(struct shm *shm, struct board_key key, uint64_t asked_us)
-{
-    struct board_visit v = board_enter(shm, key.queue);
-    struct board_list *list = board_list_find(&v, key);
-    if (list != NULL && asked_us > list->looked)
-        board_list_free(&v, list);
     board_leave(&v);
 }
 

@@ -34,6 +34,12 @@ struct board_turn {
     struct uuid partition; /* BOARD_TAKEN, BOARD_JOBS */
     bool backlog;          /* BOARD_JOBS: several are ready */
     int64_t again_ms;      /* BOARD_EMPTY: look here again after so long; -1 = when woken */
+    bool sure;             /* BOARD_EMPTY: PostgreSQL's last answer still holds */
+    bool blocked;          /* BOARD_EMPTY: a pause or a limit is in the way */
+    bool known;            /* PostgreSQL has found the group registered on the queue */
+    /* With a partition: since when it waits for its turn (clock_mono_us()). 0 if only PostgreSQL
+     * knows, because the host has not seen it become ready. */
+    uint64_t since_us;
 };
 
 /* When a pop lets the board name its partitions. Otherwise it gets BOARD_CLOSED. */
@@ -41,6 +47,13 @@ struct board_terms {
     uint32_t least; /* if so many are ready; 1 = always, UINT32_MAX = never */
     uint32_t few;   /* or if at most so many are; 0 = no such exception */
     bool all;       /* it takes several, so the board must be sure that it knows of those few */
+    bool peek;      /* the partition stays ready, and nothing follows the answer */
+    bool further;   /* for a pop that has a partition already, so a job partition is passed over */
+    bool believes;  /* a closed key is BOARD_EMPTY while its last empty search holds */
+    bool early;     /* PostgreSQL is asked anyway, so also if the last answer runs out soon */
+    /* Replaces a shorter trust_ms for a key without pending work, while the keeper watches for
+     * pushes (board_watched()). */
+    uint32_t idle_trust_ms;
 };
 
 /* Takes the partition that has been claimable for longest. trust_ms: how old the last answer of
@@ -53,7 +66,8 @@ MUST_CHECK struct board_turn board_take(struct shm *shm, struct board_key key, u
 MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
                                  const struct uuid *partition);
 
-/* Whether the board serves the key, and would name no partition now. */
+/* Whether the board serves the key and would name no partition now, or its last search was empty.
+ */
 MUST_CHECK bool board_is_idle(struct shm *shm, struct board_key key);
 
 /* Whether board_take() would name a partition now. */
@@ -80,11 +94,12 @@ struct board_jobs_claim {
     uint64_t asked_us; /* clock_mono_us() before the statement was sent */
     int64_t upto;      /* the last new job that it got; -1 = none */
     int64_t next_ms;   /* until another job may be ready; 0 = now, -1 = never */
+    bool named;        /* board_take() had named the partition for it */
 };
 /* Returns whether it shows a backlog that other polls have not been woken for. */
 MUST_CHECK bool board_jobs_claimed(struct shm *shm, struct board_key key,
                                    const struct board_jobs_claim *claim);
-/* A taken partition was not needed: it is the next again. */
+/* A taken partition was not needed: it is the next again, unless it is the turn of jobs. */
 void board_returned(struct shm *shm, struct board_key key, const struct uuid *partition);
 /* The claim of a taken partition brought nothing. */
 void board_missed(struct shm *shm, struct board_key key, const struct uuid *partition);
@@ -110,7 +125,18 @@ struct board_look {
     size_t count;
     int64_t next_ms; /* there may be others after so long; -1 = nothing else is pending */
 };
-void board_looked(struct shm *shm, struct board_key key, const struct board_look *look);
+/* True: the key's polls must be woken. The end of a lease does that only while the key is closed,
+ * so one that lacks room may have missed it, or would from now on. */
+bool board_looked(struct shm *shm, struct board_key key, const struct board_look *look);
+
+/* A search of all the key's partitions has found nothing. */
+struct board_search {
+    uint64_t asked_us; /* clock_mono_us() before the statement was sent */
+    int64_t next_ms;   /* there may be something after so long; -1 = nothing is pending */
+    bool blocked;      /* by a pause or a limit */
+};
+void board_searched(struct shm *shm, struct board_key key, const struct board_search *search);
+
 /* The answer was that the group is not registered on such a queue: its next claim is for SQL. */
 void board_forget(struct shm *shm, struct board_key key, uint64_t asked_us);
 /* Something may have changed that the board was not told of, leases may have ended for instance:
@@ -118,6 +144,19 @@ void board_forget(struct shm *shm, struct board_key key, uint64_t asked_us);
 void board_doubt(struct shm *shm, struct board_key key);
 /* The same when it can only be messages that came, and the board has probably been told of them. */
 void board_written(struct shm *shm, uint64_t queue);
+
+/* For the keeper: whether pops have lately asked for idle_trust_ms; and that it has announced all
+ * pushes between two times of clock_mono_us(). */
+MUST_CHECK bool board_needs_watch(struct shm *shm);
+void board_watched(struct shm *shm, uint64_t from_us, uint64_t upto_us);
+
+/* For polls by labels (worker/pop/pop_doubts.h). A worker keeps a list of queues for so many ms
+ * without a poll, and until then every worker gets wake-ups. */
+void board_keep_labels(struct shm *shm, uint32_t ms);
+MUST_CHECK bool board_keeps_labels(struct shm *shm);
+/* Counts the queues that this host has deleted. */
+void board_count_deletion(struct shm *shm);
+uint64_t board_deletions(struct shm *shm);
 
 struct board_stats {
     uint64_t lists, entries, capacity; /* (queue, group) pairs; partitions; room for them */

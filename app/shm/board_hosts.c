@@ -47,6 +47,8 @@ static bool list_heard_release(const struct board_visit *v, struct board_list *l
                                const struct board_event *release)
 {
     struct board_entry *e = board_entry_find(v, list, &release->partition);
+    if (list->closed)
+        board_list_stir(list);
     if (e == NULL)
         return false;
     bool consumed = e->last >= 0 && e->last <= release->last;

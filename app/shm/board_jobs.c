@@ -1,25 +1,35 @@
 /* A job partition on the ready board. Its jobs do not wait for each other, so it is never leased:
  * every claim says whether it is still ready. With `more`, it has several jobs, and stays ready for
- * all who take it. Otherwise one pop claims it, and the others wait for the result. */
+ * all who take it. Otherwise one pop claims it, and the others wait for the result.
+ *
+ * It alternates with all other partitions together: after each turn it stands second in the line.
+ */
 #include "shm/board_tables.h"
 
 #include "base/clock.h"
 #include "log/job_id.h"
+
+void board_jobs_line_up(const struct board_visit *v, struct board_list *list, struct board_entry *e)
+{
+    board_entry_move(v, e, ENTRY_READY, true);
+    if (list->queues[ENTRY_READY].length > 1)
+        board_entry_move(v, board_entry_at(v, e->after), ENTRY_READY, true);
+}
 
 struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_list *list,
                                      const struct uuid *id, int64_t last)
 {
     struct uuid partition = job_id_partition(id);
     struct board_entry *e = board_entry_find(v, list, &partition);
-    if (e == NULL) {
-        e = board_entry_new(v, list, &partition, ENTRY_READY);
-    } else if (e->state != ENTRY_READY) {
-        e->last = e->state == ENTRY_GONE ? -1 : e->last;
-        e->more = false;
-        board_entry_move(v, e, ENTRY_READY, false);
-    }
+    if (e == NULL)
+        e = board_entry_new(v, list, &partition, ENTRY_GONE);
     if (e == NULL)
         return NULL;
+    if (e->state != ENTRY_READY) {
+        e->last = e->state == ENTRY_GONE ? -1 : e->last;
+        e->more = false;
+        board_jobs_line_up(v, list, e);
+    }
     e->last = e->last > last ? e->last : last;
     board_entry_hear(e);
     return e;
@@ -32,10 +42,10 @@ static bool list_jobs_claimed(const struct board_visit *v, struct board_list *li
     if (claim->next_ms == 0) {
         bool known = e != NULL && e->state == ENTRY_READY && e->more;
         e = board_jobs_ready(v, list, &claim->partition, claim->upto + 1);
-        if (e != NULL) {
+        if (e != NULL)
             e->more = true;
-            board_entry_move(v, e, ENTRY_READY, false); /* it has had its turn */
-        }
+        if (e != NULL && !claim->named) /* it has had a turn that the board did not give */
+            board_jobs_line_up(v, list, e);
         return !known;
     }
     uint64_t due = clock_mono_us() + (uint64_t)claim->next_ms * 1000;
@@ -56,6 +66,8 @@ bool board_jobs_claimed(struct shm *shm, struct board_key key, const struct boar
     struct board_visit v = board_enter(shm, key.queue);
     struct board_list *list = board_list_find(&v, key);
     bool news = list != NULL && !list->closed && list_jobs_claimed(&v, list, claim);
+    if (list != NULL && list->closed && claim->upto >= 0)
+        board_list_stir(list);
     board_leave(&v);
     return news;
 }

@@ -58,6 +58,20 @@ struct board_list {
     uint32_t wanted;      /* see board_want(); the low bits of a time in ms */
 };
 
+/* What holds for all lists. It starts zeroed. */
+struct board_head {
+    _Atomic uint64_t doubted;
+    _Atomic uint32_t wanted;
+    _Atomic uint64_t watch_wanted, watched_from, watched_upto; /* see board_watched() */
+    _Atomic uint64_t labels_kept_until, deletions;
+};
+_Static_assert(sizeof(struct board_head) <= SHM_ALIGN, "the shards follow it");
+
+static inline struct board_head *board_head(const struct shm *shm)
+{
+    return (struct board_head *)(void *)shm->board;
+}
+
 struct board_shard {
     pthread_mutex_t lock;
     uint32_t lists, entries;             /* in use */
@@ -136,6 +150,18 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
                        const struct uuid *partition, int64_t last);
 bool board_list_released(const struct board_visit *v, struct board_list *list,
                          const struct uuid *partition, bool again);
+
+/* The last empty search of a list that does not serve, or NULL if something has happened since.
+ * board_closed.c explains the entry. doubted: of every list. */
+const struct board_entry *board_list_search(const struct board_visit *v,
+                                            const struct board_list *list, uint64_t doubted,
+                                            uint64_t now);
+/* Anything may have changed in such a list, so no earlier search or answer counts. */
+void board_list_stir(struct board_list *list);
+
+/* Makes the entry of a job partition the second of the ready ones, or the only one. */
+void board_jobs_line_up(const struct board_visit *v, struct board_list *list,
+                        struct board_entry *e);
 
 /* The list's job partition has work up to the offset `last`, or with BOARD_END anywhere. id: its
  * own, or that of a job. NULL: there is no room. */

@@ -369,6 +369,8 @@ struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice p
             suspects->count = begin;
             return nothing_known;
         }
+        if (dedup_vouch_is_bare(&q.vouch))
+            break;
         suspects_reserve(suspects, q.found);
         for (size_t i = 0; i < q.found; i++) {
             int64_t offset = match_offset(&q.matches[i], q.vouch.upto);
@@ -429,10 +431,12 @@ static bool record_learn(struct dedup_record *r, const struct dedup_vouch *vouch
         return false; /* somebody else began it meanwhile, and knows as much */
     if (joins && (end <= r->upto || first > vouch->upto + 1))
         return false; /* others have told of it, or of what lies between they will */
+    /* After a vouch that held, the news says nothing of what lies below: the record did. */
+    bool dated = stored && !news->accepted;
     if (!joins)
         *r = (struct dedup_record){.partition_id = news->partition_id,
                                    .from = stored ? first : end + 1,
-                                   .unknown_us = stored ? news->unknown_us : news->created_us};
+                                   .unknown_us = dated ? news->unknown_us : news->created_us};
     r->upto = end;
     r->upto_us = news->created_us;
     return true;
@@ -468,6 +472,25 @@ void dedup_note(struct shm *shm, struct slice queue, struct slice partition,
                 const struct dedup_vouch *vouch, const struct dedup_news *news)
 {
     learn(shm, partition_hash(queue, partition), vouch, news);
+}
+
+void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition,
+                     const struct uuid *partition_id, int64_t created_us)
+{
+    uint64_t hash = partition_hash(queue, partition);
+    bool found;
+    record_reserve(shm, hash);
+    struct dedup_visit v = dedup_enter(shm, shard_of(hash));
+    struct dedup_record *r = record_find(shm, hash, &found);
+    struct dedup_record next = {.partition = hash,
+                                .born = ++v.shard->born,
+                                .partition_id = *partition_id,
+                                .upto = -1,
+                                .upto_us = created_us,
+                                .unknown_us = created_us};
+    if (r != NULL)
+        record_extend(&v, r, &next, &(struct dedup_marks){0});
+    dedup_leave(&v);
 }
 
 /* --- reading up --- */

@@ -21,6 +21,12 @@ struct dedup_vouch {
     uint32_t suspects;  /* how many there are */
 };
 
+/* Whether only the partition's id is known, because its queue had no dedup window. */
+static inline bool dedup_vouch_is_bare(const struct dedup_vouch *vouch)
+{
+    return vouch->record != 0 && vouch->upto < 0;
+}
+
 /* Hashes [item, item + count) of the batch may stand at [offset, offset + count), one by one. */
 struct dedup_suspect {
     int32_t segment; /* the caller's number of the batch */
@@ -57,6 +63,11 @@ struct dedup_news {
 /* Learns from it. Whoever writes without saying so leaves a gap, which the next push is told of. */
 void dedup_note(struct shm *shm, struct slice queue, struct slice partition,
                 const struct dedup_vouch *vouch, const struct dedup_news *news);
+
+/* The partition's queue has no dedup window. Its vouches are bare from now on, and its hashes take
+ * no memory. created_us: of its last row. */
+void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition,
+                     const struct uuid *partition_id, int64_t created_us);
 
 /* --- for the keeper: reading up on what is in the log and not in the index --- */
 

@@ -1,5 +1,6 @@
 /* FIFOs between the processes of one host, and the records on them. Every record is shorter than
- * PIPE_BUF, so a write is atomic (pipe(7)). Paths are under the run directory, mode 0600/0660. */
+ * PIPE_BUF, so a write is atomic (pipe(7)). Paths are under the run directory, mode 0600/0660.
+ * An upgrade by reload mixes processes of two releases on them, so a record keeps its size. */
 #ifndef SHM_FIFO_H
 #define SHM_FIFO_H
 
@@ -21,7 +22,7 @@ struct ack_record {
     uint32_t worker_slot;
     uint32_t worker_generation;
     uint32_t message_count;
-    uint64_t ticket; /* the worker's; echoed in the verdict */
+    uint64_t ticket;   /* the worker's; echoed in the verdict */
     int64_t batch_end; /* the last offset that it completes */
     struct uuid partition_id;
     struct uuid lease_id;
@@ -51,7 +52,7 @@ struct verdict_record {
     uint32_t worker_generation;
     uint16_t verdict; /* enum ack_verdict */
     uint16_t grant_length;
-    uint64_t queue;   /* ACK_COMMITTED by hash: as in struct wake_record; otherwise 0 */
+    uint64_t queue; /* ACK_COMMITTED by hash: as in struct wake_record; otherwise 0 */
 };
 
 /* For a grant's partition name and blob. The rest of a record is smaller than what is left. */
@@ -96,8 +97,20 @@ static inline bool wake_covers(uint64_t named, uint64_t partition)
 
 /* Worker to keeper: a timer is due then. */
 struct timer_record {
-    uint64_t due_ms; /* clock_mono_ms() */
+    uint64_t due_ms; /* clock_mono_ms(); odd if the timer is paced */
 };
+
+/* paced: it is a delayed push, which may wait for others (keeper/pace.h). The time is rounded up.
+ */
+static inline struct timer_record timer_record_of(uint64_t due_ms, bool paced)
+{
+    return (struct timer_record){due_ms + ((due_ms & 1) != paced)};
+}
+
+static inline bool timer_record_is_paced(struct timer_record record)
+{
+    return (record.due_ms & 1) != 0;
+}
 
 /* "<run_dir>/timers.fifo" */
 void fifo_path_timers(const char *run_dir, char *out, size_t size);

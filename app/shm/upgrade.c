@@ -40,6 +40,20 @@ static size_t program_of(char *path)
     return program;
 }
 
+/* Opens a path from /proc as the process would. It may have other mounts or another root, as in a
+ * container. /proc then begins each of its paths with that root's, which we may be unable to reach.
+ */
+static int open_as(pid_t pid, const char *path)
+{
+    char link[32], root[PATH_MAX] = {0}, inside[sizeof link + PATH_MAX];
+    (void)snprintf(link, sizeof link, "/proc/%d/root", (int)pid);
+    ssize_t n = readlink(link, root, sizeof root - 1);
+    if (n > 1 && strncmp(path, root, (size_t)n) == 0 && path[n] == '/')
+        path += n;
+    (void)snprintf(inside, sizeof inside, "%s%s", link, path);
+    return open(inside, O_RDONLY | O_CLOEXEC);
+}
+
 void upgrade_note(struct upgrade *upgrade, pid_t pid)
 {
     char link[32], path[PATH_MAX] = {0};
@@ -48,17 +62,18 @@ void upgrade_note(struct upgrade *upgrade, pid_t pid)
         readlink(link, path, sizeof path - 1) > 0 ? program_of(path) : UPGRADE_PROGRAMS;
     if (program == UPGRADE_PROGRAMS || upgrade->installed[program])
         return;
+    /* In this order, so that a process that ends in between is ignored. */
+    int installed = open_as(pid, path);
     int running = open(link, O_RDONLY | O_CLOEXEC);
-    if (running < 0)
-        return;
-    int installed = open(path, O_RDONLY | O_CLOEXEC);
-    if (installed >= 0 && files_are_equal(running, installed))
-        upgrade->installed[program] = true;
-    else
-        upgrade->replaced[program] = true;
+    if (running >= 0) {
+        if (installed >= 0 && files_are_equal(running, installed))
+            upgrade->installed[program] = true;
+        else
+            upgrade->replaced[program] = true;
+        (void)close(running);
+    }
     if (installed >= 0)
         (void)close(installed);
-    (void)close(running);
 }
 
 bool upgrade_lacks(const struct upgrade *upgrade, size_t program)

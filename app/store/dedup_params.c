@@ -37,6 +37,13 @@ enum {
     NEWS_BEHIND
 };
 
+bool dedup_news_is_bare(const PGresult *r, int row, int column)
+{
+    return pg_is_null(r, row, column + NEWS_ACCEPTED) &&
+           !pg_is_null(r, row, column + NEWS_BEHIND) &&
+           !pg_get_bool(r, row, column + NEWS_BEHIND) && !pg_is_null(r, row, column + NEWS_CREATED);
+}
+
 bool dedup_news_read(const PGresult *r, int row, int column, struct dedup_news *news)
 {
     if (pg_is_null(r, row, column + NEWS_ACCEPTED))

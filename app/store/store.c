@@ -129,6 +129,11 @@ bool store_note_row(struct store store, const struct store_segment *segment, con
 {
     struct store_segment stored = *segment;
     struct dedup_news news;
+    if (store.index != NULL && dedup_news_is_bare(r, row, STORE_PARTITION_ID)) {
+        struct uuid id = pg_get_uuid(r, row, STORE_PARTITION_ID);
+        dedup_note_bare(store.index, segment->queue, segment->partition, &id,
+                        pg_get_time_us(r, row, STORE_CREATED));
+    }
     if (!dedup_news_read(r, row, STORE_PARTITION_ID, &news))
         return false;
     if (store_row_duplicates(r, row) > 0)

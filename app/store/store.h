@@ -87,7 +87,8 @@ void store_bind_known(struct store store, const struct store_segment *segments, 
 void store_bind(struct store store, struct store_segment *segments, size_t count,
                 const struct uuid *request_id, bool retry, struct pg_params *params);
 
-/* Returns a vouch without suspects. It has from > upto if the index cannot rule out duplicates. */
+/* Returns a vouch without suspects. It has from > upto if the index cannot rule out duplicates,
+ * which a bare one need not. */
 struct dedup_vouch store_vouch(struct store store, const struct store_segment *segment);
 
 /* Results. A statement selects these columns first; there is one row for each segment. */
@@ -101,6 +102,7 @@ enum {
     STORE_DUP_OFFSET, /* where each of them is */
     STORE_PARTITION_ID,
     STORE_BASE,
+    STORE_CREATED,
     STORE_COLUMN_COUNT = STORE_PARTITION_ID + 7
 };
 

@@ -9,8 +9,8 @@
 #include "worker/access/delete_guard.h"
 #include "worker/access/gate.h"
 #include "worker/access/tenancy.h"
-#include "worker/ack/ack.h"
-#include "worker/ack/lease.h"
+#include "worker/ack/ack_route.h"
+#include "worker/ack/renew_route.h"
 #include "worker/admission/admission.h"
 #include "worker/control/group_pause.h"
 #include "worker/control/groups.h"
@@ -30,7 +30,7 @@
 #include "worker/messages/messages.h"
 #include "worker/messages/search.h"
 #include "worker/messages/traces.h"
-#include "worker/pop/pop_request.h"
+#include "worker/pop/pop_route.h"
 #include "worker/push/push.h"
 #include "worker/queue_file/queue_file.h"
 #include "worker/schedules/schedules.h"
@@ -82,13 +82,15 @@ static const struct route routes[] = {
      .flags = ROUTE_NO_HEAD, .labels = {.queue_part = 1, .long_poll = true}},
     {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery, .reach = BY_QUEUE,
      .flags = ROUTE_NO_HEAD, .labels = {.long_poll = true}},
+    {"POST", "api/v1/pop/queues", ACCESS_READ_WRITE, WORK_POP, pop_handle_list, .reach = BY_QUEUE,
+     .conditions = CONDITIONS_IGNORED, .labels = {.long_poll = true}},
     {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, .reach = BY_QUEUE,
      .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, .reach = BY_QUEUE,
      .conditions = CONDITIONS_IGNORED},
     /* A refused extension would let the lease expire, and the work run twice. A lease id lets its
      * holder settle messages, so it is masked, as in the access log. */
-    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_ACK, lease_handle_extend,
+    {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_RENEWAL, lease_handle_extend,
      .reach = BY_QUEUE, .flags = ROUTE_UNGUARDED,
      .labels = {.masked_path = "/api/v1/lease/*/extend"}},
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
@@ -126,6 +128,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/resources/activity", ACCESS_READ, WORK_REPORT, resources_handle_activity,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/attention", ACCESS_READ, WORK_REPORT, dashboard_handle_attention,
+     .reach = BY_QUEUE},
+    {"GET", "api/v1/resources/jobs", ACCESS_READ, WORK_REPORT, jobs_handle_overview,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers,
      .reach = BY_QUEUE},
@@ -460,7 +464,7 @@ void routes_screen(struct worker *w, struct request *r)
     match->w = w;
     request_set_state(r, match);
     const struct route *route = match->route;
-    if (route != NULL)
+    if (route != NULL && route->path != NULL)
         request_set_route(r, (struct request_route){route->method, route->path, &route->labels});
     if (w->gate != NULL)
         gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);

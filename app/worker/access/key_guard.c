@@ -43,7 +43,7 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
     held_call_look(&held->timer);
 }
 
-static void refuse(struct request *r, struct slice queue)
+void key_guard_answer(struct request *r, struct slice queue)
 {
     struct buf text = {0}, body = {0};
     LOGGER_EVENT(LOGGER_ERROR, "encryption",
@@ -60,12 +60,17 @@ static void refuse(struct request *r, struct slice queue)
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
+bool key_guard_objects(const struct worker *w, struct slice queue, struct slice stored)
+{
+    return queue_list_key_is_elsewhere(w) && !cipher_is_envelope(stored) &&
+           queue_list_has(w->encrypted_queues, queue);
+}
+
 bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue, struct slice stored)
 {
-    if (!queue_list_key_is_elsewhere(w) || cipher_is_envelope(stored) ||
-        !queue_list_has(w->encrypted_queues, queue))
+    if (!key_guard_objects(w, queue, stored))
         return false;
-    refuse(r, queue);
+    key_guard_answer(r, queue);
     return true;
 }
 
@@ -73,6 +78,6 @@ bool key_guard_refuses_ephemeral(struct worker *w, struct request *r, struct sli
 {
     if (!queue_list_key_is_elsewhere(w))
         return false;
-    refuse(r, queue);
+    key_guard_answer(r, queue);
     return true;
 }

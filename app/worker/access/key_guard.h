@@ -18,7 +18,14 @@ bool key_guard_can_decide(const struct worker *w, const struct request *r);
  * leaves first, it fails like a call that got no connection. */
 void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *call));
 
-/* True: r was answered 503. queue is a stored name, and `stored` comes from payload.h. */
+/* Whether the message must be refused. queue is a stored name, and `stored` comes from payload.h.
+ */
+MUST_CHECK bool key_guard_objects(const struct worker *w, struct slice queue, struct slice stored);
+
+/* Logs the refusal, and answers 503. */
+void key_guard_answer(struct request *r, struct slice queue);
+
+/* Both of the above. True: r was answered. */
 MUST_CHECK bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
                                   struct slice stored);
 

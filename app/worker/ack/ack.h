@@ -1,22 +1,8 @@
-/* Acks: one request, its groups, and the ways a group is decided. */
+/* The ways a group of acks is decided. Callers of an ack need only ack_call.h. */
 #ifndef WORKER_ACK_H
 #define WORKER_ACK_H
 
-#include "wire/json.h"
 #include "worker/ack/ack_group.h"
-#include "worker/core/route_call.h"
-
-/* Exact and case-sensitive; anything unknown is a nack (contract 1, section 3). text: of v when it
- * is a string. */
-enum ack_status ack_status_of(struct json_value v, struct slice text);
-
-/* Reads delaySeconds into an item that has its status. A wrong value only gets a warning, because a
- * refused nack would hold its message until the lease expires. */
-void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item);
-
-/* A lease id that a text column could hold; none that this server minted is longer. */
-enum { ACK_MAX_LEASE_BYTES = 128 };
-bool ack_lease_is_plausible(struct slice lease);
 
 /* Decides a group: fast path if the registry knows the batch, else by hash. */
 void ack_group_start(struct ack_group *g);
@@ -36,9 +22,6 @@ void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uu
 /* Files the dead letter at the offset; then ends the group. */
 void ack_dead_letter_start(struct ack_group *g, int64_t offset);
 
-/* Once every group is decided. */
-void ack_answer(const struct ack_request *ack);
-
 /* The way to the flusher and back. */
 MUST_CHECK bool ack_pipe_start(struct worker *w, struct err *err);
 void ack_pipe_stop(struct worker *w);
@@ -46,9 +29,5 @@ void ack_pipe_stop(struct worker *w);
 void ack_pipe_check(struct worker *w);
 /* False: no flusher, its FIFO is full, or the group does not fit into a record. */
 MUST_CHECK bool ack_pipe_send(struct ack_group *g);
-
-/* Route handlers. */
-void ack_handle_single(const struct route_call *c);
-void ack_handle_batch(const struct route_call *c);
 
 #endif

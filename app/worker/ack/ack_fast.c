@@ -7,7 +7,7 @@
 /* In the order of the request. */
 static struct txn_hash *ack_hashes(const struct ack_group *g)
 {
-    struct txn_hash *hashes = arena_alloc(request_arena(g->request->r), g->count * sizeof *hashes);
+    struct txn_hash *hashes = arena_alloc(request_arena(g->call->r), g->count * sizeof *hashes);
     for (size_t i = 0; i < g->count; i++)
         hashes[i] = g->items[i]->hash;
     return hashes;
@@ -15,16 +15,16 @@ static struct txn_hash *ack_hashes(const struct ack_group *g)
 
 static bool ack_recognise(struct ack_group *g, size_t *distinct)
 {
-    struct worker *w = g->request->w;
+    struct worker *w = g->call->w;
     struct txn_hash fingerprint = txn_hash_fingerprint(ack_hashes(g), g->count, distinct);
     if (!w->settings.ack_registry)
         return false;
     struct registry_batch batch;
     struct slice hashes = {(const char *)ack_hashes(g), g->count * TXN_HASH_SIZE};
     struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
-    if (!registry_take_part(w->shm, &key, g->request->consumer_group, &g->lease_id, &fingerprint,
+    if (!registry_take_part(w->shm, &key, g->call->consumer_group, &g->lease_id, &fingerprint,
                             hashes, &batch, &g->part)) {
-        registry_drop(w->shm, &key, g->request->consumer_group, &g->lease_id);
+        registry_drop(w->shm, &key, g->call->consumer_group, &g->lease_id);
         return false;
     }
     g->whole = g->part.count == batch.message_count;
@@ -37,7 +37,7 @@ static bool ack_recognise(struct ack_group *g, size_t *distinct)
 
 void ack_group_start(struct ack_group *g)
 {
-    struct worker *w = g->request->w;
+    struct worker *w = g->call->w;
     size_t distinct = 0;
     if (g->jobs) { /* their ids name their rows, so the registry is not asked */
         g->by_hash = g->whole = true;

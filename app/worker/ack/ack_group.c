@@ -2,37 +2,21 @@
 #include "worker/ack/ack_group.h"
 
 #include "base/logger.h"
-#include "log/job_id.h"
 #include "worker/wait/wake.h"
-
-struct slice ack_status_word(enum ack_status status)
-{
-    static const char *const words[] = {[ACK_COMPLETED] = "completed",
-                                        [ACK_FAILED] = "failed",
-                                        [ACK_RETRY] = "retry",
-                                        [ACK_DLQ] = "dlq"};
-    return slice_of(words[status]);
-}
-
-struct uuid ack_item_partition(const struct ack_item *item)
-{
-    const struct ack_group *g = item->group;
-    return g->jobs ? job_id_make(&g->partition_id, item->offset) : g->partition_id;
-}
 
 void ack_group_done(struct ack_group *g)
 {
     pop_piggyback_return(&g->piggyback);
-    g->request->group_done(g->request);
+    g->call->group_done(g->call);
 }
 
-void ack_group_fail(struct ack_group *g, struct slice text)
+void ack_group_fail(struct ack_group *g, enum ack_error error)
 {
     g->conflated = -1;
     for (size_t i = 0; i < g->count; i++) {
         struct ack_item *item = g->items[i];
-        item->success = item->lease_released = item->dlq = item->noop = false;
-        item->error = text;
+        item->lease_released = item->dlq = item->noop = false;
+        item->error = error;
     }
     ack_group_done(g);
 }
@@ -40,15 +24,15 @@ void ack_group_fail(struct ack_group *g, struct slice text)
 static void ack_group_succeed(struct ack_group *g, bool released)
 {
     for (size_t i = 0; i < g->count; i++) {
-        g->items[i]->success = true;
+        g->items[i]->error = ACK_NO_ERROR;
         g->items[i]->lease_released = released;
     }
 }
 
 void ack_group_committed(struct ack_group *g, bool released)
 {
-    WORKER_COUNT(g->request->w, ack_hash, !g->whole);
-    WORKER_COUNT(g->request->w, ack_in_order, !g->whole && !g->by_hash);
+    WORKER_COUNT(g->call->w, ack_hash, !g->whole);
+    WORKER_COUNT(g->call->w, ack_in_order, !g->whole && !g->by_hash);
     ack_group_succeed(g, released);
     if (released)
         ack_group_released(g, false);
@@ -68,13 +52,14 @@ void ack_group_released(struct ack_group *g, bool again)
 {
     if (g->jobs && g->queue == 0) /* nobody waits for the end of a job, unless SQL says so */
         return;
-    wake_released(g->request->w, g->queue, g->request->consumer_group, &g->partition_id, again);
+    wake_released(g->call->w, g->queue, g->call->consumer_group, &g->partition_id, again);
 }
 
-void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome, struct slice refused)
+void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome,
+                       enum ack_error refused)
 {
     if (g->pg.unsettled) {
-        g->request->unknown = true;
+        g->call->outcome = ACK_CALL_UNKNOWN;
         ack_group_done(g);
         return;
     }

@@ -6,7 +6,7 @@
 #include "pg/result.h"
 #include "shm/registry.h"
 #include "wire/json.h"
-#include "worker/ack/ack_errors.h"
+#include "worker/ack/ack_hash_params.h"
 #include "worker/ack/ack_letters.h"
 #include "worker/ack/ack_restore.h"
 
@@ -19,7 +19,7 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 {
     const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     pg_param_uuid(params, &g->partition_id);
-    pg_param_text(params, g->request->consumer_group);
+    pg_param_text(params, g->call->consumer_group);
     pg_param_text(params, g->lease_text);
     PG_ARRAY(params, PG_BYTEA, g->count,
              (struct slice){(const char *)g->items[i]->hash.bytes, TXN_HASH_SIZE});
@@ -53,7 +53,7 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
 
 static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer *a)
 {
-    struct arena *arena = request_arena(g->request->r);
+    struct arena *arena = request_arena(g->call->r);
     struct ack_tokens noop = ack_tokens_read(arena, a->noop);
     struct ack_tokens stale = ack_tokens_read(arena, a->stale);
     struct ack_tokens unresolved = ack_tokens_read(arena, a->unresolved);
@@ -66,7 +66,6 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
         } else if (item->status != ACK_COMPLETED && ack_tokens_have(&stale, &item->hash)) {
             item->error = ACK_STALE;
         } else {
-            item->success = true;
             item->noop = item->status == ACK_COMPLETED && ack_tokens_have(&noop, &item->hash);
             item->lease_released = released;
             item->dlq = ack_tokens_have(&dead, &item->hash);
@@ -74,14 +73,10 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
     }
 }
 
-static void ack_hash_refused(struct ack_group *g, struct json_value error)
+/* SQL refuses a whole group for one of two reasons. */
+static enum ack_error ack_hash_refusal(struct json_value error)
 {
-    struct slice text = SLICE_LITERAL("ack rejected");
-    struct err err;
-    if (error.type == JSON_STRING && !json_string(error, request_arena(g->request->r), &text, &err))
-        text = SLICE_LITERAL("ack rejected");
-    /* The decoded text may point into the result, which goes with the job. */
-    ack_group_fail(g, arena_copy(request_arena(g->request->r), text));
+    return slice_is(error.raw, "\"consumer not found\"") ? ACK_NO_CONSUMER : ACK_INVALID_LEASE;
 }
 
 static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -100,23 +95,23 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct ack_hash_answer a;
     struct err err;
     if (outcome->status != PG_DONE) {
-        ack_group_give_up(g, outcome, SLICE_LITERAL("ack failed in the database"));
+        ack_group_give_up(g, outcome, ACK_DATABASE_FAILED);
         return;
     }
     if (!ack_hash_read(pg_get_jsonb(outcome->result, 0, 0), &a, &err))
         die("log_ack_by_hash_v1 answered something else than its JSON: %s", err.text);
     if (a.gaps.type == JSON_ARRAY) {
-        ack_restore_start(g->request->w, g->request->r, &g->pg, a.gaps.raw, ack_hash_restored);
+        ack_restore_start(g->call->w, g->call->r, &g->pg, a.gaps.raw, ack_hash_restored);
         return;
     }
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
-        g->request->unknown = true;
+        g->call->outcome = ACK_CALL_UNKNOWN;
         ack_group_done(g);
         return;
     }
     if (a.ok.type != JSON_TRUE) {
-        ack_hash_refused(g, a.error);
+        ack_group_fail(g, ack_hash_refusal(a.error));
         return;
     }
     if (!pg_is_null(outcome->result, 0, 1))
@@ -139,7 +134,7 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void ack_hash_start(struct ack_group *g)
 {
-    struct worker *w = g->request->w;
+    struct worker *w = g->call->w;
     if (g->jobs) {
         ack_job_start(g);
         return;
@@ -148,7 +143,7 @@ void ack_hash_start(struct ack_group *g)
     g->conflated = -1;
     struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
     if (w->settings.ack_registry)
-        registry_drop(w->shm, &key, g->request->consumer_group,
+        registry_drop(w->shm, &key, g->call->consumer_group,
                       g->lease_is_minted ? &g->lease_id : NULL);
     pg_call_run(&g->pg, &hash_statement, ack_hash_build, ack_hash_done);
 }

@@ -2,7 +2,7 @@
 #include "worker/ack/ack.h"
 
 #include "pg/result.h"
-#include "worker/ack/ack_errors.h"
+#include "worker/ack/ack_hash_params.h"
 #include "worker/ack/ack_letters.h"
 
 PG_STATEMENT(job_statement, "ack_jobs",
@@ -17,7 +17,7 @@ static void job_build(struct pg_job *job, struct pg_params *params)
     const struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     struct ack_item *const *items = g->items;
     pg_param_uuid(params, &g->partition_id);
-    pg_param_text(params, g->request->consumer_group);
+    pg_param_text(params, g->call->consumer_group);
     pg_param_text(params, g->lease_text);
     PG_ARRAY(params, PG_INT8, g->count, items[i]->offset);
     PG_ARRAY(params, PG_BYTEA, g->count,
@@ -33,15 +33,15 @@ static void job_verdict(struct ack_item *item, struct slice outcome)
     if (slice_is(outcome, "invalid")) {
         item->error = ACK_INVALID_LEASE;
         /* An earlier try may have ended the lease, and others had the job since. */
-        item->group->request->unknown |= item->group->pg.unsettled;
+        if (item->group->pg.unsettled)
+            item->group->call->outcome = ACK_CALL_UNKNOWN;
     } else if (slice_is(outcome, "unresolved")) {
         item->error = ACK_UNRESOLVABLE;
     } else if (slice_is(outcome, "stale")) {
         item->error = ACK_STALE;
     } else if (slice_is(outcome, "unknown")) {
-        item->error = SLICE_LITERAL("consumer not found");
+        item->error = ACK_NO_CONSUMER;
     } else {
-        item->success = true;
         item->noop = slice_is(outcome, "noop");
         item->dlq = slice_is(outcome, "dead");
         item->lease_released = !slice_is(outcome, "ignored");
@@ -53,11 +53,11 @@ static void job_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct ack_group *g = TABLE_OWNER(job, struct ack_group, pg.job);
     const PGresult *r = outcome->result;
     if (outcome->status != PG_DONE) {
-        ack_group_give_up(g, outcome, SLICE_LITERAL("ack failed in the database"));
+        ack_group_give_up(g, outcome, ACK_DATABASE_FAILED);
         return;
     }
     struct ack_item **letters =
-        (struct ack_item **)arena_zarray(request_arena(g->request->r), g->count, sizeof *letters);
+        (struct ack_item **)arena_zarray(request_arena(g->call->r), g->count, sizeof *letters);
     size_t count = 0;
     for (int row = 0; row < PQntuples(r); row++) {
         struct ack_item *item = g->items[pg_get_int4(r, row, JOB_ORDINAL) - 1];
@@ -76,6 +76,6 @@ static void job_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void ack_job_start(struct ack_group *g)
 {
-    WORKER_COUNT(g->request->w, ack_hash, 1);
+    WORKER_COUNT(g->call->w, ack_hash, 1);
     pg_call_run(&g->pg, &job_statement, job_build, job_done);
 }

@@ -43,7 +43,8 @@ static void filing_fail(struct filing *f, const struct pg_outcome *outcome)
     if (outcome->status == PG_REFUSED)
         logger_error("ack", "%s failed: %s %s", f->pg.job.statement->name, outcome->sqlstate,
                      outcome->text);
-    f->g->request->unknown |= f->pg.unsettled;
+    if (f->pg.unsettled)
+        f->g->call->outcome = ACK_CALL_UNKNOWN;
     arena_free(&f->arena);
     ack_group_done(f->g);
 }
@@ -52,7 +53,7 @@ static void read_build(struct pg_job *job, struct pg_params *params)
 {
     const struct filing *f = TABLE_OWNER(job, struct filing, pg.job);
     pg_param_uuid(params, &f->g->partition_id);
-    pg_param_text(params, f->g->request->consumer_group);
+    pg_param_text(params, f->g->call->consumer_group);
     PG_ARRAY(params, PG_INT8, f->step_count, f->step[i].offset);
 }
 
@@ -80,13 +81,13 @@ static void file_done(struct pg_job *job, const struct pg_outcome *outcome)
     for (int row = 0; row < PQntuples(r); row++) {
         size_t at = (size_t)pg_get_int4(r, row, FILE_ORDINAL) - 1;
         struct ack_item *item = f->items[at];
-        item->success = item->lease_released = item->dlq = true;
-        item->error = (struct slice){0};
+        item->lease_released = item->dlq = true;
+        item->error = ACK_NO_ERROR;
         if ((pg_get_bool(r, row, FILE_NEW) || f->pg.unsettled) && filed++ == 0)
             logged = &f->step[at];
     }
     if (logged != NULL)
-        dead_letter_filed(logged, filed, f->g->request->w, f->g->request->r);
+        dead_letter_filed(logged, filed, f->g->call->w, f->g->call->r);
     f->items += f->step_count;
     f->count -= f->step_count;
     f->pg.unsettled = false;
@@ -104,7 +105,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     struct segment_iter segment = {0};
     for (int row = 0; row < PQntuples(r); row++)
-        dead_letter_read_next(&f->step[pg_get_int4(r, row, READ_ORDINAL) - 1], f->g->request->w,
+        dead_letter_read_next(&f->step[pg_get_int4(r, row, READ_ORDINAL) - 1], f->g->call->w,
                               &f->arena, &segment, pg_get_bytes(r, row, READ_BLOB),
                               pg_get_int8(r, row, READ_BASE));
     f->pg.reads = false;
@@ -121,8 +122,8 @@ static void filing_next(struct filing *f)
     f->arena = (struct arena){0};
     f->step_count = f->count < LETTERS_STEP ? f->count : LETTERS_STEP;
     for (size_t i = 0; i < f->step_count; i++)
-        f->step[i] = (struct dead_letter){.partition_id = ack_item_partition(f->items[i]),
-                                          .group = f->g->request->consumer_group,
+        f->step[i] = (struct dead_letter){.partition_id = f->items[i]->partition_id,
+                                          .group = f->g->call->consumer_group,
                                           .reason = f->items[i]->reason,
                                           .offset = f->items[i]->offset,
                                           .transaction_id = f->items[i]->transaction_id};
@@ -139,17 +140,18 @@ static int offset_compare(const void *left, const void *right)
 
 void ack_letters_start(struct ack_group *g, struct ack_item **letters, size_t count)
 {
-    struct filing *f = arena_zarray(request_arena(g->request->r), 1, sizeof *f);
+    struct filing *f = arena_zarray(request_arena(g->call->r), 1, sizeof *f);
     qsort((void *)letters, count, sizeof *letters, offset_compare);
     for (size_t i = 0; i < count; i++) { /* until they are filed */
-        letters[i]->success = letters[i]->lease_released = letters[i]->dlq = false;
+        letters[i]->lease_released = letters[i]->dlq = false;
         letters[i]->error = ACK_DLQ_REJECTED;
     }
     f->g = g;
     f->items = letters;
     f->count = count;
-    pg_call_init(&f->pg, g->request->w->loop, g->pg.lane, g->pg.job.deadline_ms);
+    pg_call_init(&f->pg, g->call->w->loop, g->pg.lane, g->pg.job.deadline_ms);
     f->pg.frees = true;
+    f->pg.job.line = g->pg.job.line;
     filing_next(f);
 }
 
@@ -162,7 +164,7 @@ static int hash_compare(const void *left, const void *right)
 
 void ack_letters_start_listed(struct ack_group *g, struct json_value list)
 {
-    struct arena *arena = request_arena(g->request->r);
+    struct arena *arena = request_arena(g->call->r);
     struct ack_item **nacks = (struct ack_item **)arena_zarray(arena, g->count, sizeof *nacks);
     struct ack_item **letters = (struct ack_item **)arena_zarray(arena, g->count, sizeof *letters);
     size_t nack_count = 0, count = 0;

@@ -119,7 +119,7 @@ void ack_pipe_check(struct worker *w)
 static void ack_ticket_late(struct loop_timer *timer)
 {
     struct ack_group *g = TABLE_OWNER(timer, struct ack_group, timer);
-    ack_ticket_end(g->request->w->ack, g);
+    ack_ticket_end(g->call->w->ack, g);
     ack_commit_again(g);
 }
 
@@ -137,11 +137,11 @@ static char *ack_record_put_item(char *at, const struct ack_item *item)
 static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX],
                              size_t *length)
 {
-    const struct worker *w = g->request->w;
+    const struct worker *w = g->call->w;
     const struct pop_call *next = g->piggyback.call;
-    struct slice group = g->request->consumer_group;
+    struct slice group = g->call->consumer_group;
     struct slice scope = g->by_hash ? g->pg.job.scope : (struct slice){0};
-    struct slice queue = next != NULL ? next->queue : (struct slice){0};
+    struct slice queue = next != NULL ? next->at.queue : (struct slice){0};
     size_t hashes = g->by_hash ? g->count : 0;
     *length = sizeof(struct ack_record) + group.n + scope.n + hashes * TXN_HASH_SIZE + queue.n;
     if (*length > ACK_RECORD_MAX)
@@ -163,7 +163,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
         record.partition_id = job_id_make(&g->partition_id, 0);
     if (next != NULL) {
         record.next_lease_id = next->lease_id;
-        record.next_seconds = next->lease_seconds;
+        record.next_seconds = next->at.lease_seconds;
     }
     char *at = mempcpy(message, &record, sizeof record);
     at = mempcpy(at, group.p, group.n);
@@ -176,22 +176,22 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
     return true;
 }
 
-static struct pop_call *ack_own_pop(const struct ack_request *ack)
+static struct pop_call *ack_own_pop(const struct ack_call *ack)
 {
-    return ack->pop != NULL && ack->groups->next == NULL ? pop_next_rider(ack->pop) : NULL;
+    return ack->groups->next == NULL ? ack->rider : NULL;
 }
 
 bool ack_pipe_send(struct ack_group *g)
 {
-    struct worker *w = g->request->w;
+    struct worker *w = g->call->w;
     struct ack_pipe *pipe = w->ack;
     char message[ACK_RECORD_MAX];
     size_t length;
     if (!ack_pipe_open(pipe))
         return false;
     if (g->single)
-        pop_piggyback_offer(&g->piggyback, w, g->queue, g->request->consumer_group,
-                            &g->partition_id, g->part.upto + 1, ack_own_pop(g->request));
+        pop_piggyback_offer(&g->piggyback, w, g->queue, g->call->consumer_group, &g->partition_id,
+                            g->part.upto + 1, ack_own_pop(g->call));
     g->ticket = ++pipe->next_ticket;
     enum fifo_result result = ack_record_write(g, message, &length)
                                   ? fifo_write(pipe->out_fd, message, length)

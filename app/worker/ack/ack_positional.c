@@ -15,7 +15,7 @@ static void ack_positional_build(struct pg_job *job, struct pg_params *params)
     char lease[UUID_TEXT_SIZE];
     uuid_format(&g->lease_id, lease);
     pg_param_uuid(params, &g->partition_id);
-    pg_param_text(params, g->request->consumer_group);
+    pg_param_text(params, g->call->consumer_group);
     pg_param_text(params, (struct slice){lease, UUID_TEXT_SIZE});
     pg_param_int8(params, g->part.upto);
     pg_param_int4(params, (int32_t)g->part.count);
@@ -29,11 +29,11 @@ static void ack_positional_done(struct pg_job *job, const struct pg_outcome *out
         return;
     }
     if (PQntuples(outcome->result) == 1 && pg_get_bool(outcome->result, 0, 0)) {
-        WORKER_COUNT(g->request->w, ack_positional, 1);
+        WORKER_COUNT(g->call->w, ack_positional, 1);
         ack_group_committed(g, true);
         return;
     }
-    WORKER_COUNT(g->request->w, ack_rejected, 1);
+    WORKER_COUNT(g->call->w, ack_rejected, 1);
     ack_hash_start(g);
 }
 

@@ -113,5 +113,6 @@ void ack_restore_start(struct worker *w, struct request *r, struct pg_call *ack,
         .w = w, .ack = ack, .done = done, .gaps = arena_copy(request_arena(r), gaps)};
     pg_call_init(&restore->pg, w->loop, ack->lane, ack->job.deadline_ms);
     restore->pg.frees = ack->frees;
+    restore->pg.job.line = ack->job.line;
     restore_read(restore);
 }

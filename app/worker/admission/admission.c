@@ -111,8 +111,9 @@ static bool ticket_may_start(const struct ticket *t)
     if (pg_lane_in_outage(lane))
         return true;
     /* Requests that are slow although their lane has room wait for a lock or another process.
-     * Acks that are stuck in their lane must not stop those that go through the flusher. */
-    if (pg_lane_has_idle(lane) || t->work == WORK_ACK)
+     * Acks that are stuck in their lane must not stop those that go through the flusher, and
+     * renewals get their turns in that lane however busy it is. */
+    if (pg_lane_has_idle(lane) || ticket_settles(t))
         running_forget_old(running, now);
     if (running_is_stuck(running, t->tenant))
         return false;
@@ -121,7 +122,8 @@ static bool ticket_may_start(const struct ticket *t)
     if (pace == PACE_SLOW)
         return pg_lane_queued(lane) + running->arriving == 0;
     return running_has_room(running, now) &&
-           (pace == PACE_FUSED || pg_lane_keeps_up(lane, running->arriving));
+           (pace == PACE_FUSED ||
+            pg_lane_keeps_up(lane, work_rules(t->work)->line, running->arriving));
 }
 
 static struct ticket *ticket_from_line(struct line_place *place)
@@ -305,13 +307,12 @@ void admission_refuse(struct request *r)
     request_answer_overloaded(r);
 }
 
-bool admission_charge(struct request *r)
+const char *admission_charge(struct request *r)
 {
     if (ticket_charge(ticket_of(r)))
-        return true;
+        return NULL;
     admission_set_reason(r, REFUSED_TENANT_RATE);
-    request_answer_later(r, "rate_limited", rate_limited);
-    return false;
+    return rate_limited;
 }
 
 void admission_part_refused(struct request *r, enum work part)

@@ -30,8 +30,8 @@ bool admission_dispatched_before(const struct request *r);
 void admission_refuse(struct request *r);
 
 /* For an ack that also does other work: counts it against its tenant's rate limit, from which acks
- * are exempt. False: refused and answered. */
-MUST_CHECK bool admission_charge(struct request *r);
+ * are exempt. Returns NULL, or the text of that work's refusal. */
+MUST_CHECK const char *admission_charge(struct request *r);
 /* Counts a 429 that only this other work got. */
 void admission_part_refused(struct request *r, enum work part);
 

@@ -34,14 +34,13 @@ static const struct space *storage_ask(struct worker *w, struct request *r)
 
 /* What is pending will be written twice, to its table and to the WAL, and must leave `keep` free.
  */
-static bool storage_decide(struct worker *w, struct request *r, bool full, uint64_t keep)
+static bool storage_lacks(struct worker *w, struct request *r, bool full, uint64_t keep)
 {
     struct storage *s = &w->storage;
     const struct disk *d = &s->space.disk;
     if (full || (d->measured && d->free < keep + 2 * s->pending)) {
         if (!full)
             s->looked_ms = 0; /* this request is no longer pending */
-        storage_answer_full(r);
         return true;
     }
     s->taken += request_reserved(r);
@@ -54,18 +53,28 @@ static uint64_t storage_keep(const struct space *space)
     return space->disk.reserve - space->disk.reserve / 4 - space_credit(space);
 }
 
-bool storage_refuses(struct worker *w, struct request *r)
+bool storage_is_full(struct worker *w, struct request *r)
 {
     const struct space *space = storage_ask(w, r);
-    return storage_decide(w, r, space->full, storage_keep(space));
+    return storage_lacks(w, r, space->full, storage_keep(space));
+}
+
+bool storage_refuses(struct worker *w, struct request *r)
+{
+    bool full = storage_is_full(w, r);
+    if (full)
+        storage_answer_full(r);
+    return full;
 }
 
 bool storage_refuses_values(struct worker *w, struct request *r, bool settles)
 {
-    const struct space *space = storage_ask(w, r);
-    if (settles || *w->settings.data_dir != '\0')
-        return storage_decide(w, r, space->exhausted, 0);
-    return storage_decide(w, r, space->full, storage_keep(space));
+    if (!settles && *w->settings.data_dir == '\0')
+        return storage_refuses(w, r);
+    bool full = storage_lacks(w, r, storage_ask(w, r)->exhausted, 0);
+    if (full)
+        storage_answer_full(r);
+    return full;
 }
 
 bool storage_stopped(struct worker *w, const struct pg_outcome *outcome, bool unsettled)

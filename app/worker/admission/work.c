@@ -8,7 +8,7 @@ static const struct {
     struct work_rules rules;
 } works[WORK_KINDS] = {
     [WORK_ACK] = {LANE(ack), {CLASS_SETTLING, PACE_FUSED, .patient = true}},
-    [WORK_RENEWAL] = {LANE(ack), {CLASS_SETTLING, PACE_LANE, .patient = true}},
+    [WORK_RENEWAL] = {LANE(ack), {CLASS_SETTLING, PACE_LANE, PG_LINE_RENEWALS, .patient = true}},
     [WORK_PUSH] = {LANE(push), {CLASS_PRODUCING, .pace = PACE_FUSED}},
     [WORK_TRANSACTION] = {LANE(transaction), {CLASS_PRODUCING, .pace = PACE_LANE}},
     [WORK_KEYS] = {LANE(kv), {CLASS_PRODUCING, .pace = PACE_LANE}},
@@ -40,6 +40,7 @@ void work_call_init(const struct worker *w, enum work work, struct pg_call *call
                     uint64_t deadline_ms)
 {
     pg_call_init(call, w->loop, work_lane(w, work), deadline_ms);
+    call->job.line = works[work].rules.line;
     if (work == WORK_RENEWAL) {
         call->job.impatient = true;
         call->patient_lane = w->kv_lane;

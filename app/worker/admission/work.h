@@ -7,8 +7,8 @@
 #include "worker/core/worker.h"
 
 enum work {
-    WORK_ACK,     /* acks and lease renewals */
-    WORK_RENEWAL, /* renewals and releases of locks, ephemeral acks */
+    WORK_ACK,     /* acks of messages */
+    WORK_RENEWAL, /* renewals of leases and locks, releases of locks, ephemeral acks */
     WORK_PUSH,
     WORK_TRANSACTION,
     WORK_KEYS, /* key/value, lock acquisitions, timers, traces, ephemeral pushes */
@@ -36,14 +36,15 @@ enum work_pace {
 struct work_rules {
     enum request_class kind;
     enum work_pace pace;
-    bool patient; /* its line is not cut short */
-    bool reads;   /* changes nothing, so a running statement can be cancelled */
+    enum pg_line line; /* in its lane */
+    bool patient;      /* its line is not cut short */
+    bool reads;        /* changes nothing, so a running statement can be cancelled */
 };
 
 const struct work_rules *work_rules(enum work work);
 struct pg_lane *work_lane(const struct worker *w, enum work work);
 
-/* pg_call_init() with the work's lane. */
+/* pg_call_init() with the work's lane and line. */
 void work_call_init(const struct worker *w, enum work work, struct pg_call *call,
                     uint64_t deadline_ms);
 

@@ -32,7 +32,12 @@ static void admin_unavailable(struct request *r, const char *code, const char *t
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
-static void admin_no_answer(struct request *r)
+void admin_answer_away(struct request *r)
+{
+    admin_unavailable(r, "timeout", "the database is not available");
+}
+
+void admin_answer_unknown(struct request *r)
 {
     if (slice_is(request_head(r)->method, "GET"))
         admin_unavailable(r, "timeout", "the database did not answer in time");
@@ -89,11 +94,22 @@ void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome)
     if (storage_stopped(call->w, outcome, may_have_changed))
         storage_answer_full(call->r);
     else if (may_have_changed)
-        admin_no_answer(call->r);
+        admin_answer_unknown(call->r);
     else if (outcome->status != PG_REFUSED)
-        admin_unavailable(call->r, "timeout", "the database is not available");
+        admin_answer_away(call->r);
     else
         admin_refused(call, outcome);
+}
+
+void admin_call_answer(struct admin_call *call, int status, struct buf *body)
+{
+    struct buf taken = *body; /* it may be in the request's arena, which the answer frees */
+    *body = (struct buf){0};
+    if (call->answer != NULL)
+        call->answer(call, status, &taken);
+    else
+        request_answer(call->r, status, NULL, call->headers, &taken);
+    buf_free(&taken);
 }
 
 static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -103,7 +119,7 @@ static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
         struct buf body = {0};
         int status = call->render(call, outcome->result, &body);
         if (status != 0)
-            request_answer(call->r, status, NULL, call->headers, &body);
+            admin_call_answer(call, status, &body);
         else
             buf_free(&body);
         return;

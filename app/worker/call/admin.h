@@ -16,6 +16,8 @@ struct admin_call {
      * admin_call_next() and returns 0. */
     int (*render)(struct admin_call *call, const PGresult *result, struct buf *body);
     struct slice headers; /* of the answer, whole lines; render may set them; live as the request */
+    /* Takes what render has written, for a caller with another protocol; NULL = it is sent. */
+    void (*answer)(struct admin_call *call, int status, struct buf *body);
     /* Answers a failure in the route's own shape; NULL = the common one. */
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
     bool midway;         /* an earlier step has made a part of the change */
@@ -39,8 +41,15 @@ void admin_call_init(struct admin_call *call, struct worker *w, struct request *
  * failures are 500 and 503 with an {"error"} body. */
 void admin_call_start(struct admin_call *call);
 
+/* Gives the result of a render() to answer(), or to the client. Empties the body. */
+void admin_call_answer(struct admin_call *call, int status, struct buf *body);
+
 /* The common answer to a failure, for a fail() that only has to clean up. */
 void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome);
+
+/* Its two answers with 503: nothing has happened, or the change may have applied. */
+void admin_answer_away(struct request *r);
+void admin_answer_unknown(struct request *r);
 
 /* From render(): another statement decides about the answer, with its own build and render; the
  * deadline stays. */

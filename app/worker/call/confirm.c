@@ -27,7 +27,7 @@ static void confirmation_done(struct pg_job *job, const struct pg_outcome *outco
 {
     (void)outcome;
     struct confirmation *c = TABLE_OWNER(job, struct confirmation, pg.job);
-    request_answer(c->call->r, 200, NULL, (struct slice){0}, &c->body);
+    admin_call_answer(c->call, 200, &c->body);
 }
 
 static void confirmation_record(struct loop_timer *timer)

@@ -56,19 +56,28 @@ bool report_query(struct report *report, const char *const *names, size_t count,
     return true;
 }
 
-bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first)
+static bool report_number(struct report *report, const char *name, int64_t dflt, int64_t least,
+                          int64_t most, size_t at)
 {
-    struct slice query = report_query_text(report);
-    int64_t limit = dflt, offset = 0;
     struct err err;
-    if (!uri_param_int(query, "limit", &limit, &err) ||
-        !uri_param_int(query, "offset", &offset, &err)) {
+    int64_t value = dflt;
+    if (!uri_param_int(report_query_text(report), name, &value, &err)) {
         request_answer_error(report->call.r, 400, "%s", err.text);
         return false;
     }
-    report->call.number[first] = input_clamp("limit", limit, 1, most);
-    report->call.number[first + 1] = input_clamp("offset", offset, 0, INT32_MAX);
+    report->call.number[at] = input_clamp(name, value, least, most);
     return true;
+}
+
+bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at)
+{
+    return report_number(report, "limit", dflt, 1, most, at);
+}
+
+bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first)
+{
+    return report_limit(report, dflt, most, first) &&
+           report_number(report, "offset", 0, 0, INT32_MAX, first + 1);
 }
 
 bool report_search(struct report *report, size_t first)

@@ -22,6 +22,9 @@ struct report *report_new(struct worker *w, struct request *r,
 MUST_CHECK bool report_query(struct report *report, const char *const *names, size_t count,
                              size_t first);
 
+/* Reads limit (cut to 1 .. most) into call.number[at]. False: refused and answered. */
+MUST_CHECK bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at);
+
 /* Reads limit (cut to 1 .. most) and offset into call.number[first] and [first + 1]. False: refused
  * and answered. */
 MUST_CHECK bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);

@@ -15,14 +15,7 @@
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
-             "select answer::text, warnings::text, cardinality(changed)"
-             ", array_to_string(changed, ','), array_to_string(weakened, '; ')"
-             ", answer -> 'options' -> 'encryptionEnabled' = 'true'"
-             ", 'encryptionEnabled' = any (changed), queen.encryption_key_seen_v1()"
-             ", case when 'paused' = any (changed)"
-             " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"
-             ", coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"
-             " from queen.configure_v2($1, $2::jsonb, $3)",
+             "select " CONFIGURE_COLUMNS " from queen.configure_v2($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,
@@ -69,7 +62,7 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
     audit_done(call->audit, count);
 }
 
-static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
+int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
@@ -194,6 +187,7 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     if (existed)
         delete_audit(call->audit, r);
     /* Parked pops are not woken: they would make it again at once. */
+    board_count_deletion(call->w->shm);
     board_doubt(call->w->shm,
                 (struct board_key){.queue = table_hash(call->text[0], (struct slice){0})});
     BUF_PUT_LITERAL(body, "{\"deleted\":");
@@ -208,6 +202,17 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     return confirm_changes(call, pg_get_bytes(r, 0, DELETE_PENDING), body);
 }
 
+struct admin_call *queue_delete_call(struct worker *w, struct request *r, struct slice queue)
+{
+    /* It may take long: others, the health check for instance, must not wait for it. */
+    struct admin_call *call = admin_call_new(w, r, &delete_statement, delete_build);
+    call->text[0] = queue;
+    call->text[1] = scope_caller(r)->subject;
+    call->render = delete_render;
+    call->audit = AUDIT_BEGIN(call, "queue.delete", {"queue", queue});
+    return call;
+}
+
 void queue_handle_delete(const struct route_call *c)
 {
     struct slice queue = c->names[0];
@@ -217,11 +222,5 @@ void queue_handle_delete(const struct route_call *c)
         request_answer_error(c->r, status, "%s", err.text);
         return;
     }
-    /* It may take long: others, the health check for instance, must not wait for it. */
-    struct admin_call *call = admin_call_new(c->w, c->r, &delete_statement, delete_build);
-    call->text[0] = queue;
-    call->text[1] = c->caller->subject;
-    call->render = delete_render;
-    call->audit = AUDIT_BEGIN(call, "queue.delete", {"queue", queue});
-    admin_call_start(call);
+    admin_call_start(queue_delete_call(c->w, c->r, queue));
 }

@@ -141,16 +141,35 @@ static int clear_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
+static struct report *clear_new(struct worker *w, struct request *r)
+{
+    struct report *report = report_new(w, r, &clear_statement);
+    report->call.render = clear_render;
+    return report;
+}
+
+static void clear_audit(struct admin_call *call)
+{
+    call->audit =
+        AUDIT_BEGIN(call, "queue.clear", {"queue", call->text[0]}, {"partition", call->text[1]});
+}
+
+struct admin_call *queue_clear_call(struct worker *w, struct request *r, struct slice queue)
+{
+    struct admin_call *call = &clear_new(w, r)->call;
+    call->text[0] = queue;
+    clear_audit(call);
+    return call;
+}
+
 void queue_handle_clear(const struct route_call *c)
 {
-    struct report *report = report_new(c->w, c->r, &clear_statement);
+    struct report *report = clear_new(c->w, c->r);
     struct admin_call *call = &report->call;
-    call->render = clear_render;
     if (!cursor_move_read_counts(call) || !report_queue(report, 0, c->names[0]) ||
         !report_query_name(report, "partition", 1))
         return;
     call->number[CLEAR_WITH_COUNTS] = call->with_counts;
-    call->audit =
-        AUDIT_BEGIN(call, "queue.clear", {"queue", call->text[0]}, {"partition", call->text[1]});
+    clear_audit(call);
     report_start(report);
 }

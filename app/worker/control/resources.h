@@ -4,6 +4,7 @@
 #ifndef WORKER_RESOURCES_H
 #define WORKER_RESOURCES_H
 
+#include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
 void resources_handle_queues(const struct route_call *c);
@@ -15,5 +16,8 @@ void resources_handle_namespaces(const struct route_call *c);
 void resources_handle_tasks(const struct route_call *c);
 void resources_handle_partitions(const struct route_call *c);
 void queue_handle_clear(const struct route_call *c);
+
+/* The audited call that clears a whole queue (a stored name), for admin_call_start(). */
+struct admin_call *queue_clear_call(struct worker *w, struct request *r, struct slice queue);
 
 #endif

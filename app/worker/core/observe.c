@@ -28,6 +28,7 @@ static struct route_stats_key route_key(const struct request *r)
     memcpy(key.route + 1, route.path, strnlen(route.path, sizeof key.route - 2));
     for (char *part = strchr(key.route, ':'); part != NULL; part = strchr(part, ':'))
         *part = '*';
+    key.long_poll = route.labels->waits;
     if (route.labels->long_poll) {
         struct slice path, query;
         bool wait = false;
@@ -65,6 +66,8 @@ static struct slice queue_in_target(struct request *r, const char *route)
     size_t given = uri_segments(path, parts, PATH_MAX_PARTS);
     size_t count = uri_segments(slice_of(route), pattern, PATH_MAX_PARTS);
     const struct request_labels *labels = request_route(r).labels;
+    if (labels != NULL && labels->queue.n > 0)
+        return labels->queue;
     unsigned variable = 0, queue_part = labels != NULL ? labels->queue_part : 0;
     for (size_t i = 0; i < count && i < given && i < PATH_MAX_PARTS; i++) {
         if (slice_is(pattern[i], "*") && ++variable == queue_part)

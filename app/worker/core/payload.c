@@ -9,14 +9,12 @@
 #include <ctype.h>
 
 enum {
-    HEADERS_MAX_COUNT = 64,
     HEADERS_MAX_BYTES = 8192, /* names and values together */
     HEADER_NAME_MAX_BYTES = 64,
     SCRATCH_KEPT_BYTES = 1 << 20, /* a larger scratch buffer is freed after use */
 };
 
-/* Moves the buffer's bytes into the arena. */
-static struct slice payload_keep(struct arena *arena, struct buf *bytes)
+struct slice payload_keep(struct arena *arena, struct buf *bytes)
 {
     struct slice kept = arena_copy(arena, buf_slice(bytes));
     buf_free(bytes);
@@ -40,13 +38,6 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
         input_warn("%s is not a UUID and was ignored", field);
     return false;
 }
-
-/* The headers of one message that were accepted so far. */
-struct header_list {
-    struct slice names[HEADERS_MAX_COUNT];
-    size_t count, bytes;
-    struct buf json; /* an object without white space, not closed yet */
-};
 
 static struct slice header_fold_name(struct arena *arena, struct slice name)
 {
@@ -78,19 +69,15 @@ static bool header_check_name(const struct header_list *list, struct slice name,
     return !header_list_has(list, name) || err_set(err, "an earlier header has the same name");
 }
 
-static bool header_add(struct header_list *list, struct arena *arena, struct slice name,
-                       struct json_value value, struct err *err)
+static bool header_check_count(const struct header_list *list, struct err *err)
 {
-    struct slice text = value.raw; /* of a number or a boolean */
-    if (list->count == HEADERS_MAX_COUNT)
-        return err_set(err, "the limit is %d headers", HEADERS_MAX_COUNT);
-    if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
-        return err_set(err, "expected a string, a number or a boolean, found %s",
-                       json_type_name(value.type));
-    name = header_fold_name(arena, name);
-    if (!header_check_name(list, name, err) ||
-        (value.type == JSON_STRING && !json_string(value, arena, &text, err)))
-        return false;
+    return list->count < HEADERS_MAX_COUNT ||
+           err_set(err, "the limit is %d headers", HEADERS_MAX_COUNT);
+}
+
+static bool header_append(struct header_list *list, struct slice name, struct slice text,
+                          struct err *err)
+{
     if (list->bytes + name.n + text.n > HEADERS_MAX_BYTES)
         return err_set(err, "the limit is %d bytes of names and values", HEADERS_MAX_BYTES);
     buf_putc(&list->json, list->count == 0 ? '{' : ',');
@@ -102,8 +89,38 @@ static bool header_add(struct header_list *list, struct arena *arena, struct sli
     return true;
 }
 
+bool header_list_add(struct header_list *list, struct slice name, struct slice text,
+                     struct err *err)
+{
+    return header_check_count(list, err) && header_check_name(list, name, err) &&
+           header_append(list, name, text, err);
+}
+
+struct slice header_list_close(struct header_list *list, struct arena *arena)
+{
+    if (list->count > 0)
+        buf_putc(&list->json, '}');
+    return payload_keep(arena, &list->json);
+}
+
+static bool header_add(struct header_list *list, struct arena *arena, struct slice name,
+                       struct json_value value, struct err *err)
+{
+    struct slice text = value.raw; /* of a number or a boolean */
+    if (!header_check_count(list, err))
+        return false;
+    if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
+        return err_set(err, "expected a string, a number or a boolean, found %s",
+                       json_type_name(value.type));
+    name = header_fold_name(arena, name);
+    if (!header_check_name(list, name, err) ||
+        (value.type == JSON_STRING && !json_string(value, arena, &text, err)))
+        return false;
+    return header_append(list, name, text, err);
+}
+
 /* The valid headers as a JSON object, or empty text if there are none. */
-static struct slice headers_read(struct arena *arena, struct json_value headers)
+static struct slice headers_read(struct arena *arena, struct json_value headers, bool has_key)
 {
     struct header_list list = {0};
     struct json_value key, value;
@@ -115,12 +132,12 @@ static struct slice headers_read(struct arena *arena, struct json_value headers)
     }
     for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
         struct slice name = json_prose(key, arena);
+        if (has_key && slice_is_any_case(name, UNIQUE_KEY_HEADER))
+            continue;
         if (json_present(value) && !header_add(&list, arena, name, value, &err))
             input_warn("header \"%.*s\" was ignored: %s", INPUT_QUOTE(name), err.text);
     }
-    if (list.count > 0)
-        buf_putc(&list.json, '}');
-    return payload_keep(arena, &list.json);
+    return header_list_close(&list, arena);
 }
 
 bool payload_override_headers(struct arena *arena, struct slice *headers, struct slice own,
@@ -146,8 +163,8 @@ bool payload_override_headers(struct arena *arena, struct slice *headers, struct
     return whole;
 }
 
-struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
-                                          struct json_value headers)
+static struct attributes attributes_read(struct request *r, struct json_value trace_id,
+                                         struct json_value headers, bool has_key)
 {
     struct arena *arena = request_arena(r);
     struct uuid id;
@@ -155,8 +172,20 @@ struct attributes payload_read_attributes(struct request *r, struct json_value t
     if (payload_read_id(arena, "traceId", trace_id, &id))
         attributes.trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
     if (json_present(headers))
-        attributes.headers = headers_read(arena, json_field_as_object(headers));
+        attributes.headers = headers_read(arena, json_field_as_object(headers), has_key);
     return attributes;
+}
+
+struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
+                                          struct json_value headers)
+{
+    return attributes_read(r, trace_id, headers, false);
+}
+
+struct attributes payload_read_push_attributes(struct request *r, struct json_value trace_id,
+                                               struct json_value headers)
+{
+    return attributes_read(r, trace_id, headers, true);
 }
 
 static struct slice payload_pack(struct worker *w, struct arena *arena, bool encrypt,

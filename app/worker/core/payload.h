@@ -13,6 +13,32 @@
 struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
                                           struct json_value headers);
 
+#define UNIQUE_KEY_HEADER "queen-unique-key"
+
+/* The same for a caller that reads UNIQUE_KEY_HEADER itself, which is left out without a warning.
+ */
+struct attributes payload_read_push_attributes(struct request *r, struct json_value trace_id,
+                                               struct json_value headers);
+
+/* Moves the buffer's bytes into the arena. */
+struct slice payload_keep(struct arena *arena, struct buf *bytes);
+
+enum { HEADERS_MAX_COUNT = 64 };
+
+/* The headers of one message that were accepted so far. */
+struct header_list {
+    struct slice names[HEADERS_MAX_COUNT];
+    size_t count, bytes;
+    struct buf json; /* an object without white space, not closed yet */
+};
+
+/* Adds a header unless it breaks a rule or a limit. The name is borrowed, and is not folded. */
+MUST_CHECK bool header_list_add(struct header_list *list, struct slice name, struct slice text,
+                                struct err *err);
+
+/* Moves the object into the arena. Without headers, the text is empty. */
+struct slice header_list_close(struct header_list *list, struct arena *arena);
+
 /* Reads an optional id. Anything but a UUID counts as absent, with a warning. */
 MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
                                 struct uuid *id);

@@ -87,7 +87,7 @@ static int scope_admit(struct scope *scope, const char *field, struct slice *nam
     if (scope_is_confined(scope) && !scope_claims(scope, *name)) {
         (void)err_set(err, "the token's queues claim does not cover %s \"%.*s\"", field,
                       SLICE_ARGS(*name));
-        return 403;
+        return NAME_FORBIDDEN;
     }
     *name = scope_stored_name(scope, *name);
     return 0;

@@ -93,6 +93,9 @@ enum { STATUS_CLIENT_LEFT = 499 };
 
 #define QUEUE_MODE_GROUP "__QUEUE_MODE__"
 
+/* Results of name_check() and scope_queue(). */
+enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
+
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
 MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
@@ -105,8 +108,10 @@ MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_
 
 /* Looks how full the database's disk is. */
 void storage_look(struct worker *w);
-/* Before messages are taken: true when there is no room for them, and r was answered 507. Call it
- * again after request_reserve(). */
+/* Before messages are taken: true when there is no room for them. Call it again after
+ * request_reserve(). */
+MUST_CHECK bool storage_is_full(struct worker *w, struct request *r);
+/* The same, and then r was answered 507. */
 MUST_CHECK bool storage_refuses(struct worker *w, struct request *r);
 /* The same for key/value entries and stream state. They may use most of the reserve if the request
  * also settles messages, or if QUEEN_DATA_DIR is set. */

@@ -22,8 +22,10 @@ enum {
 PG_STATEMENT(fetch_statement, "fetch",
              "select base_offset, created_at, blob, log_start, high, error from (select *,"
              " sum(greatest(queen.log_segment_size_v1(blob), length(blob))) over () as bytes"
-             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)) as f where coalesce(bytes, 0) <= $7",
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4, PG_INT8);
+             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)) as f where coalesce(bytes, 0) <= $7"
+             " and (select queen.fetch_record_v1($1) where $8) is not false",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4, PG_INT8,
+             PG_BOOL);
 enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR };
 
 struct fetch_entry {
@@ -38,6 +40,7 @@ struct fetch {
     size_t count;
     int64_t wait_ms, min_bytes, max_bytes;
     uint64_t until_ms; /* the end of the wait */
+    bool peek;         /* the caller only looks, and is no reader of these queues */
     bool large;        /* the next run has its turn among the large fetches */
 };
 
@@ -68,6 +71,7 @@ static void fetch_build(struct pg_job *job, struct pg_params *params)
     pg_param_int8(params, budget < enough ? budget : enough);
     pg_param_int4(params, ENTRY_MAX_RECORDS);
     pg_param_int8(params, most);
+    pg_param_bool(params, !fetch->peek);
 }
 
 static bool answer_has_room(const struct fetch_answer *a)
@@ -236,10 +240,11 @@ static int entry_read(struct request *r, struct json_iter *it, struct fetch_entr
 static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_value *entries,
                             struct err *err)
 {
-    struct json_value wait, min_bytes, max_bytes;
+    struct json_value wait, min_bytes, max_bytes, peek;
     const struct json_field fields[] = {{"entries", entries},
                                         {"maxWaitMs", &wait},
                                         {"minBytes", &min_bytes},
+                                        {"peek", &peek},
                                         {"maxBytes", &max_bytes}};
     fetch->min_bytes = 1;
     fetch->max_bytes = FETCH_MAX_BYTES;
@@ -249,6 +254,8 @@ static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_
         !json_field_int(min_bytes, "minBytes", &fetch->min_bytes, err) ||
         !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err))
         return false;
+    if (!json_field_bool(peek, "peek", &fetch->peek, err))
+        input_warn("%s, so it was ignored", err->text);
     fetch->wait_ms = input_clamp("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
     fetch->max_bytes = input_clamp("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
     fetch->min_bytes = input_clamp("minBytes", fetch->min_bytes, 0, fetch->max_bytes);

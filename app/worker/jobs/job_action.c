@@ -13,8 +13,8 @@
 
 PG_STATEMENT(act_statement, "job_act",
              "select changed, fired, state, ordered"
-             " from queen.job_act_v1($3, $1, $2, $4, $5, $6, $7)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL);
+             " from queen.job_act_v1($3, $1, $2, $4, $5, $6, $7, $8)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL, PG_BYTEA);
 enum { ACT_CHANGED, ACT_FIRED, ACT_STATE, ACT_ORDERED };
 
 PG_STATEMENT(copies_statement, "job_copies_cancel",
@@ -159,12 +159,18 @@ static int act_render(struct admin_call *admin, const PGresult *r, struct buf *b
     }
     if (action->running && pg_get_bool(r, 0, ACT_ORDERED))
         request_warn(admin->r, "running was ignored: it applies only to jobs without a partition");
-    if (!stale && ready && pg_get_bool(r, 0, ACT_ORDERED))
+    bool delayed = slice_is(state, "scheduled") && slice_is(action->source, "log");
+    if (!stale && delayed && !action->cancel) {
+        request_warn(admin->r, "the job was not run: the queue's delayedProcessing holds it");
+        audit_done(admin->audit, 0);
+        return action_answer(action, state, false, body);
+    }
+    if (!stale && (ready || delayed) && pg_get_bool(r, 0, ACT_ORDERED))
         return action_refuse(state, "job_is_ordered",
                              ", but the group reads its partition in order and cannot skip it. "
                              "Seek past it, or move it to the dead letters when it is next",
                              body);
-    if (stale || ready || slice_is(state, "retrying")) {
+    if (stale || ready || delayed || slice_is(state, "retrying")) {
         job_call_resolve(admin);
         return 0;
     }
@@ -180,12 +186,14 @@ static int act_render(struct admin_call *admin, const PGresult *r, struct buf *b
 static void act_build(struct pg_job *job, struct pg_params *params)
 {
     const struct job_action *action = TABLE_OWNER(job, struct job_action, find.call.admin.pg.job);
+    struct txn_hash hash = txn_hash_of(action->find.transaction_id);
     job_call_bind(&action->find.call, params);
     pg_param_text(params, slice_of(action->cancel ? "cancel" : "run"));
     pg_param_text(params, action->source);
     pg_param_uuid(params, &action->id);
     pg_param_int8(params, action->number);
     pg_param_bool(params, action->running);
+    pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
 }
 
 static int action_found(struct job_find *find, const PGresult *r, struct buf *body)

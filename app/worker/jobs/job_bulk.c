@@ -9,8 +9,9 @@
 #include "worker/jobs/job_replay.h"
 
 PG_STATEMENT(plan_statement, "job_plan",
-             "select jobs, skipped, queen.job_cutoff_v1($1, $3) from queen.job_plan_v1($1, $2, $3)",
-             PG_UUID, PG_TEXT, PG_TEXT);
+             "select jobs, skipped, queen.job_cutoff_v1($1, $3)"
+             " from queen.job_plan_v1($1, $2, $3, $4)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT);
 enum { PLAN_JOBS, PLAN_SKIPPED, PLAN_CUTOFF };
 
 PG_STATEMENT(step_statement, "job_step",
@@ -30,10 +31,17 @@ struct job_bulk {
     int64_t number;
 };
 
+/* A timer belongs to all groups. */
+static struct slice bulk_shown_group(const struct job_bulk *bulk)
+{
+    return slice_is(bulk->state, "scheduled") ? SLICE_LITERAL("") : bulk->call.group;
+}
+
 static int bulk_answer(struct job_call *call, int64_t count, struct buf *body)
 {
     const struct job_bulk *bulk = TABLE_OWNER(call, struct job_bulk, call);
     audit_done(call->admin.audit, 0);
+    call->group = bulk_shown_group(bulk);
     BUF_PUT_LITERAL(body, "{\"success\":true,");
     job_call_write_names(call, body);
     buf_printf(body,
@@ -93,6 +101,7 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
     const struct job_bulk *bulk = TABLE_OWNER(job, struct job_bulk, call.admin.pg.job);
     job_call_bind(&bulk->call, params);
     pg_param_text(params, bulk->state);
+    pg_param_text(params, bulk->action);
 }
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -105,7 +114,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     }
     if (admin->audit == NULL)
         admin->audit = AUDIT_BEGIN(admin, slice_is(bulk->action, "run") ? "job.run" : "job.cancel",
-                                   {"queue", bulk->call.queue}, {"group", bulk->call.group},
+                                   {"queue", bulk->call.queue}, {"group", bulk_shown_group(bulk)},
                                    {"state", bulk->state});
     if (slice_is(bulk->state, "dead"))
         job_replay_start(&bulk->call, NULL, 0, bulk_answer);
@@ -117,9 +126,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
 static int bulk_resolved(struct job_call *call, struct buf *body)
 {
     const struct job_bulk *bulk = TABLE_OWNER(call, struct job_bulk, call);
-    if (slice_is(bulk->state, "scheduled"))
-        call->group = SLICE_LITERAL(""); /* a timer belongs to all groups */
-    else if (call->ambiguous)
+    if (call->ambiguous && !slice_is(bulk->state, "scheduled"))
         return job_call_refuse_ambiguous(call, body);
     admin_call_next(&call->admin, &plan_statement, plan_build, plan_render);
     return 0;

@@ -3,14 +3,19 @@
 
 PG_STATEMENT(get_statement, "job_get",
              "select " JOB_ROW_SQL ", groups, history, result, progress"
-             " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8)",
-             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID);
+             " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, true, $9)",
+             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID, PG_BOOL);
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);
 
-static int find_refuse(const char *hint, struct buf *body)
+static int find_refuse(struct job_find *find, struct buf *body)
 {
-    job_call_write_error(body, "no_such_job", "Job not found%s", hint);
+    if (find->scan_missed && find->missing != NULL && find->missing(find))
+        return 0;
+    job_call_write_error(body, "no_such_job", "Job not found%s",
+                         find->scan_missed && job_scan_gave_up(&find->scan)
+                             ? " among the newer jobs; give the offset of an older one"
+                             : "");
     buf_putc(body, '}');
     return 404;
 }
@@ -40,19 +45,16 @@ static void get_build(struct pg_job *job, struct pg_params *params)
         pg_param_uuid(params, find->scan_hit ? &find->scan.partition : find->cancelled);
     else
         pg_param_null(params);
+    pg_param_bool(params, find->scan_missed);
 }
 
+/* After a miss, the id may still be that of a job whose message is deleted. */
 static int find_scanned(struct job_call *call, bool found, struct buf *body)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
-    if (!found && find->missing != NULL && find->missing(find))
-        return 0;
-    if (!found)
-        return find_refuse(job_scan_gave_up(&find->scan)
-                               ? " among the newer jobs; give the offset of an older one"
-                               : "",
-                           body);
-    find->scan_hit = true;
+    (void)body;
+    find->scan_hit = found;
+    find->scan_missed = !found;
     admin_call_next(&call->admin, &get_statement, get_build, get_render);
     return 0;
 }
@@ -64,7 +66,7 @@ static int get_render(struct admin_call *admin, const PGresult *r, struct buf *b
     if (find->call.ambiguous && !slice_is(source, "timer") && !slice_is(source, "cancelled"))
         return job_call_refuse_ambiguous(&find->call, body);
     if (PQntuples(r) == 0)
-        return find_refuse("", body);
+        return find_refuse(find, body);
     if (!slice_is(source, "unhashed"))
         return find->found(find, r, body);
     find->scan = (struct job_scan){.transaction_id = find->transaction_id,
@@ -80,7 +82,7 @@ static int find_start(struct job_call *call, struct buf *body)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
     (void)body;
-    find->scan_hit = false;
+    find->scan_hit = find->scan_missed = false;
     admin_call_next(&call->admin, &get_statement, get_build, get_render);
     return 0;
 }

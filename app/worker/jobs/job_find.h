@@ -24,7 +24,7 @@ struct job_find {
     const struct uuid *cancelled; /* the id of the cancelled timer that is meant; NULL = any job */
 
     struct job_scan scan;
-    bool scan_hit; /* private */
+    bool scan_hit, scan_missed; /* private */
 };
 
 /* Reads the input, with up to two fields of the route's own; job_call_resolve() then starts the

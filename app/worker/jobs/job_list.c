@@ -13,9 +13,11 @@ enum {
 };
 
 PG_STATEMENT(counts_statement, "job_counts",
-             "select row_to_json(c)::text, queen.job_queue_has_partitions_v1($1)"
-             " from queen.job_counts_v1($1, $2) as c",
-             PG_UUID, PG_TEXT);
+             "select row_to_json(n)::text, queen.job_queue_has_partitions_v1($1),"
+             " to_json(c.at_least)::text from queen.job_counts_v2($1, $2, nullif($3, 0)) as c,"
+             " lateral (select c.scheduled, c.ready, c.running, c.retrying, c.completed, c.dead,"
+             " c.cancelled) as n",
+             PG_UUID, PG_TEXT, PG_INT8);
 
 PG_STATEMENT(page_statement, "job_page",
              "select " JOB_ROW_SQL ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8)",
@@ -36,7 +38,8 @@ struct job_list {
     struct slice source;
     struct uuid id;
     int64_t number;
-    struct slice counts; /* JSON */
+    int64_t count_limit;           /* 0 = none */
+    struct slice counts, at_least; /* JSON */
     bool has_partitions;
 };
 
@@ -117,6 +120,10 @@ static int page_render(struct admin_call *admin, const PGresult *r, struct buf *
     json_write_bool(body, list->has_partitions);
     BUF_PUT_LITERAL(body, ",\"counts\":");
     buf_put_slice(body, list->counts);
+    if (list->count_limit > 0) {
+        BUF_PUT_LITERAL(body, ",\"atLeast\":");
+        buf_put_slice(body, list->at_least);
+    }
     BUF_PUT_LITERAL(body, ",\"jobs\":[");
     for (; row < PQntuples(r) && !pg_is_null(r, row, JOB_SOURCE) && body->n < LIST_BYTES; row++) {
         if (row > 0)
@@ -136,7 +143,9 @@ static int page_render(struct admin_call *admin, const PGresult *r, struct buf *
 
 static void counts_build(struct pg_job *job, struct pg_params *params)
 {
-    job_call_bind(TABLE_OWNER(job, struct job_call, admin.pg.job), params);
+    const struct job_list *list = TABLE_OWNER(job, struct job_list, call.admin.pg.job);
+    job_call_bind(&list->call, params);
+    pg_param_int8(params, list->count_limit);
 }
 
 static int counts_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -144,6 +153,7 @@ static int counts_render(struct admin_call *admin, const PGresult *r, struct buf
     struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
     (void)body;
     list->counts = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 0));
+    list->at_least = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 2));
     list->has_partitions = pg_get_bool(r, 0, 1);
     admin_call_next(admin, &page_statement, page_build, page_render);
     return 0;
@@ -161,8 +171,11 @@ void jobs_handle_list(const struct route_call *c)
 {
     struct job_list *list = arena_zarray(request_arena(c->r), 1, sizeof *list);
     struct json_value unused;
-    const struct json_field fields[] = {
-        {"state", &unused}, {"after", &unused}, {"limit", &unused}, {"partition", &unused}};
+    const struct json_field fields[] = {{"state", &unused},
+                                        {"after", &unused},
+                                        {"limit", &unused},
+                                        {"partition", &unused},
+                                        {"countLimit", &unused}};
     struct slice state, after;
     list->call.resolved = list_resolved;
     list->limit = LIST_DEFAULT_LIMIT;
@@ -170,8 +183,10 @@ void jobs_handle_list(const struct route_call *c)
         !job_call_read_text(&list->call, fields[0], &state) ||
         !job_call_read_text(&list->call, fields[1], &after) ||
         !job_call_read_text(&list->call, fields[3], &list->partition) ||
-        !job_call_read_int(&list->call, fields[2], &list->limit))
+        !job_call_read_int(&list->call, fields[2], &list->limit) ||
+        !job_call_read_int(&list->call, fields[4], &list->count_limit))
         return;
+    list->count_limit = input_clamp("countLimit", list->count_limit, 0, INT32_MAX);
     list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);
     list->state = state.n > 0 ? state_index(state) : 0;
     list->state_count = state.n > 0 ? 1 : STATE_COUNT;

@@ -97,9 +97,7 @@ static void letters_pack(struct job_replay *replay, const PGresult *r)
     for (int row = 0; row < PQntuples(r); row++) {
         struct store_message *copy = &copies[row];
         *copy = dlq_replay_message(replay->call->admin.w, arena, replay->call->queue, r, row);
-        copy->transaction_id =
-            arena_copy(arena, pg_get_bytes_or_empty(r, row, LETTER_TRANSACTION_ID));
-        copy->hash = txn_hash_of(copy->transaction_id);
+        dlq_replay_keep_id(copy, arena, r, row);
         replay->ids[row] = pg_get_uuid(r, row, LETTER_ID);
         replay->segments[row] = (struct store_segment){.list = copy, .count = 1};
         replay->last_partition_id = pg_get_uuid(r, row, LETTERS_PARTITION);

@@ -6,10 +6,24 @@
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
 
+bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
+                        struct segment_iter *segment, struct frame *frame)
+{
+    struct err err;
+    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err)) {
+        logger_error("jobs", "the segment of a job cannot be read: %s", err.text);
+        *segment = (struct segment_iter){0};
+    }
+    struct segment_iter it = *segment;
+    for (int32_t left = index; left >= 0; left--)
+        if (!segment_next(&it, frame))
+            return false;
+    return true;
+}
+
 static bool row_read_frame(struct worker *w, const PGresult *r, int row,
                            struct segment_iter *segment, struct frame *frame)
 {
-    struct err err;
     if (pg_is_null(r, row, JOB_BLOB)) {
         *frame = (struct frame){.transaction_id = pg_get_bytes_or_empty(r, row, JOB_TXN),
                                 .payload = pg_get_bytes_or_empty(r, row, JOB_PAYLOAD)};
@@ -17,14 +31,8 @@ static bool row_read_frame(struct worker *w, const PGresult *r, int row,
             frame->message_id = pg_get_uuid(r, row, JOB_MESSAGE_ID);
         return !pg_is_null(r, row, JOB_PAYLOAD);
     }
-    struct slice blob = pg_get_bytes(r, row, JOB_BLOB);
-    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err))
-        logger_error("jobs", "the segment of a job cannot be read: %s", err.text);
-    struct segment_iter it = *segment;
-    for (int32_t left = pg_get_int4(r, row, JOB_INDEX); left >= 0; left--)
-        if (!segment_next(&it, frame))
-            return false;
-    return true;
+    return job_row_find_frame(w, pg_get_bytes(r, row, JOB_BLOB), pg_get_int4(r, row, JOB_INDEX),
+                              segment, frame);
 }
 
 static void row_write_address(const PGresult *r, int row, struct buf *body)
@@ -46,9 +54,11 @@ void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_
     struct frame frame = {0};
     struct payload payload;
     struct slice status = pg_get_bytes(r, row, JOB_STATUS);
+    bool is_record =
+        slice_is(pg_get_bytes(r, row, JOB_SOURCE), "log") && pg_is_null(r, row, JOB_BLOB);
     bool readable = row_read_frame(w, r, row, segment, &frame);
     BUF_PUT_LITERAL(body, "\"transactionId\":");
-    if (readable)
+    if (readable || is_record)
         json_write_string(body, frame.transaction_id);
     else
         BUF_PUT_LITERAL(body, "null");
@@ -65,4 +75,17 @@ void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_
     payload_open(&frame, &payload);
     payload_write_attributes(&payload, SHOW_ALL, 0, body);
     payload_write_data(w, &payload, body);
+}
+
+void job_row_write_stored(struct worker *w, const char *name, struct slice stored, struct buf *body)
+{
+    struct err err;
+    struct payload payload;
+    payload_open(&(struct frame){.payload = stored.n > 0 ? stored : SLICE_LITERAL("null")},
+                 &payload);
+    buf_printf(body, ",\"%s\":", name);
+    if (payload_write_json(w, &payload, body, &err))
+        return;
+    buf_printf(body, ",\"%sError\":", name);
+    json_write_string(body, slice_of(err.text));
 }

@@ -31,4 +31,13 @@ enum {
 void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_iter *segment,
                    struct buf *body);
 
+/* Reads the frame at `index` of a segment. An empty blob stands for the one in `segment`. */
+MUST_CHECK bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
+                                   struct segment_iter *segment, struct frame *frame);
+
+/* Writes a stored progress or result as the member `name`, and `name`Error if it cannot be
+ * decrypted. */
+void job_row_write_stored(struct worker *w, const char *name, struct slice stored,
+                          struct buf *body);
+
 #endif

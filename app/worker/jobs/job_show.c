@@ -5,27 +5,28 @@
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/core/payload.h"
 #include "worker/jobs/job_find.h"
 #include "worker/wait/long_poll.h"
 
 enum { FIRST_PAUSE_MS = 20, PAUSE_SHARE = 4 };
 
-PG_STATEMENT(wait_statement, "job_wait",
-             "select source, id, number, p_from, ended, partition"
-             " from queen.job_wait_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)",
-             PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID,
-             PG_INT8, PG_INT8);
-enum { WAIT_FROM = JOB_NUMBER + 1, WAIT_ENDED, WAIT_PARTITION };
+PG_STATEMENT(
+    wait_statement, "job_wait",
+    "select source, id, number, p_from, p_since, followed, ended, partition"
+    " from queen.job_wait_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, true)",
+    PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID, PG_INT8,
+    PG_INT8, PG_INT8, PG_TEXT);
+enum { WAIT_FROM = JOB_NUMBER + 1, WAIT_SINCE, WAIT_FOLLOWED, WAIT_ENDED, WAIT_PARTITION };
 
 struct job_show {
     struct job_find find;
     struct long_poll poll;
     uint64_t began_ms, until_ms;
     /* What the last look has returned. */
-    struct slice source;
+    bool looked;
+    struct slice source, group;
     struct uuid id;
-    int64_t number, from;
+    int64_t number, from, since;
 };
 
 static void wait_build(struct pg_job *job, struct pg_params *params)
@@ -38,6 +39,13 @@ static void wait_build(struct pg_job *job, struct pg_params *params)
     pg_param_uuid(params, &show->id);
     pg_param_int8(params, show->number);
     pg_param_int8(params, show->from);
+    if (show->looked) {
+        pg_param_int8(params, show->since);
+        pg_param_text(params, show->group);
+    } else {
+        pg_param_null(params);
+        pg_param_null(params);
+    }
 }
 
 static void show_follow(struct job_show *show, const PGresult *r)
@@ -53,13 +61,18 @@ static int wait_render(struct long_poll *poll, const PGresult *r, struct buf *bo
     struct job_show *show = TABLE_OWNER(poll, struct job_show, poll);
     (void)body;
     show_follow(show, r);
+    show->looked = true;
     show->from = pg_get_int8(r, 0, WAIT_FROM);
+    show->since = pg_get_int8(r, 0, WAIT_SINCE);
+    show->group = arena_copy(request_arena(poll->call.r), pg_get_bytes(r, 0, WAIT_FOLLOWED));
     if (!pg_get_bool(r, 0, WAIT_ENDED) && !poll->last) {
         uint64_t pause_ms =
             FIRST_PAUSE_MS + (loop_now_ms(poll->call.w->loop) - show->began_ms) / PAUSE_SHARE;
         poll->again_ms = pause_ms < poll->again_ms ? pause_ms : poll->again_ms;
         return 0;
     }
+    if (show->group.n > 0)
+        show->find.call.asked_group = show->group;
     if (slice_is(show->source, "cancelled")) {
         show->find.cancelled = &show->id;
     } else if (slice_is(show->source, "log") && !pg_is_null(r, 0, WAIT_PARTITION)) {
@@ -103,19 +116,6 @@ static bool show_missing(struct job_find *find)
     return true;
 }
 
-static void show_stored(struct worker *w, const char *name, struct slice stored, struct buf *body)
-{
-    struct err err;
-    struct payload payload;
-    payload_open(&(struct frame){.payload = stored.n > 0 ? stored : SLICE_LITERAL("null")},
-                 &payload);
-    buf_printf(body, ",\"%s\":", name);
-    if (payload_write_json(w, &payload, body, &err))
-        return;
-    buf_printf(body, ",\"%sError\":", name);
-    json_write_string(body, slice_of(err.text));
-}
-
 static int show_found(struct job_find *find, const PGresult *r, struct buf *body)
 {
     struct job_show *show = TABLE_OWNER(find, struct job_show, find);
@@ -130,8 +130,8 @@ static int show_found(struct job_find *find, const PGresult *r, struct buf *body
     job_call_write_names(&find->call, body);
     buf_putc(body, ',');
     job_row_write(w, r, 0, &segment, body);
-    show_stored(w, "progress", pg_get_bytes_or_empty(r, 0, FOUND_PROGRESS), body);
-    show_stored(w, "result", pg_get_bytes_or_empty(r, 0, FOUND_RESULT), body);
+    job_row_write_stored(w, "progress", pg_get_bytes_or_empty(r, 0, FOUND_PROGRESS), body);
+    job_row_write_stored(w, "result", pg_get_bytes_or_empty(r, 0, FOUND_RESULT), body);
     BUF_PUT_LITERAL(body, ",\"resultDropped\":");
     json_write_bool(body,
                     !pg_is_null(r, 0, FOUND_RESULT) && pg_get_bytes(r, 0, FOUND_RESULT).n == 0);

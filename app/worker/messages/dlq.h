@@ -4,6 +4,7 @@
 #define WORKER_DLQ_H
 
 #include "store/store.h"
+#include "wire/json_field.h"
 #include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
@@ -44,6 +45,14 @@ enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETT
 /* The message that the dead letter in `row` becomes in `queue`. It lives in the arena. */
 struct store_message dlq_replay_message(struct worker *w, struct arena *arena, struct slice queue,
                                         const PGresult *r, int row);
+
+/* Gives that message the transaction id of its dead letter. */
+void dlq_replay_keep_id(struct store_message *copy, struct arena *arena, const PGresult *r,
+                        int row);
+
+/* Reads the fields onlyFailedGroup and keepId, which implies the former. */
+MUST_CHECK bool dlq_replay_read_target(struct json_value only, struct json_value keep,
+                                       bool *only_failed_group, bool *keep_id, struct err *err);
 
 /* True during push maintenance; the request is then answered. */
 MUST_CHECK bool dlq_replay_paused(struct worker *w, struct request *r);

@@ -38,7 +38,8 @@ struct bulk {
     int64_t limit;
     bool dry_run;
     bool only_failed_group; /* each copy is then a segment of its own */
-    struct uuid start_at;   /* all zeros: at the first dead letter */
+    bool keep_id;
+    struct uuid start_at; /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
     int64_t replayable, unreadable, upto_us;
     bool has_next;
@@ -128,6 +129,8 @@ static void bulk_gather(struct bulk *bulk, const PGresult *r)
             continue;
         struct store_message *copy = &bulk->copies[bulk->copy_count++];
         *copy = dlq_replay_message(admin->w, arena, admin->text[DLQ_FILTER_QUEUE], r, row);
+        if (bulk->keep_id)
+            dlq_replay_keep_id(copy, arena, r, row);
         struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
         size_t n = bulk->segment_count;
         if (n == 0 || bulk->only_failed_group ||
@@ -209,11 +212,12 @@ static int bulk_read(struct bulk *bulk, struct err *err)
 {
     struct request *r = bulk->admin.r;
     struct slice path, query;
-    struct json_value body, limit, dry_run, start_at, only, filters[DLQ_FILTERS];
-    struct json_field fields[DLQ_FILTERS + 4] = {[DLQ_FILTERS] = {"limit", &limit},
+    struct json_value body, limit, dry_run, start_at, only, keep, filters[DLQ_FILTERS];
+    struct json_field fields[DLQ_FILTERS + 5] = {[DLQ_FILTERS] = {"limit", &limit},
                                                  {"dryRun", &dry_run},
                                                  {"startAt", &start_at},
-                                                 {"onlyFailedGroup", &only}};
+                                                 {"onlyFailedGroup", &only},
+                                                 {"keepId", &keep}};
     for (size_t i = 0; i < DLQ_FILTERS; i++)
         fields[i] = (struct json_field){dlq_filters[i], &filters[i]};
     uri_split(request_head(r)->target, &path, &query);
@@ -227,7 +231,7 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         !json_field_peek(body, JSON_FIELDS(fields), err) ||
         !bulk_fields_known(body, JSON_FIELDS(fields), request_arena(r), err) ||
         !json_field_int(limit, "limit", &bulk->limit, err) ||
-        !json_field_bool(only, "onlyFailedGroup", &bulk->only_failed_group, err) ||
+        !dlq_replay_read_target(only, keep, &bulk->only_failed_group, &bulk->keep_id, err) ||
         !json_field_bool(dry_run, "dryRun", &bulk->dry_run, err)) {
         (void)err_prefix(err, "bad body");
         return 400;

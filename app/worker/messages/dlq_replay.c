@@ -36,7 +36,7 @@ enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GRO
 struct replay {
     struct admin_call admin;
     bool by_id; /* else by address */
-    bool only_failed_group;
+    bool only_failed_group, keep_id;
     struct slice asked_id;
     struct uuid id; /* of the row; by address: known once it was read */
     struct slice partition_id_text, transaction_id;
@@ -219,6 +219,24 @@ struct store_message dlq_replay_message(struct worker *w, struct arena *arena, s
     return message;
 }
 
+void dlq_replay_keep_id(struct store_message *copy, struct arena *arena, const PGresult *r, int row)
+{
+    copy->transaction_id = arena_copy(arena, pg_get_bytes_or_empty(r, row, LETTER_TRANSACTION_ID));
+    copy->hash = txn_hash_of(copy->transaction_id);
+}
+
+bool dlq_replay_read_target(struct json_value only, struct json_value keep, bool *only_failed_group,
+                            bool *keep_id, struct err *err)
+{
+    if (!json_field_bool(keep, "keepId", keep_id, err))
+        return false;
+    *only_failed_group = *keep_id;
+    if (!json_field_bool(only, "onlyFailedGroup", only_failed_group, err))
+        return false;
+    return *only_failed_group || !*keep_id ||
+           err_set(err, "keepId cannot be combined with onlyFailedGroup: false");
+}
+
 static void replay_audit(struct replay *replay, const PGresult *r)
 {
     struct arena *arena = request_arena(replay->admin.r);
@@ -257,6 +275,8 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (replay->has_original_id)
         replay->original_id = arena_copy(arena, pg_get_bytes(r, 0, LETTER_TRANSACTION_ID));
     replay->copy = dlq_replay_message(admin->w, arena, replay->queue, r, 0);
+    if (replay->keep_id)
+        dlq_replay_keep_id(&replay->copy, arena, r, 0);
     if (redirected)
         replay->partition = spread_partition(
             arena, partition_label(replay->partition),
@@ -342,17 +362,20 @@ static int replay_body(struct replay *replay, struct err *err)
     static const char expected[] =
         "bad body: expected {} or {\"queue\":\"...\",\"partition\":\"...\"}";
     struct arena *arena = request_arena(replay->admin.r);
-    struct json_value queue, partition, only;
-    const struct json_field fields[] = {
-        {"queue", &queue}, {"partition", &partition}, {"onlyFailedGroup", &only}};
+    struct json_value queue, partition, only, keep;
+    const struct json_field fields[] = {{"queue", &queue},
+                                        {"partition", &partition},
+                                        {"onlyFailedGroup", &only},
+                                        {"keepId", &keep}};
     if (!json_field_optional_body(request_body(replay->admin.r), JSON_FIELDS(fields), err)) {
         (void)err_prefix(err, "%s", expected);
         return 400;
     }
-    if (!json_field_bool(only, "onlyFailedGroup", &replay->only_failed_group, err))
+    if (!dlq_replay_read_target(only, keep, &replay->only_failed_group, &replay->keep_id, err))
         return 400;
     if (replay->only_failed_group && (json_present(queue) || json_present(partition))) {
-        (void)err_set(err, "onlyFailedGroup cannot be combined with queue or partition");
+        (void)err_set(err, "%s cannot be combined with queue or partition",
+                      replay->keep_id ? "keepId" : "onlyFailedGroup");
         return 400;
     }
     int status = replay_destination(arena, "queue", queue, &replay->queue, err);
@@ -384,11 +407,11 @@ void dlq_handle_retry(const struct route_call *c)
     struct err err;
     if (storage_refuses(c->w, c->r))
         return;
-    struct json_value only;
-    const struct json_field fields[] = {{"onlyFailedGroup", &only}};
+    struct json_value only, keep;
+    const struct json_field fields[] = {{"onlyFailedGroup", &only}, {"keepId", &keep}};
     struct replay *replay = replay_new(c->w, c->r);
     if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
-        !json_field_bool(only, "onlyFailedGroup", &replay->only_failed_group, &err)) {
+        !dlq_replay_read_target(only, keep, &replay->only_failed_group, &replay->keep_id, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }

@@ -2,15 +2,12 @@
 #include "worker/pop/pop_answer.h"
 
 #include "shm/maintenance.h"
-#include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
+#include "worker/pop/pop_deliver.h"
 #include "worker/pop/pop_encrypted.h"
 #include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_gather.h"
-#include "worker/pop/pop_render.h"
 #include "worker/pop/pop_return.h"
-
-#include <stdlib.h>
 
 enum {
     POP_SOON_MS = 20,
@@ -18,9 +15,10 @@ enum {
     /* How long a pop without wait looks again ... */
     POP_MAKING_MS = 2000, /* ... while cursor rows are being made */
     POP_LOCKED_MS = 250,  /* ... for what others had locked or emptied just then */
+    POP_MISSES_MAX = 3,
 };
 
-void pop_call_again(struct pop_call *call, struct pop_line *line)
+void pop_call_again(struct pop_call *call, enum pop_step step)
 {
     bool late =
         loop_now_ms(call->w->loop) >= call->deadline_ms; /* its timer may have fired in vain */
@@ -28,7 +26,7 @@ void pop_call_again(struct pop_call *call, struct pop_line *line)
         pop_call_failed(call);
         return;
     }
-    pop_call_queue(call, line, true);
+    pop_call_queue(call, step, true);
     if (call->r == NULL)
         pop_call_free(call);
     else if (late)
@@ -49,19 +47,42 @@ void pop_call_free(struct pop_call *call)
         w->pop->waiting--;
         atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
     }
+    pop_labelled_drop(call->labelled);
+    free(call->picks);
     free(call);
 }
 
+/* A pop by labels is told the policy only if it has a wish. An empty list has none of its own. */
+static struct pop_result pop_result_of(const struct pop_call *call, enum pop_outcome outcome)
+{
+    struct pop_result result = {.outcome = outcome};
+    enum pop_policy asked = call->conflation == POP_YES ? POP_CONFLATES : POP_PLAIN;
+    enum pop_policy policy = call->policy;
+    if (call->kind == POP_OF_LABELS && call->conflation == POP_UNSAID)
+        return result;
+    if (policy == POP_POLICY_UNKNOWN && call->set != NULL)
+        policy = call->set->policy;
+    if (policy == POP_POLICY_UNKNOWN || (call->kind == POP_OF_LIST && outcome == POP_EMPTY))
+        policy = asked;
+    result.conflates = policy == POP_CONFLATES;
+    result.conflation_differs = call->conflation != POP_UNSAID && policy != asked;
+    return result;
+}
+
 /* The call lives on without its client. */
+static void pop_tell(struct pop_call *call, const struct pop_result *result)
+{
+    bool told = call->r == NULL;
+    call->r = NULL;
+    if (!told)
+        call->caller->done(call->caller, result);
+}
+
 static void pop_tell_empty(struct pop_call *call)
 {
-    struct buf body = {0};
-    struct request *r = call->r;
-    call->r = NULL;
-    if (r == NULL)
-        return;
-    WORKER_COUNT(call->w, pop_empty, 1);
-    request_answer(r, pop_render_empty(call, &body) ? 200 : 204, NULL, (struct slice){0}, &body);
+    struct pop_result result = pop_result_of(call, POP_EMPTY);
+    WORKER_COUNT(call->w, pop_empty, call->r != NULL);
+    pop_tell(call, &result);
 }
 
 void pop_call_answer_empty(struct pop_call *call)
@@ -70,16 +91,10 @@ void pop_call_answer_empty(struct pop_call *call)
     pop_call_free(call);
 }
 
-/* An outage must not end consumers: who waits is held until the deadline
- * and answered 204, who does not gets a text that clients take as a reason to try again. */
-static void pop_answer_unavailable(struct pop_call *call)
+/* An outage must not end consumers, so it refuses no poll: that is held until its deadline. */
+static void pop_call_refuse(struct pop_call *call, enum pop_outcome outcome)
 {
-    if (call->r != NULL) {
-        struct buf body = {0};
-        BUF_PUT_LITERAL(&body, "{\"error\":\"timeout: the database is not available\","
-                               "\"code\":\"timeout\"}");
-        request_answer(call->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-    }
+    pop_tell(call, &(struct pop_result){.outcome = outcome});
     pop_call_free(call);
 }
 
@@ -88,7 +103,7 @@ void pop_deadline(struct loop_timer *timer)
     struct pop_call *call = TABLE_OWNER(timer, struct pop_call, deadline_timer);
     if (!call->wait && call->state == POP_IDLE) { /* pop_looks_again() */
         loop_timer_set(call->w->loop, timer, call->deadline_ms);
-        pop_call_again(call, &call->w->pop->searched);
+        pop_call_again(call, POP_SEARCH_ALL);
         return;
     }
     /* While the database is away there is nothing to wait for. */
@@ -110,14 +125,12 @@ void pop_deadline(struct loop_timer *timer)
             pop_tell_empty(call);
         return;
     }
-    if (call->wait) {
+    if (call->wait)
         pop_call_answer_empty(call);
-    } else if (call->bytes > 0 && pg_lane_connected(call->w->pop_lane)) {
-        admission_refuse(call->r);
-        pop_call_free(call);
-    } else {
-        pop_answer_unavailable(call);
-    }
+    else if (call->bytes > 0 && pg_lane_connected(call->w->pop_lane))
+        pop_call_refuse(call, POP_OVERLOADED);
+    else
+        pop_call_refuse(call, POP_UNAVAILABLE);
 }
 
 /* Who does not wait is told "nothing" only if that was so: not while cursor rows are being made,
@@ -129,7 +142,7 @@ static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
     if (call->missed_ms == 0)
         call->missed_ms = now;
     uint64_t since = now - call->missed_ms;
-    if (call->wait || call->r == NULL || call->w->stopping || retry_after_ms < 0 ||
+    if (pop_call_trusts_board(call) || call->r == NULL || call->w->stopping || retry_after_ms < 0 ||
         retry_after_ms > POP_SOON_MS ||
         since >= (retry_after_ms == 0 ? POP_MAKING_MS : POP_LOCKED_MS))
         return false;
@@ -140,8 +153,6 @@ static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
 
 void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack lack)
 {
-    if (retry_after_ms >= 0 && lack == POP_LACKS_WORK && !pop_ack_serves(call))
-        board_want(call->w->shm, call->discovery ? (struct board_key){0} : pop_call_key(call));
     if (pop_looks_again(call, retry_after_ms))
         return;
     if (retry_after_ms == 0)
@@ -159,6 +170,41 @@ void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack
         pop_call_answer_empty(call);
 }
 
+void pop_outlook_add(struct pop_call *call, struct board_key key, int64_t again_ms, bool blocked)
+{
+    struct pop_outlook *rest = &call->rest;
+    rest->blocked |= blocked;
+    if (again_ms < 0)
+        return;
+    if (!blocked && !pop_ack_serves(call))
+        board_want(call->w->shm, key);
+    if (!blocked && again_ms > call->w->settings.fallback_poll_ms)
+        again_ms = call->w->settings.fallback_poll_ms; /* see pop_park_probed() */
+    if (rest->again_ms < 0 || again_ms < rest->again_ms)
+        rest->again_ms = again_ms;
+}
+
+void pop_call_empty_in_part(struct pop_call *call)
+{
+    if (call->rest.has_work)
+        pop_call_missed(call);
+    else
+        pop_call_empty(call, call->rest.again_ms,
+                       call->rest.blocked ? POP_LACKS_ROOM : POP_LACKS_WORK);
+}
+
+void pop_call_missed(struct pop_call *call)
+{
+    bool late = loop_now_ms(call->w->loop) >= call->claim_until_ms;
+    if (late && call->wait && call->r != NULL && !call->w->stopping) {
+        call->looked = false; /* so a poll with a short timeout still gets its search */
+        pop_call_queue(call, POP_SEARCH_ALL, true);
+        return;
+    }
+    pop_call_again(call,
+                   ++call->misses < POP_MISSES_MAX ? pop_call_first_step(call) : POP_SEARCH_ALL);
+}
+
 void pop_call_failed(struct pop_call *call)
 {
     if (call->wait) {
@@ -167,10 +213,24 @@ void pop_call_failed(struct pop_call *call)
         return;
     }
     pop_call_move(call, POP_IDLE, NULL, false);
-    pop_answer_unavailable(call);
+    pop_call_refuse(call, POP_UNAVAILABLE);
 }
 
-void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct pop_line *line)
+void pop_call_lacks_queue(struct pop_call *call)
+{
+    pop_call_move(call, POP_IDLE, NULL, false);
+    if (call->set != NULL)
+        pop_park_unprobed(call->set);
+    pop_call_refuse(call, POP_NO_QUEUE);
+}
+
+/* The search that covers what the last claim has. */
+static enum pop_step pop_call_search_step(const struct pop_call *call)
+{
+    return call->step == POP_ASK_BOARD ? POP_SEARCH_ONE : call->step;
+}
+
+void pop_call_declined(struct pop_call *call, const PGresult *r, int row)
 {
     struct worker *w = call->w;
     call->bytes = (size_t)-pg_get_int4(r, row, POP_TAKE);
@@ -180,10 +240,12 @@ void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct
     if (!call->wait && !call->of_ack && call->deadline_ms < patient_ms)
         call->deadline_ms = patient_ms;
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
-    if (call->bytes > (size_t)answer_room_most(w))
-        pop_call_queue(call, &w->pop->large, false);
-    else
-        pop_call_queue(call, line, true);
+    if (call->bytes > (size_t)answer_room_most(w)) {
+        call->step = pop_call_search_step(call);
+        pop_call_line_up(call, &w->pop->large, false);
+    } else {
+        pop_call_queue(call, call->step, true);
+    }
     if (call->r == NULL || (call->wait && w->stopping))
         pop_call_answer_empty(call);
 }
@@ -191,7 +253,7 @@ void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct
 static void pop_call_search_again(struct pop_call *call)
 {
     pop_call_change_lease(call); /* or a nack would count as a repeat of the filing */
-    pop_call_again(call, &call->w->pop->searched);
+    pop_call_again(call, pop_call_search_step(call));
 }
 
 static struct pop_return *pop_call_leases(const struct pop_call *call, const PGresult *r, int first,
@@ -205,12 +267,22 @@ static struct pop_return *pop_call_leases(const struct pop_call *call, const PGr
     return back;
 }
 
-/* A consumer that knows that it has caught up goes back to a long poll, which costs no claim. */
-static struct slice pop_call_headers(const struct pop_call *call)
+static bool pop_call_is_drained(const struct pop_call *call)
 {
-    bool drained = call->wait && !call->leaves_more && pop_ready_serves(call) &&
-                   board_is_idle(call->w->shm, pop_call_key(call));
-    return drained ? SLICE_LITERAL("Queen-Drained: true\r\n") : (struct slice){0};
+    if (!call->wait || call->leaves_more || call->kind == POP_OF_LABELS || !pop_ready_serves(call))
+        return false;
+    for (size_t i = 0; i < call->count; i++)
+        if (!board_is_idle(call->w->shm, call->entries[i].key))
+            return false;
+    return true;
+}
+
+/* What the set's next claim would be told, or 0 if that might get something. */
+static int64_t pop_call_next_ms(const struct pop_call *call, const PGresult *r, int first, int last)
+{
+    int64_t ms = pop_row_is_job(r, first) ? pop_row_retry_ms(r, last - 1) : 0;
+    return ms == 0 || !pop_call_is_single(call) || board_has_ready(call->w->shm, call->at.key) ? 0
+                                                                                               : ms;
 }
 
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last)
@@ -222,36 +294,35 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
     }
     pop_call_move(call, POP_IDLE, NULL, false);
     if (call->set != NULL)
-        pop_park_served(call->set, pop_row_is_job(r, first) ? pop_row_retry_ms(r, last - 1) : 0);
+        pop_park_served(call->set, pop_call_next_ms(call, r, first, last));
     if (call->r == NULL) {
         pop_return_send(pop_call_leases(call, r, first, last));
         pop_call_free(call);
         return;
     }
-    struct buf body = {0};
+    struct pop_result result = pop_result_of(call, POP_DELIVERED);
     struct err err;
-    ssize_t messages = pop_render(call, r, first, last, &body, &err);
+    ssize_t messages = pop_deliver(call, r, first, last, &result, &err);
     if (messages < 0) {
-        buf_free(&body);
         pop_encrypted_undo(call, r, first, last, err.text);
         pop_call_free(call);
         return;
     }
     if (messages == 0) { /* none can be read: nothing to acknowledge */
-        buf_free(&body);
         pop_call_answer_empty(call);
         return;
     }
     WORKER_COUNT(call->w, pop_messages, (size_t)messages);
-    answer_room_spare_disk(call->w, call->r, body.n);
-    if (call->receipt != NULL)
-        *call->receipt =
+    if (call->caller->receipt != NULL)
+        *call->caller->receipt =
             (struct pop_receipt){pop_call_leases(call, r, first, last),
                                  loop_now_ms(call->w->loop) +
                                      (uint64_t)pg_get_int4(r, first, POP_LEASE_SECONDS) * 1000 / 2};
-    if (call->commits_late)
-        pop_encrypted_commit(call, r, first, last, &body);
-    else
-        request_answer(call->r, 200, NULL, pop_call_headers(call), &body);
+    if (call->commits_late) {
+        pop_encrypted_commit(call, r, first, last, &result);
+    } else {
+        result.drained = pop_call_is_drained(call);
+        pop_tell(call, &result);
+    }
     pop_call_free(call);
 }

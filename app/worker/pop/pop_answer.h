@@ -13,16 +13,28 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
  * a wake-up. */
 void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack lack);
 
+/* Adds what the board or a search says of an entry without work to call->rest. */
+void pop_outlook_add(struct pop_call *call, struct board_key key, int64_t again_ms, bool blocked);
+
+/* As pop_call_empty() with call->rest. If other entries may have work, as pop_call_missed(). */
+void pop_call_empty_in_part(struct pop_call *call);
+
+/* What the board had suggested had nothing. The call asks it again, and at last lets SQL search. */
+void pop_call_missed(struct pop_call *call);
+
 /* The claim failed. */
 void pop_call_failed(struct pop_call *call);
 
-/* SQL declined the claim as too large (pop_size.h). The call tries again in `line` or the large
- * one. */
-void pop_call_declined(struct pop_call *call, const PGresult *r, int row, struct pop_line *line);
+/* SQL has not found the queue of a call with must_exist. */
+void pop_call_lacks_queue(struct pop_call *call);
 
-/* The claim decided nothing, so the call tries again at the front of `line`. If its client has left
- * or its time is over, it ends, and another member of its set tries instead. */
-void pop_call_again(struct pop_call *call, struct pop_line *line);
+/* SQL declined the claim as too large (pop_size.h). The call tries again in its line or the large
+ * one. */
+void pop_call_declined(struct pop_call *call, const PGresult *r, int row);
+
+/* The claim decided nothing, so the call goes to the front of the step's line. If its client has
+ * left or its time is over, it ends, and another member of its set tries instead. */
+void pop_call_again(struct pop_call *call, enum pop_step step);
 
 /* Fires pop_call.deadline_timer. */
 void pop_deadline(struct loop_timer *timer);

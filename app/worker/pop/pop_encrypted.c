@@ -2,7 +2,6 @@
 #include "worker/pop/pop_encrypted.h"
 
 #include "base/logger.h"
-#include "wire/json_write.h"
 #include "worker/pop/pop_return.h"
 #include "worker/wait/wake.h"
 
@@ -29,7 +28,7 @@ static bool *encrypted_flag(const struct pop_call *call)
 {
     struct pop_engine *engine = call->w->pop;
     size_t count = sizeof engine->met_encrypted / sizeof *engine->met_encrypted;
-    return &engine->met_encrypted[table_hash(call->queue, (struct slice){0}) % count];
+    return &engine->met_encrypted[call->name % count];
 }
 
 void pop_encrypted_remember(const struct pop_call *call)
@@ -56,12 +55,11 @@ struct leased_batch {
 struct release {
     struct pg_call pg;
     struct worker *w;
-    struct request *r;
+    struct pop_caller *caller;
     struct slice group, lease;
     struct leased_batch *batches;
     size_t count;
-    int status;
-    struct buf body;
+    struct pop_result result;
 };
 
 static void release_build(struct pg_job *job, struct pg_params *params)
@@ -84,7 +82,8 @@ static void release_done(struct pg_job *job, const struct pg_outcome *outcome)
         const struct leased_batch *batch = &release->batches[i];
         wake_released(release->w, batch->queue, release->group, &batch->partition, true);
     }
-    request_answer(release->r, release->status, NULL, (struct slice){0}, &release->body);
+    struct pop_result result = release->result; /* the answer frees the arena */
+    release->caller->done(release->caller, &result);
 }
 
 /* The rows of one partition follow each other. */
@@ -109,8 +108,8 @@ static struct release *release_new(const struct pop_call *call, const PGresult *
     struct release *release = arena_alloc(arena, sizeof *release);
     *release = (struct release){
         .w = w,
-        .r = call->r,
-        .group = arena_copy(arena, call->group),
+        .caller = call->caller,
+        .group = arena_copy(arena, call->at.group),
         .lease = arena_copy(arena, pop_call_lease(call)),
         .batches = arena_zarray(arena, (size_t)(last - first), sizeof *release->batches),
     };
@@ -125,24 +124,16 @@ void pop_encrypted_undo(const struct pop_call *call, const PGresult *r, int firs
                         const char *reason)
 {
     struct release *release = release_new(call, r, first, last);
-    struct err err;
-    /* Existing consumers stop for good on a 5xx whose text does not contain "timeout". */
-    err_set(&err, "%s; nothing was consumed, retry as after a timeout", reason);
-    release->status = 503;
-    request_add_header(call->r, "Retry-After", slice_of("5"));
-    BUF_PUT_LITERAL(&release->body, "{\"error\":");
-    json_write_string(&release->body, slice_of(err.text));
-    BUF_PUT_LITERAL(&release->body, ",\"code\":\"decryption_failed\"}");
+    release->result.outcome = POP_UNDECRYPTABLE;
+    release->result.error = arena_cstr(request_arena(call->r), slice_of(reason));
     pg_call_run(&release->pg, &return_statement, release_build, release_done);
 }
 
 void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int first, int last,
-                          struct buf *body)
+                          const struct pop_result *result)
 {
     struct release *release = release_new(call, r, first, last);
-    release->status = 200;
-    release->body = *body;
-    *body = (struct buf){0};
+    release->result = *result;
     bool rows = pop_row_is_job(r, first) || !pg_is_null(r, first, POP_LAST_ERROR);
     pg_call_run(&release->pg, rows ? &commit_rows_statement : &commit_statement, release_build,
                 release_done);

@@ -11,20 +11,20 @@
 /* Whether a claim was refused because an autoAck pop met an encrypted message. */
 bool pop_encrypted_needs_lease(const struct pg_outcome *outcome);
 
-/* Remembers that refusal for the call's queue. All discovery pops count as one queue. */
+/* Remembers that refusal for the call's queues, or its namespace. */
 void pop_encrypted_remember(const struct pop_call *call);
 
 /* Before a claim: makes an autoAck pop commit late if its queue is remembered. */
 void pop_encrypted_choose(struct pop_call *call);
 
-/* The next two answer call->r when their statement has ended. The caller frees the call. */
+/* The next two tell the caller when their statement has ended. The caller frees the call. */
 
-/* Undoes the claim in rows first to last - 1, and answers 503 with the reason. */
+/* Undoes the claim in rows first to last - 1, which ends in POP_UNDECRYPTABLE. */
 void pop_encrypted_undo(const struct pop_call *call, const PGresult *r, int first, int last,
                         const char *reason);
 
-/* Commits that claim, and answers 200. Takes the bytes out of body. */
+/* Commits that claim, which ends in the result. */
 void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int first, int last,
-                          struct buf *body);
+                          const struct pop_result *result);
 
 #endif

@@ -57,7 +57,7 @@ void pop_exhausted_file(struct pop_call *call, const PGresult *r, int row,
     e->lease = arena_copy(&e->arena, pop_call_lease(call));
     e->letter = (struct dead_letter){
         .partition_id = pg_get_uuid(r, row, POP_PARTITION_ID),
-        .group = arena_copy(&e->arena, call->group),
+        .group = arena_copy(&e->arena, call->at.group),
         .reason = SLICE_LITERAL("maxDeliveries reached: the lease kept expiring"),
         .offset = pg_get_int8(r, row, POP_BATCH_END),
     };

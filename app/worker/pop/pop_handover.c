@@ -3,7 +3,9 @@
 #include "worker/pop/pop_handover.h"
 
 #include "base/clock.h"
+#include "log/job_id.h"
 #include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_ready.h"
 #include "worker/pop/pop_return.h"
@@ -13,7 +15,7 @@
 void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
                         struct slice queue, const struct uuid *partition)
 {
-    struct pop_call *call = pop_park_offer(w->pop, queue, partition);
+    struct pop_call *call = pop_park_offer(w->pop, queue, partition, count);
     if (call == NULL)
         return;
     if (*handover == NULL) {
@@ -32,12 +34,16 @@ void pop_handover_bind(const struct pop_handover *handover, struct pg_params *pa
     size_t count = handover->count;
     for (size_t i = 0; i < count; i++)
         calls[i] = handover->segments[i].call;
-    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->group);
-    PG_ARRAY_IF(params, PG_INT4, count, calls[i], pop_call_budget(calls[i]));
-    PG_ARRAY_IF(params, PG_INT4, count, calls[i], calls[i]->lease_seconds);
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->at.group);
+    PG_ARRAY_IF(params, PG_INT4, count, calls[i],
+                job_id_is(&handover->segments[i].partition) ? pop_call_budget(calls[i])
+                                                            : pop_call_ordered_budget(calls[i]));
+    PG_ARRAY_IF(params, PG_INT4, count, calls[i], calls[i]->at.lease_seconds);
     PG_ARRAY_IF(params, PG_TEXT, count, calls[i], pop_call_lease(calls[i]));
     pop_bind_chosen(params, calls, count);
     PG_ARRAY_IF(params, PG_INT4, count, calls[i], pop_call_width(calls[i]));
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->at.queue);
+    pop_bind_labels(params, calls, count);
 }
 
 void pop_handover_end(struct pop_handover *handover, const PGresult *r)
@@ -56,7 +62,8 @@ void pop_handover_end(struct pop_handover *handover, const PGresult *r)
     }
     for (size_t i = 0; i < handover->count; i++)
         if (handover->segments[i].call != NULL)
-            pop_call_again(handover->segments[i].call, &handover->w->pop->named);
+            pop_call_again(handover->segments[i].call,
+                           pop_call_first_step(handover->segments[i].call));
     free(handover);
 }
 
@@ -67,7 +74,7 @@ void pop_handover_lost(struct pop_handover *handover)
         if (call == NULL)
             continue;
         handover->segments[i].back = pop_return_new(call, 1);
-        pop_return_add(handover->segments[i].back, call->set->queue_hash,
+        pop_return_add(handover->segments[i].back, call->at.key.queue,
                        &handover->segments[i].partition);
         pop_call_failed(call); /* goes on with another lease id */
     }

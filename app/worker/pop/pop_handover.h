@@ -10,6 +10,15 @@
 #define POP_HANDOVER_COLUMNS                                                                       \
     "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text, null::int8[]")
 
+#define POP_HANDOVER_ARGS                                                                          \
+    "p_groups => " POP_IF_LABELLED(                                                                \
+        "$11", "null", "$17", "$18",                                                               \
+        "$19") ", p_budgets => $12,"                                                               \
+               " p_lease_seconds => $13, p_workers => $14, p_chosen => $15, p_jobs => $16"
+#define POP_HANDOVER_TYPES                                                                         \
+    PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY,      \
+        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY
+
 /* Segments in a statement. With more to do, claims that travel together cost less. */
 enum { POP_HANDOVER_MAX = 4 };
 
@@ -30,7 +39,7 @@ struct pop_handover {
 void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
                         struct slice queue, const struct uuid *partition);
 
-/* Appends p_groups .. p_jobs. */
+/* Appends the parameters $11 to $19. */
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params);
 
 /* Ends it: delivers the rows that were leased, the other calls look again. r: NULL = nothing was.

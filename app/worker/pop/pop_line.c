@@ -4,7 +4,7 @@
 #include "worker/pop/pop.h"
 #include "worker/pop/pop_size.h"
 
-/* The calls for one queue, while there are any. */
+/* The calls for one queue, list or namespace, while there are any. */
 struct pop_queue {
     struct fair_list calls;
     struct fair_entry entry; /* in its tenant's list */
@@ -15,7 +15,7 @@ enum { POP_LINES = 4 };
 
 static struct pop_line *pop_line_at(struct pop_engine *engine, size_t i)
 {
-    struct pop_line *lines[POP_LINES] = {&engine->searched, &engine->discovery, &engine->named,
+    struct pop_line *lines[POP_LINES] = {&engine->searched, &engine->lists, &engine->named,
                                          &engine->large};
     return lines[i];
 }
@@ -29,7 +29,7 @@ void pop_line_init(struct pop_line *line, struct worker *w, void (*fire)(struct 
 struct fair_list *pop_line_place(struct pop_line *line, const struct pop_call *call)
 {
     struct slice id = {call->scope.p, call->scope.n > 0 ? UUID_TEXT_SIZE : 0};
-    struct slice name = call->discovery ? call->namespace : call->queue;
+    struct slice name = {(const char *)&call->name, sizeof call->name};
     struct pop_queue *queue =
         (struct pop_queue *)fair_open(&line->queues, table_hash(id, name), sizeof *queue);
     if (queue->line == NULL) {

@@ -1,64 +1,54 @@
 /* Starts the pop of an ack, and joins the two answers. */
 #include "worker/pop/pop_next.h"
 
+#include "shm/maintenance.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/answer_room.h"
 #include "worker/core/observe.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_render.h"
 #include "worker/pop/pop_return.h"
-#include "worker/pop/pop_start.h"
 
 enum next_stage {
     NEXT_UNSTARTED,
     NEXT_EARLY, /* runs beside the acks. They need the request, so it is not parked. */
-    NEXT_TRIED, /* the early call has answered */
+    NEXT_TRIED, /* the early call has ended */
     NEXT_FINAL, /* refused, or started after the acks */
 };
 
 /* In the request's arena. */
 struct pop_next {
-    struct request_capture capture;
+    struct pop_caller caller;
     struct worker *w;
     struct request *r;
     struct pop_params params;
     enum next_stage stage;
-    struct pop_call *idle;      /* until pop_next_overlap(), if the pop may start early */
-    struct pop_receipt early;   /* what the early call has delivered */
-    int pop_status, ack_status; /* 0 = not answered yet */
-    struct buf answer;
+    struct pop_call *idle;    /* until pop_next_overlap(), if the pop may start early */
+    struct pop_receipt early; /* what the early call has delivered */
+    struct pop_rendering rendering;
+    struct pop_refusal refusal; /* status 0: none */
+    int ack_status;             /* 0 = not answered yet */
     struct slice results;
     bool released, left;
 };
 
-static void next_write_error(const struct pop_next *next, struct buf *out)
+static void next_write(struct pop_next *next, struct buf *out)
 {
-    struct json_value answer, error = {0}, code = {0};
-    const struct json_field fields[] = {{"error", &error}, {"code", &code}};
-    if (!json_validate(buf_slice(&next->answer), &answer, NULL) ||
-        !json_pick(answer, fields, sizeof fields / sizeof *fields, NULL) || !json_present(error))
-        error = (struct json_value){JSON_STRING, SLICE_LITERAL("\"the pop failed\"")};
-    buf_printf(out, "{\"success\":false,\"status\":%d,\"error\":%.*s", next->pop_status,
-               SLICE_WHOLE(error.raw));
-    if (json_present(code))
-        buf_printf(out, ",\"code\":%.*s", SLICE_WHOLE(code.raw));
-    BUF_PUT_LITERAL(out, ",\"messages\":[]}");
-    observe_failure(next->r, 200, json_prose(error, request_arena(next->r)));
-    if (next->pop_status == 429)
-        admission_part_refused(next->r, WORK_POP);
-}
-
-static void next_write(const struct pop_next *next, struct buf *out)
-{
-    buf_reserve(out, next->results.n + next->answer.n + sizeof "{\"results\":,\"next\":null}");
+    struct slice answer = buf_slice(&next->rendering.body);
+    buf_reserve(out, next->results.n + answer.n + sizeof "{\"results\":,\"next\":null}");
     BUF_PUT_LITERAL(out, "{\"results\":");
     buf_put_slice(out, next->results);
     BUF_PUT_LITERAL(out, ",\"next\":");
-    if (next->answer.n == 0)
-        BUF_PUT_LITERAL(out, "null");
-    else if (next->pop_status == 200)
-        buf_put_slice(out, buf_slice(&next->answer));
-    else
-        next_write_error(next, out);
+    if (next->refusal.status == 0) {
+        buf_put_slice(out, answer.n > 0 ? answer : SLICE_LITERAL("null"));
+        answer_room_spare_disk(next->w, next->r, answer.n);
+    } else {
+        pop_render_next_refusal(&next->refusal, out);
+        observe_failure(next->r, 200, slice_of(next->refusal.err.text));
+        if (next->refusal.status == 429)
+            admission_part_refused(next->r, WORK_POP);
+    }
     buf_putc(out, '}');
 }
 
@@ -69,16 +59,16 @@ static void next_answer(struct pop_next *next)
         next_write(next, &body);
     else
         buf_put_slice(&body, next->results);
-    buf_free(&next->answer);
+    buf_free(&next->rendering.body);
     if (next->early.leases != NULL)
         pop_return_free(next->early.leases);
-    request_capture_answer(next->r, NULL);
     request_answer(next->r, next->ack_status, NULL, (struct slice){0}, &body);
 }
 
 static void next_discard(struct pop_next *next)
 {
-    buf_free(&next->answer);
+    buf_free(&next->rendering.body);
+    next->refusal.status = 0;
     if (next->early.leases != NULL)
         pop_return_send(next->early.leases);
     next->early.leases = NULL;
@@ -95,24 +85,29 @@ static void next_continue(struct pop_next *next)
                (next->stage == NEXT_TRIED && next->early.leases == NULL && next->released)) {
         next_discard(next);
         next->stage = NEXT_FINAL;
+        next->caller.receipt = NULL;
         request_on_leave(next->r, NULL);
-        request_capture_answer(next->r, &next->capture);
-        pop_start(next->w, next->r, &next->params);
+        pop_call_start(next->w, next->r, &next->params, &next->caller);
         return;
     }
     next_answer(next);
 }
 
-static void next_answered(struct request_capture *capture, int status, struct buf *body)
+static void next_message(struct pop_caller *caller, const struct pop_message *message)
 {
-    struct pop_next *next = TABLE_OWNER(capture, struct pop_next, capture);
+    pop_render_message(&TABLE_OWNER(caller, struct pop_next, caller)->rendering, message);
+}
+
+static void next_done(struct pop_caller *caller, const struct pop_result *result)
+{
+    struct pop_next *next = TABLE_OWNER(caller, struct pop_next, caller);
     next->stage = next->stage == NEXT_EARLY ? NEXT_TRIED : NEXT_FINAL;
-    next->pop_status = status;
-    next->answer = *body;
-    *body = (struct buf){0};
+    (void)pop_render_result(&next->rendering, next->r, result, &next->refusal);
+    if (result->outcome == POP_OVERLOADED)
+        admission_set_reason(next->r, REFUSED_BACKLOG);
     /* Slow acks must not make the worker hold any number of answers. */
     if (next->ack_status == 0 && next->early.leases != NULL &&
-        !request_reserve(next->r, next->answer.n)) {
+        !request_reserve(next->r, next->rendering.body.n)) {
         next_discard(next);
         next->stage = NEXT_UNSTARTED;
     }
@@ -126,20 +121,33 @@ static void next_client_left(struct request *r)
     next->left = true;
 }
 
+static bool next_is_admitted(struct pop_next *next)
+{
+    const char *text = admission_charge(next->r);
+    if (text == NULL)
+        return true;
+    next->refusal = (struct pop_refusal){.status = 429, .code = "rate_limited"};
+    return err_set(&next->refusal.err, "%s", text);
+}
+
 struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_value object,
                               struct slice group)
 {
     struct pop_next *next = arena_alloc(request_arena(r), sizeof *next);
-    *next = (struct pop_next){.capture = {next_answered}, .w = w, .r = r};
+    *next = (struct pop_next){.caller = {.message = next_message, .done = next_done},
+                              .w = w,
+                              .r = r,
+                              .rendering.params = &next->params};
     WORKER_COUNT(w, pop_requests, 1);
     request_set_state(r, next);
     request_on_leave(r, next_client_left);
-    request_capture_answer(r, &next->capture);
-    /* What autoAck delivers cannot be handed back. */
-    if (admission_charge(r) && pop_params_from_next(w, r, object, group, &next->params) &&
-        !next->params.auto_ack && next->params.from_error == NULL) {
-        next->idle = pop_call_new(w, r, &next->params);
-        next->idle->receipt = &next->early;
+    if (!next_is_admitted(next) ||
+        !pop_params_from_next(w, r, object, group, &next->params, &next->refusal)) {
+        next->stage = NEXT_FINAL;
+    } else if (!next->params.auto_ack && /* what that delivers cannot be handed back */
+               next->params.from_error == NULL && !maintenance_is_on(w->shm, MAINTENANCE_POP)) {
+        next->caller.receipt = &next->early;
+        next->idle = pop_call_new(w, r, &next->params, &next->caller);
     }
     return next;
 }
@@ -150,13 +158,14 @@ struct pop_call *pop_next_rider(const struct pop_next *next)
 }
 
 /* A pop of several partitions or jobs could come back short. A partition that the acks release
- * would take its turn after those that are ready. */
+ * would take its turn after those that are ready, but may go before a later entry of a list. */
 static bool next_may_overlap(const struct pop_call *call, enum pop_next_acks acks)
 {
-    if (acks == NEXT_AFTER_NACKS || (call->partitions != 1 && call->batch != 1))
-        return false;
-    return acks == NEXT_AFTER_JOBS ||
-           (pop_ready_serves(call) && board_has_ready(call->w->shm, pop_call_key(call)));
+    for (size_t i = 0; i < call->count; i++)
+        if (call->entries[i].partitions != 1 && call->entries[i].batch != 1)
+            return false;
+    return acks == NEXT_AFTER_JOBS || (acks == NEXT_AFTER_MESSAGES && pop_ready_serves(call) &&
+                                       board_has_ready(call->w->shm, call->entries[0].key));
 }
 
 void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)

@@ -2,46 +2,43 @@
  * by a claim that came back empty and was started after the last wake-up, and that claim says when
  * to look again. So one parked call is woken per wake-up; a success wakes one more and any further
  * one two, an empty claim ends the chain, and idle sets cost nothing. A claim that takes the last
- * job ends it too. A set that a pause or a limit blocks does not hear of pushes. */
+ * job ends it too. A set that a pause or a limit blocks does not hear of pushes. Every claim of
+ * a member covers all queues of the set, so one that was woken for another queue passes that on. */
 #include "worker/pop/pop_park.h"
 
-#include "base/buf.h"
-#include "log/spread.h"
+#include "log/job_id.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
+#include "worker/pop/pop_doubts.h"
 #include "worker/pop/pop_gather.h"
-
-#include <stdlib.h>
+#include "worker/pop/pop_set.h"
 
 enum {
     POP_HOLD_MARGIN_MS = 50, /* a held call looks again so long before its last moment */
     POP_REFUSED_MS = 1000,
+    POP_KEEP_MS = 1000,     /* a set by labels keeps its queues so long for the next poll */
     POP_BLOCKED_MS = 60000, /* a blocked set looks again after so long at the latest */
 };
-
-static bool pop_set_equal(const struct table_node *node, const void *key)
-{
-    return slice_equal(TABLE_OWNER(node, const struct pop_set, node)->key,
-                       *(const struct slice *)key);
-}
-
-void pop_sets_init(struct pop_engine *engine)
-{
-    engine->sets.equal = pop_set_equal;
-}
 
 static void pop_set_wake(struct pop_set *set);
 static void pop_set_wake_for_work(struct pop_set *set);
 
-static void pop_set_hear(struct waiter *waiter, uint64_t partition, uint64_t group)
+void pop_sets_init(struct pop_engine *engine)
 {
-    struct pop_set *set = TABLE_OWNER(waiter, struct pop_set, waiter);
+    pop_doubts_start(engine, pop_set_wake_for_work);
+}
+
+static void pop_set_hear(struct waiter *waiter, uint64_t queue, uint64_t partition, uint64_t group)
+{
+    const struct pop_watch *watch = TABLE_OWNER(waiter, struct pop_watch, waiter);
+    struct pop_set *set = watch->set;
+    (void)queue;
     bool concerned =
         !set->pinned || wake_covers(partition, set->partition_hash) || partition == set->jobs_hash;
     if (wake_is_push(partition, group)) {
         if (concerned)
             pop_set_wake_for_work(set);
-    } else if (group == 0 || group == set->group_hash) {
+    } else if (group == 0 || group == watch->key.group) {
         /* The end of a lease in any partition makes room. */
         if (concerned || set->blocked)
             pop_set_wake(set);
@@ -49,55 +46,31 @@ static void pop_set_hear(struct waiter *waiter, uint64_t partition, uint64_t gro
     }
 }
 
-/* The first set among the waiters from this one on, or NULL. */
-static struct pop_set *pop_set_from(struct waiter *waiter)
+/* The first watch of a set among the waiters from this one on, or NULL. */
+static struct pop_watch *pop_watch_from(struct waiter *waiter)
 {
     while (waiter != NULL && waiter->wake != pop_set_hear)
         waiter = waiter_next(waiter);
-    return waiter == NULL ? NULL : TABLE_OWNER(waiter, struct pop_set, waiter);
+    return waiter == NULL ? NULL : TABLE_OWNER(waiter, struct pop_watch, waiter);
+}
+
+#define FOR_WATCHES(watch, w, queue)                                                               \
+    for (struct pop_watch *watch = pop_watch_from(waiter_first(w, queue)); (watch) != NULL;        \
+         (watch) = pop_watch_from(waiter_next(&(watch)->waiter)))
+
+/* Whether it waits for one queue, and always the same. */
+static bool pop_set_is_single(const struct pop_set *set)
+{
+    return set->watch_count == 1 && !set->by_labels;
 }
 
 static void pop_set_look(struct loop_timer *timer)
 {
-    pop_set_wake(TABLE_OWNER(timer, struct pop_set, look_timer));
-}
-
-/* Names are length-prefixed, so that no two different sets share a key. */
-static void pop_set_key(const struct pop_call *call, struct buf *key)
-{
-    const struct slice parts[] = {call->queue, call->partition,
-                                  call->group, call->namespace,
-                                  call->task,  call->discovery ? call->scope : (struct slice){0}};
-    buf_putc(key, call->discovery ? 'd' : call->pinned ? 'p' : 'q');
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        uint32_t n = (uint32_t)parts[i].n;
-        buf_put(key, &n, sizeof n);
-        buf_put_slice(key, parts[i]);
-    }
-}
-
-static struct pop_set *pop_set_new(struct pop_engine *engine, const struct pop_call *call,
-                                   struct slice key, uint64_t hash)
-{
-    struct pop_set *set = mem_zalloc(sizeof *set);
-    char *copy = mem_alloc(key.n);
-    memcpy(copy, key.p, key.n);
-    set->key = (struct slice){copy, key.n};
-    set->engine = engine;
-    set->pinned = call->pinned;
-    set->discovery = call->discovery;
-    set->queue_hash = call->discovery ? 0 : table_hash(call->queue, (struct slice){0});
-    set->partition_hash = call->pinned ? table_hash(call->partition, (struct slice){0}) : 0;
-    set->jobs_hash = slice_is(call->partition, DEFAULT_PARTITION)
-                         ? table_hash(SLICE_LITERAL(JOB_PARTITION), (struct slice){0})
-                         : set->partition_hash;
-    set->group_hash = table_hash(call->group, (struct slice){0});
-    set->look_timer.fire = pop_set_look;
-    fair_list_init(&set->parked);
-    set->waiter.wake = pop_set_hear;
-    waiter_add(engine->w, &set->waiter, set->queue_hash);
-    table_insert(&engine->sets, &set->node, hash);
-    return set;
+    struct pop_set *set = TABLE_OWNER(timer, struct pop_set, look_timer);
+    if (set->members == 0)
+        pop_set_free(set);
+    else
+        pop_set_wake(set);
 }
 
 /* The keeper looks for room under limits only while some set is limited. */
@@ -110,37 +83,44 @@ static void pop_set_limit(struct pop_set *set, bool limited)
     set->limited = limited;
 }
 
-static void pop_set_free(struct pop_set *set)
-{
-    struct pop_engine *engine = set->engine;
-    pop_set_limit(set, false);
-    loop_timer_cancel(engine->w->loop, &set->look_timer);
-    waiter_remove(engine->w, &set->waiter);
-    table_remove(&engine->sets, &set->node);
-    free((char *)set->key.p);
-    free(set);
-}
-
 void pop_park_join(struct pop_call *call)
 {
-    struct pop_engine *engine = call->w->pop;
-    struct buf text = {0};
-    pop_set_key(call, &text);
-    struct slice key = buf_slice(&text);
-    uint64_t hash = table_hash(key, (struct slice){0});
-    struct table_node *node = table_find(&engine->sets, hash, &key);
-    call->set = node != NULL ? TABLE_OWNER(node, struct pop_set, node)
-                             : pop_set_new(engine, call, key, hash);
-    call->set->members++;
-    buf_free(&text);
+    struct pop_set *set = call->set = pop_set_open(call);
+    if (set->members++ > 0)
+        return;
+    if (set->labelled != NULL) { /* it was kept */
+        loop_timer_cancel(call->w->loop, &set->look_timer);
+        set->labels_doubted |= !board_keeps_labels(call->w->shm);
+        return;
+    }
+    set->look_timer.fire = pop_set_look;
+    pop_set_watch(set, call->entries, call->count, pop_set_hear);
 }
 
 void pop_park_leave(struct pop_call *call)
 {
     struct pop_set *set = call->set;
-    if (--set->members == 0)
-        pop_set_free(set);
     call->set = NULL;
+    if (--set->members > 0)
+        return;
+    pop_set_limit(set, false);
+    if (set->labelled == NULL || call->w->stopping) {
+        pop_set_free(set);
+        return;
+    }
+    board_keep_labels(call->w->shm, POP_KEEP_MS);
+    loop_timer_set(call->w->loop, &set->look_timer, loop_now_ms(call->w->loop) + POP_KEEP_MS);
+}
+
+void pop_park_relist(struct pop_call *call, struct pop_labelled *labelled)
+{
+    struct pop_set *set = call->set;
+    pop_labelled_drop(set->labelled);
+    set->labelled = labelled;
+    if (labelled != NULL)
+        pop_set_watch(set, labelled->entries, labelled->count, pop_set_hear);
+    else
+        pop_set_watch(set, call->own, 1, pop_set_hear);
 }
 
 bool pop_park_known_empty(const struct pop_call *call)
@@ -165,21 +145,41 @@ static bool pop_set_probe(struct pop_set *set)
     return false;
 }
 
+/* False: the call has no such entry. */
+static bool pop_call_select_queue(struct pop_call *call, struct slice queue, struct board_key key)
+{
+    pop_call_relist(call);
+    for (size_t i = 0; i < call->count; i++) {
+        const struct pop_entry *e = &call->entries[i];
+        if (e->key.queue == key.queue && e->key.group == key.group &&
+            slice_equal(e->queue, queue)) {
+            pop_call_select(call, i);
+            return true;
+        }
+    }
+    return false;
+}
+
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
-                                const struct uuid *partition)
+                                const struct uuid *partition, size_t segments)
 {
     struct worker *w = engine->w;
     uint64_t now = loop_now_ms(w->loop);
     if (w->stopping)
         return NULL;
-    struct pop_set *set = pop_set_from(waiter_first(w, table_hash(queue, (struct slice){0})));
-    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter))) {
+    FOR_WATCHES(watch, w, table_hash(queue, (struct slice){0}))
+    {
+        struct pop_set *set = watch->set;
         struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
-        struct board_key key = {set->queue_hash, set->group_hash};
+        /* Another segment may be for a queue that goes first, unless the set has a poll for each.
+         */
+        bool in_order = pop_set_is_single(set) || segments == 1 ||
+                        (segments <= set->parked.length && !job_id_is(partition));
         /* With autoAck the message would be lost with the connection. */
         if (call == NULL || set->probing > 0 || now >= call->claim_until_ms || call->auto_ack ||
-            !slice_equal(call->queue, queue) || !pop_ready_serves(call) ||
-            !board_is_drained(w->shm, key, partition))
+            !in_order || !pop_ready_serves(call) ||
+            !board_is_drained(w->shm, watch->key, partition) ||
+            !pop_call_select_queue(call, queue, watch->key))
             continue;
         pop_call_move(call, POP_CLAIMING, NULL, false);
         pop_call_begin(call);
@@ -190,10 +190,11 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
 
 struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key)
 {
-    struct pop_set *set = pop_set_from(waiter_first(engine->w, key.queue));
-    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
-        if (!set->pinned && set->group_hash == key.group)
-            return FAIR_FIRST(&set->parked, struct pop_call);
+    FOR_WATCHES(watch, engine->w, key.queue)
+    {
+        if (pop_set_is_single(watch->set) && !watch->set->pinned && watch->key.group == key.group)
+            return FAIR_FIRST(&watch->set->parked, struct pop_call);
+    }
     return NULL;
 }
 
@@ -228,7 +229,7 @@ void pop_park_served(struct pop_set *set, int64_t retry_after_ms)
     set->probing--;
     set->known_empty = false;
     if (set->pinned) /* under a limit, the other partitions get the next place first */
-        waiter_yield(&set->waiter);
+        waiter_yield(&set->watches->waiter);
     if (pop_set_probe(set) && set->flowing)
         (void)pop_set_probe(set);
     set->flowing = true;
@@ -243,7 +244,8 @@ static uint64_t pop_hold_until(const struct pop_call *call)
 int32_t pop_park_hold_ms(const struct pop_call *call)
 {
     uint64_t now = loop_now_ms(call->w->loop), until = pop_hold_until(call);
-    if (!call->wait || call->pinned || call->discovery || call->batch == 1 || until <= now)
+    if (!call->wait || call->kind == POP_OF_PARTITION || !pop_call_is_single(call) ||
+        call->at.batch == 1 || until <= now)
         return 0;
     return until - now > INT32_MAX ? INT32_MAX : (int32_t)(until - now);
 }
@@ -270,8 +272,8 @@ void pop_park_probed(struct pop_set *set, int64_t retry_after_ms, enum pop_lack 
 {
     struct worker *w = set->engine->w;
     bool held = lack == POP_LACKS_BATCH;
-    /* A push may bring a discovery pop another queue. */
-    bool blocked = lack == POP_LACKS_ROOM && !set->discovery;
+    bool blocked = lack == POP_LACKS_ROOM && pop_set_is_single(set);
+    set->again |= set->labels_doubted;
     set->probing--;
     set->flowing = false;
     pop_set_limit(set, lack == POP_LACKS_ROOM);
@@ -322,10 +324,14 @@ bool pop_park_too_late(struct pop_call *call)
     return true;
 }
 
-void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group)
+void pop_park_looked(struct pop_engine *engine, struct board_key key, bool registered)
 {
-    struct pop_set *set = pop_set_from(waiter_first(engine->w, queue));
-    for (; set != NULL; set = pop_set_from(waiter_next(&set->waiter)))
-        if (!set->pinned && set->group_hash == group)
-            pop_set_wake_for_work(set);
+    FOR_WATCHES(watch, engine->w, key.queue)
+    {
+        struct pop_set *set = watch->set;
+        if (set->pinned || watch->key.group != key.group)
+            continue;
+        set->labels_doubted |= set->by_labels && !registered; /* the queue may be gone */
+        pop_set_wake_for_work(set);
+    }
 }

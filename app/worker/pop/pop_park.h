@@ -18,6 +18,9 @@ void pop_sets_init(struct pop_engine *engine);
 void pop_park_join(struct pop_call *call);
 void pop_park_leave(struct pop_call *call);
 
+/* Gives the set of a call by labels its queues, or with NULL makes it wait for every queue. */
+void pop_park_relist(struct pop_call *call, struct pop_labelled *labelled);
+
 /* Whether a new member can be parked without a claim of its own. */
 bool pop_park_known_empty(const struct pop_call *call);
 
@@ -25,14 +28,15 @@ bool pop_park_known_empty(const struct pop_call *call);
 int32_t pop_park_hold_ms(const struct pop_call *call);
 
 /* The ready board was refreshed for a queue and group, so their polls try again. */
-void pop_park_looked(struct pop_engine *engine, uint64_t queue, uint64_t group);
+void pop_park_looked(struct pop_engine *engine, struct board_key key, bool registered);
 
 /* Takes out a parked call that waits for the partition's next message. Its claim counts as in
- * flight from now on. NULL if there is no such call, or if more than that message is claimable. */
+ * flight from now on. NULL if there is no such call, or if more than that message is claimable.
+ * segments: how many the push stores. */
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
-                                const struct uuid *partition);
+                                const struct uuid *partition, size_t segments);
 
-/* The oldest parked call that takes any partition of the queue for the group, or NULL. */
+/* The oldest parked call that takes any partition of just this queue for the group, or NULL. */
 struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key);
 
 /* PostgreSQL refused a member's claim. The set tries again in a second, whatever wakes it. */

@@ -63,7 +63,7 @@ bool pop_piggyback_hold(struct pop_call *call)
     if (!call_may_ride(call))
         return false;
     struct piggyback_group *group =
-        (struct piggyback_group *)fair_find(&w->pop->piggybacks, group_hash(pop_call_key(call)));
+        (struct piggyback_group *)fair_find(&w->pop->piggybacks, group_hash(call->at.key));
     if (group == NULL)
         return false;
     if (group->held.length == 0)
@@ -93,7 +93,8 @@ void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, 
         !board_may_continue(w->shm, key, partition, (uint32_t)w->settings.fallback_poll_ms,
                             slot_hosts_wait(w->shm)))
         return;
-    bool has_own = own != NULL && pop_call_key(own).queue == queue && call_may_ride(own);
+    bool has_own = own != NULL && own->at.key.queue == queue && own->at.key.group == key.group &&
+                   call_may_ride(own);
     if (!has_own)
         group_join(p, w->pop, key);
     p->partition = *partition;
@@ -101,7 +102,7 @@ void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, 
     struct pop_call *call = pop_park_first(w->pop, key);
     if (call == NULL || !call_may_ride(call))
         call = has_own ? own : FAIR_FIRST(&p->group->held, struct pop_call);
-    if (call == NULL || !slice_equal(call->group, group))
+    if (call == NULL || !slice_equal(call->at.group, group))
         return;
     pop_call_move(call, POP_CLAIMING, NULL, false);
     p->call = call;
@@ -112,7 +113,7 @@ static void piggyback_deliver(const struct piggyback *p, struct slice grant)
     struct pop_call *call = p->call;
     PGresult *r = pop_row_of_grant(call, &p->partition, p->offset, grant);
     WORKER_COUNT(call->w, pop_piggybacks, 1);
-    board_served(call->w->shm, pop_call_key(call), &p->partition,
+    board_served(call->w->shm, call->at.key, &p->partition,
                  (uint64_t)pg_get_int4(r, 0, POP_LEASE_SECONDS) * 1000, p->offset,
                  pg_get_bool(r, 0, POP_MORE));
     call->leaves_more = pg_get_bool(r, 0, POP_MORE);
@@ -128,7 +129,7 @@ void pop_piggyback_end(struct piggyback *p, struct slice grant)
         if (grant.n > 0)
             piggyback_deliver(p, grant);
         else
-            pop_call_again(p->call, &p->call->w->pop->named);
+            pop_call_again(p->call, POP_ASK_BOARD);
         p->call = NULL;
     }
     if (p->group != NULL)
@@ -139,7 +140,7 @@ void pop_piggyback_lost(struct piggyback *p)
 {
     if (p->call != NULL) {
         p->back = pop_return_new(p->call, 1);
-        pop_return_add(p->back, pop_call_key(p->call).queue, &p->partition);
+        pop_return_add(p->back, p->call->at.key.queue, &p->partition);
         pop_call_change_lease(p->call);
     }
     pop_piggyback_end(p, (struct slice){0});

@@ -1,13 +1,11 @@
-/* Pops served from the ready board: claims of the partitions that it names.
- * Which calls qualify: no rule that only SQL knows, and one
- * partition or a board with plenty of them, or with no more than there are waiting polls. The
- * others go to log_pop_multi_v1 (pop_claim.c), and so do claims of jobs. */
+/* Claims of the partitions that the ready board names (pop_choose.c). */
 #include "worker/pop/pop_ready.h"
 
 #include "base/logger.h"
 #include "log/job_id.h"
 #include "shm/board.h"
 #include "worker/pop/pop_answer.h"
+#include "worker/pop/pop_choose.h"
 #include "worker/pop/pop_encrypted.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
@@ -21,20 +19,18 @@
 enum {
     READY_CLAIM_MAX = 64,   /* calls in one statement */
     READY_NAMES_MAX = 1000, /* partitions in one statement */
-    READY_TAKE_MAX = 250,   /* partitions that a call takes ... */
-    READY_PLENTY = 4,       /* ... when so many times its number are ready */
-    READY_MISSES_MAX = 3,   /* named partitions that had nothing; then SQL searches */
 };
 
 #define SERVE_SQL(function, more_arguments)                                                        \
-    "select claim, " POP_SERVED_COLUMNS ", rank from queen." function                              \
-    "($1, $2, $3, $4, $5, $6, $7, $8, $9" more_arguments ") order by claim, rank, base_offset"
+    "select claim, " POP_SERVED_COLUMNS ", rank from queen." function "($1, $2, $3, $4, $5, $6,"   \
+    " $7, " POP_IF_LABELLED("$8", "''", "$8", "$10", "$11") ", $9" more_arguments ")"              \
+                                                            " order by claim, rank, base_offset"
 #define SERVE_TYPES                                                                                \
     PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,      \
-        PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4
-PG_STATEMENT(ready_statement, "ready_serve", SERVE_SQL("log_pop_serve_v1", ", p_chosen => $10"),
+        PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY, PG_TEXT_ARRAY
+PG_STATEMENT(ready_statement, "ready_serve", SERVE_SQL("log_pop_serve_v1", ", p_chosen => $12"),
              SERVE_TYPES, PG_TEXT_ARRAY);
-PG_STATEMENT(batch_statement, "ready", SERVE_SQL("log_pop_batch_v1", ", p_chosen => $10"),
+PG_STATEMENT(batch_statement, "ready", SERVE_SQL("log_pop_batch_v1", ", p_chosen => $12"),
              SERVE_TYPES, PG_TEXT_ARRAY);
 PG_STATEMENT(one_statement, "ready_one", SERVE_SQL("log_pop_one_v1", ""), SERVE_TYPES);
 enum { READY_RANK = POP_MORE + 1 };
@@ -55,7 +51,7 @@ static const struct pg_statement *claim_statement(const struct ready_claim *clai
     bool simple = claim->names == claim->count, singles = true;
     for (size_t i = 0; i < claim->count; i++) {
         simple &= !claim->calls[i]->auto_ack;
-        singles &= claim->calls[i]->batch == 1;
+        singles &= pop_call_ordered_budget(claim->calls[i]) == 1;
     }
     return !simple ? &ready_statement : singles ? &one_statement : &batch_statement;
 }
@@ -73,22 +69,23 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     pg_array_begin(params, PG_TEXT);
     for (size_t i = 0, name = 0; name < claim->names; name++) {
         i += name == claim->ends[i];
-        pg_array_bytes(params, claim->calls[i]->group);
+        pg_array_bytes(params, claim->calls[i]->at.group);
     }
     pg_array_end(params);
-    PG_ARRAY(params, PG_INT4, claim->count, pop_call_budget(claim->calls[i]));
-    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->lease_seconds);
+    PG_ARRAY(params, PG_INT4, claim->count, pop_call_ordered_budget(claim->calls[i]));
+    PG_ARRAY(params, PG_INT4, claim->count, claim->calls[i]->at.lease_seconds);
     PG_ARRAY(params, PG_TEXT, claim->count, pop_call_lease(claim->calls[i]));
     PG_ARRAY(params, PG_BOOL, claim->count, claim->calls[i]->auto_ack);
-    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->queue);
+    PG_ARRAY(params, PG_TEXT, claim->count, claim->calls[i]->at.queue);
     pg_param_int4(params, pop_size_most(claim->engine->w, claim->count));
+    pop_bind_labels(params, claim->calls, claim->count);
     if (job->statement != &one_statement)
         pop_bind_chosen(params, claim->calls, claim->count);
 }
 
 static struct board_key row_key(const struct pop_call *call, const PGresult *r, int row)
 {
-    return (struct board_key){pop_row_queue(r, row), table_hash(call->group, (struct slice){0})};
+    return (struct board_key){pop_row_queue(r, row), call->at.key.group};
 }
 
 void pop_ready_leased(struct pop_call *call, const PGresult *r, int row, bool more)
@@ -104,7 +101,8 @@ void pop_ready_leased(struct pop_call *call, const PGresult *r, int row, bool mo
 void pop_ready_jobs(struct pop_call *call, const PGresult *r, int row, uint64_t asked_us)
 {
     struct board_key key = row_key(call, r, row);
-    struct board_jobs_claim claim = {call->job_partition, asked_us, -1, pop_row_retry_ms(r, row)};
+    struct board_jobs_claim claim = {call->job_partition, asked_us, -1, pop_row_retry_ms(r, row),
+                                     call->has_jobs_turn};
     if (!pg_is_null(r, row, POP_PARTITION_ID)) {
         struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
         claim.partition = job_id_partition(&id);
@@ -122,8 +120,8 @@ static void claim_note(const struct ready_claim *claim, size_t i, const PGresult
                        int last)
 {
     struct pop_call *call = claim->calls[i];
-    struct board_key key = pop_call_key(call);
-    int64_t left = pop_call_budget(call);
+    struct board_key key = call->at.key;
+    int64_t left = pop_call_ordered_budget(call);
     for (int row = first; row < last; row++)
         left -= pg_is_null(r, row, POP_LAST_ERROR) ? pg_get_int4(r, row, POP_TAKE) : left;
     for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++) {
@@ -151,11 +149,10 @@ static void claim_settle(struct ready_claim *claim, size_t i, const PGresult *r,
                          int last)
 {
     struct pop_call *call = claim->calls[i];
-    struct pop_engine *engine = claim->engine;
     if (first < last && pop_size_declined(r, first)) {
         for (size_t name = i == 0 ? 0 : claim->ends[i - 1]; name < claim->ends[i]; name++)
-            board_returned(call->w->shm, pop_call_key(call), &claim->partitions[name]);
-        pop_call_declined(call, r, first, &engine->named);
+            board_returned(call->w->shm, call->at.key, &claim->partitions[name]);
+        pop_call_declined(call, r, first);
         return;
     }
     claim_note(claim, i, r, first, last);
@@ -163,8 +160,9 @@ static void claim_settle(struct ready_claim *claim, size_t i, const PGresult *r,
         pop_ready_deliver(call, r, first, last);
         return;
     }
-    bool search = ++call->misses >= READY_MISSES_MAX;
-    pop_call_again(call, search ? &engine->searched : &engine->named);
+    if (call->kind == POP_OF_LABELS) /* the queue may have lost them */
+        call->set->labels_doubted = true;
+    pop_call_missed(call);
 }
 
 /* Hands back what the call may have leased: the answer was lost. */
@@ -172,7 +170,7 @@ static void claim_return(const struct ready_claim *claim, size_t i, size_t first
 {
     struct pop_return *back = pop_return_new(claim->calls[i], claim->ends[i] - first);
     for (size_t name = first; name < claim->ends[i]; name++)
-        pop_return_add(back, pop_call_key(claim->calls[i]).queue, &claim->partitions[name]);
+        pop_return_add(back, claim->calls[i]->at.key.queue, &claim->partitions[name]);
     pop_return_send(back);
 }
 
@@ -183,12 +181,12 @@ static void claim_failed(struct ready_claim *claim, size_t i, enum pg_status sta
     struct pop_call *call = claim->calls[i];
     size_t first = i == 0 ? 0 : claim->ends[i - 1];
     for (size_t name = first; name < claim->ends[i]; name++)
-        board_missed(call->w->shm, pop_call_key(call), &claim->partitions[name]);
-    wake_untaken(call->w, pop_call_key(call));
+        board_missed(call->w->shm, call->at.key, &claim->partitions[name]);
+    wake_untaken(call->w, call->at.key);
     if (status == PG_UNKNOWN)
         claim_return(claim, i, first);
     if (status == PG_REFUSED)
-        pop_call_again(call, &claim->engine->searched);
+        pop_call_again(call, POP_SEARCH_ONE);
     else
         pop_call_failed(call);
 }
@@ -221,68 +219,17 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     free(claim);
 }
 
-/* Adds what the board still has for a call that takes several partitions. */
-static void ready_more(struct ready_claim *claim, const struct pop_call *call, int32_t want)
-{
-    const struct worker *w = call->w;
-    while (--want > 0 && claim->names < READY_NAMES_MAX) {
-        struct board_turn turn =
-            board_take(w->shm, pop_call_key(call), (uint32_t)w->settings.fallback_poll_ms,
-                       (struct board_terms){.least = 1});
-        if (turn.ask)
-            pop_refresh_ask(call, pop_call_key(call), turn.from);
-        if (turn.answer == BOARD_JOBS && !turn.backlog)
-            board_returned(w->shm, pop_call_key(call), &turn.partition);
-        if (turn.answer != BOARD_TAKEN)
-            return;
-        claim->partitions[claim->names++] = turn.partition;
-    }
-}
-
-static struct board_terms ready_terms(const struct pop_call *call, int32_t want)
-{
-    struct board_terms terms = {.least = want == 1 ? 1 : READY_PLENTY * (uint32_t)want,
-                                .few = call->set != NULL ? (uint32_t)call->set->members : 0,
-                                .all = want > 1};
-    if (call->partitions == 0 || (call->batch == 0 && want > 1))
-        terms.least = UINT32_MAX; /* under a backlog, autopilot has something to choose */
-    return terms;
-}
-
-/* Asks the board for a call, and moves it out of its line. */
+/* Moves the call out of its line, and into the claim if the board names its partitions. */
 static void ready_turn(struct ready_claim *claim, struct pop_call *call)
 {
-    struct worker *w = call->w;
-    struct board_key key = pop_call_key(call);
-    int32_t want = pop_call_width(call);
-    want = want < READY_TAKE_MAX ? want : READY_TAKE_MAX;
-    struct board_turn turn =
-        board_take(w->shm, key, (uint32_t)w->settings.fallback_poll_ms, ready_terms(call, want));
-    if (turn.ask)
-        pop_refresh_ask(call, key, turn.from);
-    if (turn.answer == BOARD_EMPTY && !call->wait && turn.from != BOARD_START &&
-        pop_refresh_await(call))
+    if (!pop_choose(call, &claim->partitions[claim->names]))
         return;
-    call->has_jobs_turn = turn.answer == BOARD_JOBS;
-    call->jobs_backlog = turn.backlog;
-    call->job_partition = turn.partition;
-    if (turn.answer == BOARD_CLOSED || turn.answer == BOARD_JOBS ||
-        (turn.answer == BOARD_EMPTY &&
-         (!call->wait || loop_now_ms(w->loop) >= call->claim_until_ms))) {
-        /* Who does not wait is told "nothing" by PostgreSQL only. */
-        pop_call_queue(call, &w->pop->searched, false);
-        return;
-    }
-    call->looked = true;
-    if (call->set != NULL)
-        call->set->again = false; /* this look sees every wake-up so far */
-    if (turn.answer == BOARD_EMPTY) {
-        pop_call_empty(call, turn.again_ms, POP_LACKS_WORK);
-        return;
-    }
     pop_call_move(call, POP_CLAIMING, NULL, false);
-    claim->partitions[claim->names++] = turn.partition;
-    ready_more(claim, call, want);
+    int32_t width = call->at.one_in_order ? 1 : pop_call_width(call);
+    size_t end = claim->names++ + (size_t)(width < POP_BOARD_WIDEST ? width : POP_BOARD_WIDEST);
+    while (claim->names < end && claim->names < READY_NAMES_MAX &&
+           pop_choose_more(call, &claim->partitions[claim->names]))
+        claim->names++;
     claim->ends[claim->count] = claim->names;
     claim->job.relaxed = (claim->count == 0 || claim->job.relaxed) && pop_call_is_relaxed(call);
     claim->calls[claim->count++] = call;
@@ -319,9 +266,15 @@ static void ready_fire(struct loop_task *task)
     pop_refresh_send(w->pop);
 }
 
-void pop_ready_note(struct pop_call *call, const PGresult *r, int first, int last)
+void pop_ready_note(struct pop_call *call, const PGresult *r, int first, int last,
+                    uint64_t asked_us)
 {
     struct uuid before = {{0}};
+    if (call->has_jobs_turn) { /* that partition gave nothing, so PostgreSQL is asked about it */
+        struct board_jobs_claim claim = {call->job_partition, asked_us, -1, 1, true};
+        (void)!board_jobs_claimed(call->w->shm, call->at.key, &claim);
+        call->has_jobs_turn = false;
+    }
     for (int row = first; row < last; row++) {
         struct uuid id = pg_get_uuid(r, row, POP_PARTITION_ID);
         if (uuid_equal(&id, &before))

@@ -6,22 +6,25 @@
 #include "pg/result.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 
 enum {
-    READY_LOOK_MAX = 16,     /* (queue, group) pairs of one question */
+    READY_LOOK_MAX = 32,     /* (queue, group) pairs of one question */
     READY_LOOK_LIMIT = 2000, /* partitions that an answer looks at, and names at most */
 };
 
-PG_STATEMENT(look_statement, "ready_look",
-             "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4, true)"
-             " order by ordinal",
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
+PG_STATEMENT(
+    look_statement, "ready_look",
+    "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4, true, true)"
+    " order by ordinal",
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
 
 /* A pair that the board wants to know more about. */
 struct ready_question {
     TAILQ_ENTRY(ready_question) link;
+    struct table_node node; /* until it is sent */
     struct board_key key;
     int64_t from;
     struct slice queue, group; /* in text */
@@ -39,6 +42,8 @@ struct ready_look {
 struct pop_refresh {
     struct pop_line held;             /* calls that the next answer may serve */
     struct ready_questions questions; /* not asked yet */
+    struct table unasked;             /* the same, by key */
+    uint64_t noted, answered;         /* questions so far */
     bool looking;                     /* some are on their way */
 };
 
@@ -82,29 +87,31 @@ static void look_answered(const struct ready_look *look, const struct ready_ques
         .from = q->from,
         .reached = pg_is_null(r, row, REACHED) ? BOARD_END : pg_get_int8(r, row, REACHED),
         .next_ms = pg_is_null(r, row, NEXT_MS) ? -1 : pg_get_int4(r, row, NEXT_MS)};
-    if (answer.closed && answer.next_ms == 0) {
+    bool registered = !answer.closed || answer.next_ms != 0;
+    if (!registered) {
         board_forget(w->shm, key, look->asked_us);
     } else {
         if (!answer.closed)
             answer.count = pg_array_length(r, row, READY);
         for (size_t i = 0; i < answer.count; i++)
             partitions[i] = pg_array_get_uuid(r, row, READY, i);
-        board_looked(w->shm, key, &answer);
+        if (board_looked(w->shm, key, &answer))
+            wake_ready(w, key);
     }
-    pop_park_looked(w->pop, key.queue, key.group);
+    pop_park_looked(w->pop, key, registered);
 }
 
-static void look_closed(struct shm *shm, struct board_key key, uint64_t asked_us, int64_t from)
+static void look_closed(struct worker *w, struct board_key key, uint64_t asked_us, int64_t from)
 {
     struct board_look look = {
         .asked_us = asked_us, .closed = true, .from = from, .reached = BOARD_END, .next_ms = -1};
-    board_looked(shm, key, &look);
+    if (board_looked(w->shm, key, &look))
+        wake_ready(w, key);
 }
 
-void pop_refresh_close(const struct pop_call *call, uint64_t asked_us)
+void pop_refresh_close(struct worker *w, struct board_key key, uint64_t asked_us)
 {
-    if (!call->discovery)
-        look_closed(call->w->shm, pop_call_key(call), asked_us, BOARD_START);
+    look_closed(w, key, asked_us, BOARD_START);
 }
 
 static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -119,18 +126,14 @@ static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
         if (outcome->status == PG_DONE)
             look_answered(look, q, outcome->result, row);
         else if (outcome->status == PG_REFUSED) /* back to searches, and not asked at every pop */
-            look_closed(engine->w->shm, q->key, look->asked_us, q->from);
+            look_closed(engine->w, q->key, look->asked_us, q->from);
         after = TAILQ_NEXT(q, link);
+        engine->ready->answered++;
         free(q);
     }
     free(look);
     loop_task_queue(engine->w->loop, &engine->ready->held.fire_task);
     loop_task_queue(engine->w->loop, &engine->named.fire_task);
-}
-
-static bool ready_is_asking(const struct pop_refresh *ready)
-{
-    return ready->looking || !TAILQ_EMPTY(&ready->questions);
 }
 
 /* The answer is there: those who waited for it ask the board again. */
@@ -139,36 +142,38 @@ static void held_fire(struct loop_task *task)
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
     struct pop_refresh *ready = TABLE_OWNER(line, struct pop_refresh, held);
     struct pop_call *call;
-    while (!ready_is_asking(ready) && (call = pop_line_next(line)) != NULL)
-        pop_call_queue(call, &call->w->pop->named, false);
+    while ((call = pop_line_next(line)) != NULL && call->arrival <= ready->answered)
+        pop_call_queue(call, POP_ASK_BOARD, false);
 }
 
 bool pop_refresh_await(struct pop_call *call)
 {
     struct pop_refresh *ready = call->w->pop->ready;
-    if (!ready_is_asking(ready))
+    if (ready->answered == ready->noted)
         return false;
-    pop_call_queue(call, &ready->held, false);
+    call->arrival = ready->noted;
+    call->awaited = true;
+    pop_call_line_up(call, &ready->held, false);
     return true;
 }
 
-void pop_refresh_ask(const struct pop_call *call, struct board_key key, int64_t from)
+void pop_refresh_ask(struct pop_engine *engine, struct slice queue, struct slice group,
+                     struct board_key key, int64_t from)
 {
-    struct pop_refresh *ready = call->w->pop->ready;
-    struct ready_question *q;
-    TAILQ_FOREACH(q, &ready->questions, link)
-    {
-        if (q->key.queue == key.queue && q->key.group == key.group)
-            return;
-    }
-    q = mem_zalloc(sizeof *q + call->queue.n + call->group.n);
+    struct pop_refresh *ready = engine->ready;
+    uint64_t hash = table_hash((struct slice){(const char *)&key, sizeof key}, (struct slice){0});
+    if (table_find(&ready->unasked, hash, NULL) != NULL)
+        return;
+    struct ready_question *q = mem_zalloc(sizeof *q + queue.n + group.n);
     q->key = key;
     q->from = from;
-    memcpy(q->text, call->queue.p, call->queue.n);
-    memcpy(q->text + call->queue.n, call->group.p, call->group.n);
-    q->queue = (struct slice){q->text, call->queue.n};
-    q->group = (struct slice){q->text + call->queue.n, call->group.n};
+    memcpy(q->text, queue.p, queue.n);
+    memcpy(q->text + queue.n, group.p, group.n);
+    q->queue = (struct slice){q->text, queue.n};
+    q->group = (struct slice){q->text + queue.n, group.n};
     TAILQ_INSERT_TAIL(&ready->questions, q, link);
+    ready->noted++;
+    table_insert(&ready->unasked, &q->node, hash);
 }
 
 static void look_fire(struct pop_engine *engine)
@@ -179,6 +184,7 @@ static void look_fire(struct pop_engine *engine)
     TAILQ_INIT(&look->questions);
     for (int i = 0; i < READY_LOOK_MAX && (q = TAILQ_FIRST(&ready->questions)) != NULL; i++) {
         TAILQ_REMOVE(&ready->questions, q, link);
+        table_remove(&ready->unasked, &q->node);
         TAILQ_INSERT_TAIL(&look->questions, q, link);
     }
     look->engine = engine;

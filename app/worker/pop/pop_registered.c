@@ -1,17 +1,17 @@
-/* Asks PostgreSQL whether a pop's group is registered, before the pop starts. */
+/* Asks PostgreSQL whether a pop's groups are registered, before the pop starts. */
 #include "worker/pop/pop_registered.h"
 
 #include "fcgi/request_input.h"
-#include "worker/call/admin.h"
-
-#include <stdlib.h>
+#include "pg/result.h"
+#include "worker/admission/admission.h"
 
 PG_STATEMENT(registered_statement, "group_registered",
-             "select queen.log_group_is_registered_v1($1, $2, $3, $4)", PG_TEXT, PG_TEXT, PG_TEXT,
-             PG_TEXT);
+             "select bool_and(queen.log_group_is_registered_v1(u.name, u.queue, $3, $4))"
+             " from unnest($1, $2) as u (name, queue)",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT, PG_TEXT);
 
 struct lookup {
-    struct admin_call admin;
+    struct pg_call pg;
     struct pop_call *pop;
     const char *error;
     void (*start)(struct pop_call *call);
@@ -19,31 +19,27 @@ struct lookup {
 
 static void lookup_build(struct pg_job *job, struct pg_params *params)
 {
-    const struct pop_call *pop = TABLE_OWNER(job, struct lookup, admin.pg.job)->pop;
-    pg_param_text(params, pop->group);
-    pg_param_text(params, pop->queue);
+    const struct pop_call *pop = TABLE_OWNER(job, struct lookup, pg.job)->pop;
+    size_t count = pop->kind == POP_OF_LABELS ? 1 : pop->count;
+    PG_ARRAY(params, PG_TEXT, count, pop->own[i].group);
+    PG_ARRAY(params, PG_TEXT, count, pop->own[i].queue);
     pg_param_text(params, pop->namespace);
     pg_param_text(params, pop->task);
 }
 
-static int lookup_done(struct admin_call *admin, const PGresult *r, struct buf *body)
+static void lookup_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    const struct lookup *lookup = TABLE_OWNER(admin, struct lookup, admin);
-    (void)body;
-    if (pg_get_bool(r, 0, 0)) {
-        request_warn(admin->r, "ignored for a registered group: %s", lookup->error);
-        lookup->start(lookup->pop);
-    } else {
-        free(lookup->pop);
-        request_answer_error(admin->r, 400, "%s", lookup->error);
+    const struct lookup *lookup = TABLE_OWNER(job, struct lookup, pg.job);
+    struct pop_call *pop = lookup->pop;
+    if (outcome->status == PG_DONE && pg_get_bool(outcome->result, 0, 0)) {
+        request_warn(pop->r, "ignored for a registered group: %s", lookup->error);
+        lookup->start(pop);
+        return;
     }
-    return 0;
-}
-
-static void lookup_fail(struct admin_call *admin, const struct pg_outcome *outcome)
-{
-    free(TABLE_OWNER(admin, struct lookup, admin)->pop);
-    admin_call_fail(admin, outcome);
+    struct pop_result result = {.error = lookup->error};
+    result.outcome = outcome->status == PG_DONE ? POP_INVALID : POP_UNAVAILABLE;
+    pop->caller->done(pop->caller, &result);
+    free(pop);
 }
 
 void pop_registered_require(struct pop_call *call, const char *error,
@@ -51,8 +47,7 @@ void pop_registered_require(struct pop_call *call, const char *error,
 {
     struct lookup *lookup = arena_zarray(request_arena(call->r), 1, sizeof *lookup);
     *lookup = (struct lookup){.pop = call, .error = error, .start = start};
-    admin_call_init(&lookup->admin, call->w, call->r, &registered_statement, lookup_build);
-    lookup->admin.render = lookup_done;
-    lookup->admin.fail = lookup_fail;
-    admin_call_start(&lookup->admin);
+    admission_call_init(call->r, &lookup->pg);
+    lookup->pg.reads = true;
+    pg_call_run(&lookup->pg, &registered_statement, lookup_build, lookup_done);
 }

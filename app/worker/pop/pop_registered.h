@@ -5,9 +5,9 @@
 
 #include "worker/pop/pop.h"
 
-/* Takes a call that has not started. If its group is registered on its queue, or on any queue of a
- * discovery pop, `error` becomes a warning and start() runs. Otherwise `error` becomes a 400 and
- * the call is freed. `error` must live as long as the request. */
+/* Takes a call that has not started. If each group is registered on its queue, or on any queue with
+ * its labels, `error` becomes a warning and start() runs. Otherwise the call ends in POP_INVALID.
+ * `error` must live as long as the request. */
 void pop_registered_require(struct pop_call *call, const char *error,
                             void (*start)(struct pop_call *call));
 

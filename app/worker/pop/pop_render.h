@@ -1,16 +1,28 @@
-/* The JSON of a pop's answer. */
+/* The JSON and the status of a pop's answer. */
 #ifndef WORKER_POP_RENDER_H
 #define WORKER_POP_RENDER_H
 
-#include "worker/pop/pop_sql.h"
+#include "base/clock.h"
+#include "worker/pop/pop_params.h"
 
-/* Writes the whole answer for rows [first, last) to body, and registers the leases. Returns the
- * number of messages, or -1 with err if one of them cannot be decrypted. */
-ssize_t pop_render(struct pop_call *call, const PGresult *r, int first, int last, struct buf *body,
-                   struct err *err);
+/* Zero at first, but for `params`. */
+struct pop_rendering {
+    const struct pop_params *params;
+    struct buf body;
+    struct buf tail; /* the end of a message, which those of one delivery share */
+    int64_t created_us;
+    char created[CLOCK_ISO_SIZE]; /* the same as text */
+};
 
-/* Writes the answer of a call that got nothing, if it has a conflation policy to report. Otherwise
- * it returns false. */
-bool pop_render_empty(const struct pop_call *call, struct buf *body);
+/* The next two serve a struct pop_caller. */
+void pop_render_message(struct pop_rendering *p, const struct pop_message *message);
+
+/* Completes the body, and returns the status. 0: there is no answer but *refusal. */
+int pop_render_result(struct pop_rendering *p, struct request *r, const struct pop_result *result,
+                      struct pop_refusal *refusal);
+
+/* As the whole answer, and as the member `next` of an ack's. */
+void pop_render_refusal(const struct pop_refusal *refusal, struct buf *out);
+void pop_render_next_refusal(const struct pop_refusal *refusal, struct buf *out);
 
 #endif

@@ -53,11 +53,11 @@ static void pop_return_done(struct pg_job *job, const struct pg_outcome *outcome
 
 struct pop_return *pop_return_new(const struct pop_call *call, size_t most)
 {
-    struct pop_return *back = mem_zalloc(sizeof *back + call->group.n);
+    struct pop_return *back = mem_zalloc(sizeof *back + call->at.group.n);
     back->w = call->w;
     back->leases = !call->auto_ack;
-    memcpy(back->text, call->group.p, call->group.n);
-    back->group = (struct slice){back->text, call->group.n};
+    memcpy(back->text, call->at.group.p, call->at.group.n);
+    back->group = (struct slice){back->text, call->at.group.n};
     memcpy(back->lease_text, call->lease_text, UUID_TEXT_SIZE);
     back->partitions = mem_alloc(most * sizeof *back->partitions);
     back->queues = mem_alloc(most * sizeof *back->queues);

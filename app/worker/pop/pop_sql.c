@@ -10,12 +10,27 @@ void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, si
 {
     bool any = false;
     for (size_t i = 0; i < count; i++)
-        any |= calls[i] != NULL && pop_call_is_sized(calls[i]);
+        any |= calls[i] != NULL && pop_entry_is_sized(&calls[i]->at);
     if (any)
-        PG_ARRAY_IF(params, PG_TEXT, count, calls[i] != NULL && pop_call_is_sized(calls[i]),
-                    slice_of(calls[i]->default_batch ? "batch" : "partitions"));
+        PG_ARRAY_IF(params, PG_TEXT, count, calls[i] != NULL && pop_entry_is_sized(&calls[i]->at),
+                    pop_entry_chosen(&calls[i]->at));
     else
         pg_param_null(params);
+}
+
+void pop_bind_labels(struct pg_params *params, struct pop_call *const *calls, size_t count)
+{
+    bool any = false;
+    for (size_t i = 0; i < count; i++)
+        any |= calls[i] != NULL && calls[i]->kind == POP_OF_LABELS;
+    if (!any) {
+        pg_param_null(params);
+        pg_param_null(params);
+        return;
+    }
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i] != NULL && calls[i]->kind == POP_OF_LABELS,
+                calls[i]->namespace);
+    PG_ARRAY_IF(params, PG_TEXT, count, calls[i] != NULL, calls[i]->task);
 }
 
 int pop_rows_end(const PGresult *r, int first, size_t i)
@@ -53,7 +68,7 @@ PGresult *pop_row_of_grant(const struct pop_call *call, const struct uuid *parti
     }
     uint64_t end = htobe64((uint64_t)offset);
     row_set(r, POP_BATCH_END, &end, sizeof end);
-    row_set(r, POP_QUEUE, call->queue.p, call->queue.n);
+    row_set(r, POP_QUEUE, call->at.queue.p, call->at.queue.n);
     row_set(r, POP_PARTITION_ID, partition->bytes, sizeof partition->bytes);
     row_set_int4(r, POP_ATTEMPT, 1);
     row_set_int4(r, POP_START, offset - pg_get_int8(r, 0, POP_BASE));

@@ -5,7 +5,7 @@
 #include "pg/result.h"
 #include "worker/pop/pop.h"
 
-/* Columns of log_pop_multi_v1 and log_pop_discover_v1. */
+/* Columns of log_pop_multi_v1, log_pop_list_v1 and log_pop_discover_v1. */
 enum {
     POP_CLAIM,
     POP_QUEUE,
@@ -45,8 +45,22 @@ enum {
 #define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("null::int", POP_RETURN_COLUMNS("$3[rank]"))
 enum { POP_MORE = POP_EXPIRIES + 1 };
 
-/* Binds p_chosen of log_pop_serve_v1. A call may be NULL. */
+/* An element of p_chosen of log_pop_serve_v1, if pop_entry_is_sized(). */
+static inline struct slice pop_entry_chosen(const struct pop_entry *entry)
+{
+    return slice_of(entry->default_batch ? "batch" : "partitions");
+}
+
+/* Binds that parameter. A call may be NULL. */
 void pop_bind_chosen(struct pg_params *params, struct pop_call *const *calls, size_t count);
+
+/* An array with `otherwise` for each call whose queue no longer has the labels that it asks for. */
+#define POP_IF_LABELLED(values, otherwise, queues, namespaces, tasks)                              \
+    "case when " namespaces " is null then " values " else queen.pop_if_labelled_v1(" values       \
+    ", " otherwise ", " queues ", " namespaces ", " tasks ") end"
+
+/* Binds its namespaces and tasks. A call may be NULL. */
+void pop_bind_labels(struct pg_params *params, struct pop_call *const *calls, size_t count);
 
 /* The rows of a call follow each other. Those of call i begin at `first` and end before the
  * row that this returns. r may be NULL. */

@@ -51,12 +51,12 @@ static void unreadable_done(struct pg_job *job, const struct pg_outcome *outcome
 void pop_unreadable_send(const struct pop_call *call, const PGresult *r, int row,
                          const struct buf *runs, bool whole)
 {
-    struct pop_unreadable *u = mem_zalloc(sizeof *u + call->group.n);
+    struct pop_unreadable *u = mem_zalloc(sizeof *u + call->at.group.n);
     u->w = call->w;
     u->letter.partition_id = pg_get_uuid(r, row, POP_PARTITION_ID);
     u->queue = pop_row_queue(r, row);
-    memcpy(u->text, call->group.p, call->group.n);
-    u->letter.group = (struct slice){u->text, call->group.n};
+    memcpy(u->text, call->at.group.p, call->at.group.n);
+    u->letter.group = (struct slice){u->text, call->at.group.n};
     u->letter.reason = SLICE_LITERAL("the message cannot be read");
     memcpy(u->lease_text, call->lease_text, UUID_TEXT_SIZE);
     u->leased = !call->auto_ack;

@@ -1,14 +1,14 @@
-/* Reads the delay of an item, and stores the delayed items of a push in one statement. */
+/* Checks the delay of an item, and stores the delayed items of a push in one statement. */
 #include "worker/push/push_delay.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
 #include "fcgi/request_input.h"
 #include "pg/result.h"
-#include "wire/json_field.h"
-#include "wire/timestamp.h"
+#include "wire/input.h"
 #include "worker/access/key_guard.h"
 #include "worker/push/push_originals.h"
+#include "worker/push/push_settle.h"
 
 #include <stdio.h>
 
@@ -19,97 +19,59 @@ PG_STATEMENT(delay_statement, "push_delayed",
              " from queen.log_push_delayed_v1(" STORE_TELL_ARGS ","
              " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
              " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
-             " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26)",
-             STORE_TYPES, TIMER_PARAM_TYPES);
+             " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26,"
+             " p_new_ids => $27)",
+             STORE_TYPES, TIMER_PARAM_TYPES, PG_BOOL);
 enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID, DELAY_POSTPONES };
 
 /* In the request's arena. */
 struct delay_call {
     struct pg_call pg;
-    struct push_request *push;
+    struct push_call *push;
     struct timer_ops ops;
     struct store_segment *probes;
     size_t probe_count;
+    bool new_ids; /* the broker made every transaction id, so the probes have no rows */
 };
 
-/* What forms, templates and serialisers send for a field that is not set. */
-static bool delay_is_blank(struct arena *arena, struct json_value v)
-{
-    static const char *const words[] = {"",    "false",     "null",       "none",
-                                        "nil", "undefined", "0000-00-00", "0000-00-00 00:00:00"};
-    if (v.type == JSON_ARRAY || v.type == JSON_OBJECT)
-        return slice_trim((struct slice){v.raw.p + 1, v.raw.n - 2}).n == 0;
-    struct slice text = slice_trim(json_prose(v, arena));
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (slice_is_any_case(text, words[i]))
-            return true;
-    return false;
-}
-
-static bool delay_is_given(struct arena *arena, struct json_value v, const char *name)
-{
-    if (!json_present(v))
-        return false;
-    if (!delay_is_blank(arena, v))
-        return true;
-    input_warn("%s was read as no delay, found %.*s", name, INPUT_QUOTE(v.raw));
-    return false;
-}
-
-/* The zero values of time types are 1970 or earlier, so *deliver_us is not positive for them. */
-static bool delay_read_time(struct arena *arena, struct json_value deliver_at, int64_t *deliver_us,
-                            struct err *err)
-{
-    struct slice text;
-    double number;
-    if (json_field_number(deliver_at, "deliverAt", arena, &number, err) && number <= 0)
-        return true;
-    return json_field_time(deliver_at, "deliverAt", arena, &text, err) &&
-           timestamp_parse(text, "deliverAt", deliver_us, err);
-}
-
-static int delay_check(const struct settings *s, const char *field, double seconds,
-                       size_t payload_bytes, const struct push_item *item, struct err *err)
+static enum push_fault delay_check(const struct settings *s, const char *field, double seconds,
+                                   size_t payload_bytes, const struct push_item *item,
+                                   struct err *err)
 {
     if (seconds > (double)s->timers_max_horizon_s) {
         (void)err_set(err, "%s: the limit is %lld s from now", field,
                       (long long)s->timers_max_horizon_s);
-        return 400;
+        return PUSH_INVALID;
     }
     if (payload_bytes > (size_t)s->timers_max_payload_bytes) {
         (void)err_set(err, "the payload of a delayed item has %zu bytes, the limit is %lld",
                       payload_bytes, (long long)s->timers_max_payload_bytes);
-        return 413;
+        return PUSH_TOO_LARGE;
     }
-    return name_check("the transactionId of a delayed item", item->message.transaction_id, err);
+    return push_name_fault(
+        name_check("the transactionId of a delayed item", item->message.transaction_id, err));
 }
 
 /* A time that has passed still makes a timer if the item fits one, so that it follows the timers
  * that are due. */
-int push_delay_parse(const struct worker *w, struct arena *arena, struct json_value delay_seconds,
-                     struct json_value deliver_at, size_t payload_bytes, struct push_item *item,
-                     struct err *err)
+enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
+                                struct push_delay delay, struct push_item *item, struct err *err)
 {
-    int64_t deliver_us = 0;
-    double seconds = 0;
-    if ((delay_is_given(arena, delay_seconds, "delaySeconds") &&
-         !json_field_number(delay_seconds, "delaySeconds", arena, &seconds, err)) ||
-        (delay_is_given(arena, deliver_at, "deliverAt") &&
-         !delay_read_time(arena, deliver_at, &deliver_us, err)))
-        return 400;
+    int64_t deliver_us = delay.deliver_us;
+    double seconds = delay.seconds;
     bool absolute = deliver_us > 0;
     if (absolute && seconds > 0) {
         (void)err_set(err, "give delaySeconds or deliverAt, not both");
-        return 400;
+        return PUSH_INVALID;
     }
     if (absolute)
         seconds = (double)(deliver_us - clock_wall_us()) / US_PER_S;
     else if (seconds <= 0)
-        return 0;
-    int status = delay_check(&w->settings, absolute ? "deliverAt" : "delaySeconds", seconds,
-                             payload_bytes, item, err);
-    if (status != 0)
-        return seconds > 0 ? status : 0;
+        return PUSH_VALID;
+    enum push_fault fault = delay_check(&w->settings, absolute ? "deliverAt" : "delaySeconds",
+                                        seconds, delay.payload_bytes, item, err);
+    if (fault != PUSH_VALID)
+        return seconds > 0 ? fault : PUSH_VALID;
     item->status = PUSH_DELAYED;
     item->timer = arena_alloc(arena, sizeof *item->timer);
     *item->timer = (struct timer_op){.name = SLICE_LITERAL("push"),
@@ -122,7 +84,7 @@ int push_delay_parse(const struct worker *w, struct arena *arena, struct json_va
                                      .message_id = item->message.id,
                                      .hash = item->message.hash,
                                      .payload = item->message.payload};
-    return 0;
+    return PUSH_VALID;
 }
 
 void push_delays_collect(struct arena *arena, const struct push_item *items, size_t count,
@@ -161,6 +123,7 @@ static void delay_build(struct pg_job *job, struct pg_params *params)
     struct uuid request_id = uuid_v7();
     store_bind(push_store(w), call->probes, call->probe_count, &request_id, false, params);
     timer_ops_bind(w, &call->ops, params);
+    pg_param_bool(params, call->new_ids);
 }
 
 /* An item that repeats a message of the log stays PUSH_DELAYED. */
@@ -202,19 +165,19 @@ static void delay_probed(const struct delay_call *call, const PGresult *r, int r
 static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct delay_call *call = TABLE_OWNER(job, struct delay_call, pg.job);
-    struct push_request *push = call->push;
+    struct push_call *push = call->push;
     if (outcome->status != PG_DONE) {
-        struct refusal refusal;
-        if (storage_failed(push->w, push->r, &call->pg, outcome))
-            return;
-        refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
-        refusal_answer(push->r, &refusal);
+        bool full = storage_stopped(push->w, outcome, call->pg.unsettled);
+        push->delays.outcome = outcome;
+        push->delays.unsettled = call->pg.unsettled;
+        push->done(push, full ? PUSH_CALL_STORAGE_FULL : PUSH_CALL_DELAYS_FAILED);
         return;
     }
-    if ((size_t)PQntuples(outcome->result) != call->probe_count + call->ops.count)
+    size_t probe_rows = call->new_ids ? 0 : call->probe_count;
+    if ((size_t)PQntuples(outcome->result) != probe_rows + call->ops.count)
         die("log_push_delayed_v1 gave %d results for %zu probes and %zu items",
-            PQntuples(outcome->result), call->probe_count, call->ops.count);
-    int row = (int)call->probe_count;
+            PQntuples(outcome->result), probe_rows, call->ops.count);
+    int row = (int)probe_rows;
     struct push_postponed postponed = {0};
     for (struct push_item *item = push->items; item < push->items + push->count; item++) {
         if (!push_item_is_delayed(item))
@@ -225,14 +188,26 @@ static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     push_postponed_warn(&postponed, push->r);
     timer_ops_tell_keeper(push->w, &call->ops);
-    push->unsettled++; /* so that no answer ends the request during the loop */
-    for (row = 0; row < (int)call->probe_count; row++)
+    push->unsettled++; /* so that the call cannot end during the loop */
+    for (row = 0; row < (int)probe_rows; row++)
         delay_probed(call, outcome->result, row);
     if (--push->unsettled == 0)
-        push_answer(push);
+        push_continue(push);
 }
 
-bool push_delays_store(struct push_request *push)
+/* Without a transactionId, an item takes the id that the broker has just made for its message. */
+static bool delay_ids_are_new(const struct timer_ops *ops)
+{
+    for (size_t i = 0; i < ops->count; i++) {
+        char id[UUID_TEXT_SIZE];
+        uuid_format(&ops->list[i].message_id, id);
+        if (!slice_equal(ops->list[i].txn, (struct slice){id, sizeof id}))
+            return false;
+    }
+    return true;
+}
+
+bool push_delays_store(struct push_call *push)
 {
     struct worker *w = push->w;
     struct arena *arena = request_arena(push->r);
@@ -241,7 +216,7 @@ bool push_delays_store(struct push_request *push)
     if (ops.count == 0)
         return false;
     struct delay_call *call = arena_alloc(arena, sizeof *call);
-    *call = (struct delay_call){.push = push, .ops = ops};
+    *call = (struct delay_call){.push = push, .ops = ops, .new_ids = delay_ids_are_new(&ops)};
     call->probes = push_items_probes(arena, push->items, push->count, &call->probe_count);
     pg_call_init(&call->pg, w->loop, w->transaction_lane, push->deadline_ms);
     if (key_guard_can_decide(w, push->r))

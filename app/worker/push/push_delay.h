@@ -4,17 +4,8 @@
 #ifndef WORKER_PUSH_DELAY_H
 #define WORKER_PUSH_DELAY_H
 
-#include "worker/push/push_types.h"
+#include "worker/push/push_call.h"
 #include "worker/timers/timer_ops.h"
-
-#define PUSH_KEY_TAKEN                                                                             \
-    "transactionId is the key of a waiting timer for another partition or message"
-
-/* For a complete item: if the two members ask for a delay, sets item->timer and PUSH_DELAYED.
- * Returns 0 or the HTTP status of the refusal. */
-MUST_CHECK int push_delay_parse(const struct worker *w, struct arena *arena,
-                                struct json_value delay_seconds, struct json_value deliver_at,
-                                size_t payload_bytes, struct push_item *item, struct err *err);
 
 /* Whether the item has a timer to store. */
 static inline bool push_item_is_delayed(const struct push_item *item)
@@ -41,8 +32,9 @@ static inline void push_postponed_add(struct push_postponed *postponed, const st
 /* Adds one warning for all of them, if there are any. */
 void push_postponed_warn(const struct push_postponed *postponed, struct request *r);
 
-/* Stores the request's delayed items, gives each its status and calls push_answer(). If PostgreSQL
- * does not decide, it answers the request instead. False: there are none, and nothing was done. */
-MUST_CHECK bool push_delays_store(struct push_request *push);
+/* Stores the request's delayed items, gives each its status and calls push_continue(). If
+ * PostgreSQL does not decide, it ends the call instead. False: there are none, and nothing was
+ * done. */
+MUST_CHECK bool push_delays_store(struct push_call *push);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "shm/turn.h"
 #include "worker/push/push_flush.h"
+#include "worker/push/push_limit.h"
 #include "worker/wait/wake.h"
 
 enum {
@@ -19,7 +20,19 @@ static bool push_segment_is_known(struct worker *w, struct push_segment *s)
         return false;
     struct store_segment view = push_segment_view(s);
     s->vouch = store_vouch(push_store(w), &view);
-    return s->vouch.from <= s->vouch.upto;
+    return s->vouch.from <= s->vouch.upto || dedup_vouch_is_bare(&s->vouch);
+}
+
+/* False: the segment is limited, and has to be turned back. */
+static bool push_segment_kind(struct worker *w, struct push_segment *s, enum push_flush_kind *kind)
+{
+    if (s->limited) {
+        *kind = FLUSH_LIMITED;
+        return !push_limit_is_busy(w->push_limiter, s->partition->queue) &&
+               push_segment_is_known(w, s);
+    }
+    *kind = push_segment_is_known(w, s) ? FLUSH_KNOWN : FLUSH_SEARCH;
+    return true;
 }
 
 /* Workers that push to one partition take turns. */
@@ -59,15 +72,15 @@ static bool push_may_fire(struct push_fusion *fusion)
 void push_dispatch(struct worker *w)
 {
     struct push_fusion *fusion = w->push;
-    struct push_flush *flushes[2] = {NULL, NULL}; /* by push_flush.known */
+    struct push_flush *flushes[FLUSH_KINDS] = {0};
     struct push_partition *p = TAILQ_FIRST(&fusion->ready), *next;
-    bool fits[2] = {true, true};
+    bool fits = true;
     push_tell_waiting(fusion);
     if (p == NULL || !push_may_fire(fusion))
         return;
     uint64_t deadline_ms = TAILQ_FIRST(&p->waiting)->deadline_ms;
     bool others = false;
-    for (; p != NULL && fits[0] && fits[1]; p = next) {
+    for (; p != NULL && fits; p = next) {
         next = TAILQ_NEXT(p, link);
         struct push_segment *s = TAILQ_FIRST(&p->waiting);
         if (s->deadline_ms > deadline_ms + PATIENCE_SPREAD_MS ||
@@ -77,22 +90,26 @@ void push_dispatch(struct worker *w)
         }
         if (!push_turn_begin(fusion, p))
             continue;
-        bool known = push_segment_is_known(w, s);
-        if (flushes[known] == NULL)
-            flushes[known] = push_flush_new(w, known);
-        struct push_flush *flush = flushes[known];
-        fits[known] = flush->count < FLUSH_MAX_SEGMENTS &&
-                      (flush->count == 0 || flush->bytes + s->bytes <= FLUSH_MAX_BYTES);
-        if (fits[known]) {
+        enum push_flush_kind kind;
+        if (!push_segment_kind(w, s, &kind)) {
+            push_segment_decline(w, push_partition_take(fusion, p));
+            continue;
+        }
+        if (flushes[kind] == NULL)
+            flushes[kind] = push_flush_new(w, kind);
+        struct push_flush *flush = flushes[kind];
+        fits = flush->count < FLUSH_MAX_SEGMENTS &&
+               (flush->count == 0 || flush->bytes + s->bytes <= FLUSH_MAX_BYTES);
+        if (fits) {
             flush->bytes += s->bytes;
             flush->segments[flush->count++] = push_partition_take(fusion, p);
         } else {
             push_turn_end(w, p);
         }
     }
-    for (int known = 0; known < 2; known++)
-        if (flushes[known] != NULL)
-            push_flush_submit(flushes[known]);
+    for (int kind = 0; kind < FLUSH_KINDS; kind++)
+        if (flushes[kind] != NULL)
+            push_flush_submit(flushes[kind]);
     if (others)
         pacer_ask(&fusion->pacer);
     pg_lane_dispatch(w->push_lane);

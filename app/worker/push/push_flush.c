@@ -23,18 +23,22 @@ PG_STATEMENT(push_statement, "push",
 /* For segments that need no search. */
 PG_STATEMENT(known_statement, "push_known",
              "select ordinal, base_offset, created_at, told"
-             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ", p_tell => $10)",
-             STORE_KNOWN_TYPES, PG_INT4);
+             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ", p_tell => $10, p_limited => $11)",
+             STORE_KNOWN_TYPES, PG_INT4, PG_BOOL);
 enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
 PG_STATEMENT(lease_statement, "push_lease",
              "select " POP_HANDOVER_COLUMNS ", told"
              " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
-             " p_tell => $10, p_groups => $11, p_budgets => $12, p_lease_seconds => $13,"
-             " p_workers => $14, p_chosen => $15, p_jobs => $16)",
-             STORE_KNOWN_TYPES, PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_INT4_ARRAY);
+             " p_tell => $10, " POP_HANDOVER_ARGS ", p_limited => $20)",
+             STORE_KNOWN_TYPES, PG_INT4, POP_HANDOVER_TYPES, PG_BOOL);
+
+/* For limited segments whose answer was lost. */
+PG_STATEMENT(outcome_statement, "push_outcome",
+             "select ordinal, base_offset, created_at, null::bytea"
+             " from queen.log_push_outcome_v1($1, $2)",
+             PG_UUID_ARRAY, PG_UUID);
 
 static void push_flush_build(struct pg_job *job, struct pg_params *params);
 static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -83,17 +87,18 @@ static void push_flush_retry(struct loop_timer *timer)
 /* Whether the first try committed is for SQL to find out, and so is everything after a refusal. */
 static void push_flush_search(struct push_flush *flush)
 {
-    flush->known = false;
-    flush->job.statement = &push_statement;
+    if (flush->kind == FLUSH_KNOWN)
+        flush->kind = FLUSH_SEARCH;
+    flush->job.statement = flush->kind == FLUSH_LIMITED ? &outcome_statement : &push_statement;
 }
 
-struct push_flush *push_flush_new(struct worker *w, bool known)
+struct push_flush *push_flush_new(struct worker *w, enum push_flush_kind kind)
 {
     struct push_flush *flush = mem_zalloc(sizeof *flush);
     flush->w = w;
     flush->request_id = uuid_v7();
-    flush->known = known;
-    flush->job.statement = known ? &known_statement : &push_statement;
+    flush->kind = kind;
+    flush->job.statement = kind == FLUSH_SEARCH ? &push_statement : &known_statement;
     flush->job.build = push_flush_build;
     flush->job.done = push_flush_done;
     flush->retry_timer.fire = push_flush_retry;
@@ -123,7 +128,7 @@ static void push_flush_offer(struct push_flush *flush)
 
 void push_flush_submit(struct push_flush *flush)
 {
-    if (flush->known) { /* the lock order of log_allocate_v1 */
+    if (flush->kind != FLUSH_SEARCH) { /* the lock order of log_allocate_v1 */
         qsort(flush->segments, flush->count, sizeof flush->segments[0], push_segment_compare);
         push_flush_offer(flush);
     }
@@ -142,11 +147,17 @@ static void push_flush_build(struct pg_job *job, struct pg_params *params)
     struct store_segment views[FLUSH_MAX_SEGMENTS];
     for (size_t i = 0; i < flush->count; i++)
         views[i] = push_segment_view(flush->segments[i]);
-    if (flush->known) {
+    if (job->statement == &outcome_statement) {
+        PG_ARRAY(params, PG_UUID, flush->count, &views[i].vouch.partition_id);
+        pg_param_uuid(params, &flush->request_id);
+        return;
+    }
+    if (flush->kind != FLUSH_SEARCH) {
         store_bind_known(store, views, flush->count, &flush->request_id, params);
         pg_param_int4(params, push_fusion_expects_gaps(flush->w) ? STORE_TELL_MAX : 0);
         if (flush->handover != NULL)
             pop_handover_bind(flush->handover, params);
+        pg_param_bool(params, flush->kind == FLUSH_LIMITED);
         return;
     }
     store_bind(store, views, flush->count, &flush->request_id, flush->retry, params);
@@ -222,7 +233,8 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
             news.told = pg_get_bytes(r, row, told);
             push_fusion_contested(flush->w);
         }
-        store_note(push_store(flush->w), &view, news);
+        if (!flush->retry && !dedup_vouch_is_bare(&s->vouch)) /* a retry has lost `told` */
+            store_note(push_store(flush->w), &view, news);
         push_segment_stored(flush->w, s, &news.partition_id, news.base);
         stored[count++] = s;
     }
@@ -230,7 +242,13 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
         if (flush->segments[i] == NULL)
             continue;
         flush->segments[i]->search = true;
-        push_segment_again(flush->w, flush->segments[i]);
+        /* Without a window, nothing else shows that another host appends to the partition. */
+        if (flush->kind == FLUSH_KNOWN && dedup_vouch_is_bare(&flush->segments[i]->vouch))
+            push_fusion_contested(flush->w);
+        if (flush->kind == FLUSH_LIMITED)
+            push_segment_decline(flush->w, flush->segments[i]);
+        else
+            push_segment_again(flush->w, flush->segments[i]);
     }
     return count;
 }
@@ -243,8 +261,7 @@ static size_t push_search_verdicts(struct push_flush *flush, const PGresult *r,
     for (int row = 0; row < PQntuples(r); row++) {
         struct push_segment *s = push_flush_take(flush, r, row);
         if (store_row_is_limited(r, row)) {
-            push_segment_turn_back(flush->w, s);
-            push_segment_settled(flush->w, s);
+            push_segment_decline(flush->w, s);
             continue;
         }
         struct store_segment view = push_segment_view(s);
@@ -275,8 +292,8 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     struct push_segment *stored[FLUSH_MAX_SEGMENTS];
     WORKER_COUNT(w, push_commits, 1);
     WORKER_COUNT(w, push_fused, flush->count);
-    size_t count = flush->known ? push_known_verdicts(flush, r, stored)
-                                : push_search_verdicts(flush, r, stored);
+    size_t count = flush->kind == FLUSH_SEARCH ? push_search_verdicts(flush, r, stored)
+                                               : push_known_verdicts(flush, r, stored);
     size_t requests = 0; /* each is counted at its first item */
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < stored[i]->count; k++)
@@ -298,7 +315,7 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
 static void push_flush_split(struct push_flush *flush)
 {
     for (size_t i = 0; i < flush->count; i++) {
-        struct push_flush *one = push_flush_new(flush->w, false);
+        struct push_flush *one = push_flush_new(flush->w, FLUSH_SEARCH);
         one->request_id = flush->request_id;
         one->retry = flush->retry;
         one->segments[one->count++] = flush->segments[i];
@@ -339,15 +356,21 @@ static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome
     bool leases = flush->handover != NULL;
     if (leases)
         push_flush_unlease(flush, outcome->status);
-    if (flush->known)
-        push_flush_search(flush);
+    push_flush_search(flush);
     if (outcome->status == PG_UNKNOWN)
         flush->retry = true;
     if (storage_stopped(flush->w, outcome, flush->retry)) {
         push_flush_give_up(flush, STORAGE_FULL);
         return;
     }
-    if (strcmp(outcome->sqlstate, "55P03") == 0 && flush->count > 1) {
+    if (flush->kind == FLUSH_LIMITED && !flush->retry) {
+        for (size_t i = 0; i < flush->count; i++)
+            push_segment_decline(flush->w, flush->segments[i]);
+        push_flush_free(flush);
+        return;
+    }
+    bool splits = flush->count > 1 && flush->kind != FLUSH_LIMITED;
+    if (strcmp(outcome->sqlstate, "55P03") == 0 && splits) {
         push_flush_split(flush); /* somebody holds one of the partitions for long: not the others */
         return;
     }
@@ -358,7 +381,7 @@ static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome
         loop_timer_set(flush->w->loop, &flush->retry_timer, again_ms);
         return;
     }
-    if (outcome->status == PG_REFUSED && !may_pass && flush->count > 1) {
+    if (outcome->status == PG_REFUSED && !may_pass && splits) {
         push_flush_split(flush);
         return;
     }

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 
 enum {
-    SEGMENT_FUSE_BYTES = 1024 * 1024, /* a segment this big takes no further request's items */
     CONTESTED_MS = 100,               /* see push_fusion_contested() */
     GAPS_MS = 1000,                   /* see push_fusion_expects_gaps() */
     EXPIRY_CHECK_MS = 250,
@@ -119,6 +118,7 @@ static void push_segment_append(struct push_segment *s, struct push_item **items
 static bool push_segment_admits(const struct push_segment *s, const struct push_group *group)
 {
     if (s->closed || s->bytes >= SEGMENT_FUSE_BYTES ||
+        s->limited != group->items[0]->request->limited ||
         group->items[0]->request->deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS)
         return false;
     for (size_t i = 0; i < group->count; i++)
@@ -163,6 +163,7 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
     struct push_segment *s = TAILQ_LAST(&p->waiting, push_segments);
     if (s == NULL || !push_segment_admits(s, group)) {
         s = push_segment_new(p);
+        s->limited = group->items[0]->request->limited;
         s->since_ms = loop_now_ms(w->loop);
         s->deadline_ms = group->items[0]->request->deadline_ms;
         TAILQ_INSERT_TAIL(&p->waiting, s, link);
@@ -293,7 +294,7 @@ static void push_expire(struct loop_timer *timer)
 void push_segment_fail(struct push_segment *s, enum push_status status, const char *why)
 {
     for (size_t i = 0; i < s->count; i++) {
-        struct push_request *push = s->items[i]->request;
+        struct push_call *push = s->items[i]->request;
         if (push->failure[0] == '\0')
             (void)snprintf(push->failure, sizeof push->failure, "%s", why);
         push_item_settle(s->items[i], status);
@@ -315,10 +316,10 @@ void push_fusion_start(struct worker *w)
 typedef void item_diverter(struct worker *w, struct push_item *item, enum push_status status);
 
 /* Empties the segment. Returns the request of its last item. */
-static const struct push_request *divert_items(struct worker *w, struct push_segment *s,
+static const struct push_call *divert_items(struct worker *w, struct push_segment *s,
                                                item_diverter *divert, enum push_status status)
 {
-    const struct push_request *last = NULL;
+    const struct push_call *last = NULL;
     for (size_t i = 0; i < s->count; i++) {
         last = s->items[i]->request;
         divert(w, s->items[i], status);
@@ -332,7 +333,7 @@ static void divert_segment(struct worker *w, struct push_segment *s, item_divert
                            enum push_status status)
 {
     struct push_segments *waiting = &s->partition->waiting;
-    const struct push_request *last = divert_items(w, s, divert, status);
+    const struct push_call *last = divert_items(w, s, divert, status);
     struct push_segment *next;
     while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
         TAILQ_REMOVE(waiting, next, link);
@@ -344,7 +345,10 @@ static void divert_segment(struct worker *w, struct push_segment *s, item_divert
 
 void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
 {
-    divert_segment(w, s, push_spool_add, otherwise);
+    if (s->limited)
+        push_segment_turn_back(w, s);
+    else
+        divert_segment(w, s, push_spool_add, otherwise);
 }
 
 static void item_settle(struct worker *w, struct push_item *item, enum push_status status)
@@ -356,4 +360,12 @@ static void item_settle(struct worker *w, struct push_item *item, enum push_stat
 void push_segment_turn_back(struct worker *w, struct push_segment *s)
 {
     divert_segment(w, s, item_settle, PUSH_PENDING);
+}
+
+void push_segment_decline(struct worker *w, struct push_segment *s)
+{
+    push_segment_turn_back(w, s);
+    push_segment_landed(w, s);
+    push_segment_free(s);
+    loop_task_queue(w->loop, &w->push->fire_task); /* it tells those who wait for the turn */
 }

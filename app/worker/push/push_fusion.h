@@ -3,7 +3,7 @@
 #define WORKER_PUSH_FUSION_H
 
 #include "worker/batch/pacer.h"
-#include "worker/push/push_types.h"
+#include "worker/push/push_settle.h"
 
 /* A segment to be: the items that will be one log_segments row. */
 struct push_segment {
@@ -17,6 +17,7 @@ struct push_segment {
     uint64_t since_ms;        /* its first item came then */
     uint64_t deadline_ms;     /* its first request's; see PATIENCE_SPREAD_MS */
     bool closed;              /* takes no further items: it was sent once already */
+    bool limited;             /* its queue has maxSize: it gets one try, as a known segment */
     bool search;              /* SQL has to look for its partition, or for duplicates */
     struct dedup_vouch vouch; /* unless it has to */
 };
@@ -75,10 +76,12 @@ bool push_fusion_expects_gaps(const struct worker *w);
 void push_segment_again(struct worker *w, struct push_segment *s);
 /* Settles all its items. */
 void push_segment_fail(struct push_segment *s, enum push_status status, const char *why);
-/* Spools all items of the segment, which is empty then. */
+/* Spools all items of the segment, which is empty then. A limited one is turned back instead. */
 void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise);
 /* Empties a segment whose queue has a limit: its requests go on in push_whole_add(). */
 void push_segment_turn_back(struct worker *w, struct push_segment *s);
+/* The same for a segment that was taken for a flush, which is then freed. */
+void push_segment_decline(struct worker *w, struct push_segment *s);
 void push_segment_free(struct push_segment *s);
 /* Its items and vouch for the store; valid while it belongs to its partition. */
 struct store_segment push_segment_view(const struct push_segment *s);

@@ -1,19 +1,20 @@
-/* Reads unique keys, and claims them before their items are stored. */
+/* Claims unique keys before their items are stored. */
 #include "worker/push/push_key.h"
 
 #include "fcgi/request_input.h"
 #include "log/spread.h"
 #include "pg/result.h"
-#include "wire/input.h"
+#include "worker/push/push_call.h"
+#include "worker/push/push_key_abandon.h"
 #include "worker/timers/timer_ops.h"
 
 enum { FIRST_PAUSE_MS = 2, LONGEST_PAUSE_MS = 128 };
 
 PG_STATEMENT(claim_statement, "push_keys",
              "select ordinal, leader, digest, message_id, txn"
-             " from queen.job_keys_claim_v1($1, $2, $3, $4, $5, $6)",
+             " from queen.job_keys_claim_v1($1, $2, $3, $4, $5, $6, $7)",
              PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
-             PG_INT8_ARRAY);
+             PG_INT8_ARRAY, PG_BOOL);
 enum { CLAIM_ORDINAL, CLAIM_LEADER, CLAIM_DIGEST, CLAIM_MESSAGE_ID, CLAIM_TXN };
 
 /* In the request's arena. */
@@ -26,23 +27,10 @@ struct key_claim {
     uint64_t pause_ms;
 };
 
-void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
-                   struct push_item *item)
+void push_item_set_key(struct arena *arena, struct slice key, struct push_item *item)
 {
-    struct json_value name, value;
-    if (!json_present(key) && headers.type == JSON_OBJECT)
-        for (struct json_iter it = json_iterate(headers); json_next_member(&it, &name, &value);)
-            if (slice_is_any_case(name.raw, "\"queen-unique-key\""))
-                key = value;
-    if (!json_present(key))
-        return;
-    if ((key.type != JSON_STRING && key.type != JSON_NUMBER) || slice_is(key.raw, "\"\"")) {
-        input_warn("uniqueKey was ignored: it must be a string that is not empty, found %.*s",
-                   INPUT_QUOTE(key.raw));
-        return;
-    }
     item->key = arena_alloc(arena, sizeof *item->key);
-    *item->key = (struct push_key){.text = json_prose(key, arena)};
+    *item->key = (struct push_key){.text = key};
 }
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
@@ -57,6 +45,7 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_UUID, claim->count, &items[i]->message.id);
     PG_ARRAY_IF(params, PG_INT8, claim->count, items[i]->timer != NULL,
                 timer_op_delay(items[i]->timer));
+    pg_param_bool(params, !claim->keys.again);
 }
 
 static void claim_note(const struct key_claim *claim, const PGresult *r, int row)
@@ -104,7 +93,8 @@ static void claim_run(struct loop_timer *timer)
 
 static bool key_applies(const struct push_item *item)
 {
-    return item->key != NULL && item->leader == NULL && slice_is(item->partition, JOB_PARTITION);
+    return item->key != NULL && item->leader == NULL && slice_is(item->partition, JOB_PARTITION) &&
+           (item->status == PUSH_PENDING || item->status == PUSH_DELAYED);
 }
 
 bool push_keys_claim(const struct push_keys *keys)
@@ -117,7 +107,7 @@ bool push_keys_claim(const struct push_keys *keys)
         count += key_applies(item);
         ignored |= item->key != NULL && !slice_is(item->partition, JOB_PARTITION);
     }
-    if (ignored)
+    if (ignored && !keys->again)
         request_warn(keys->r, "uniqueKey was ignored: it applies only to jobs without a partition");
     if (count == 0 || !pg_lane_connected(w->push_lane))
         return false;
@@ -127,6 +117,8 @@ bool push_keys_claim(const struct push_keys *keys)
     for (size_t i = 0; i < keys->count; i++)
         if (key_applies(&keys->items[i]))
             claim->items[claim->count++] = &keys->items[i];
+    if (!keys->again)
+        push_keys_watch(keys);
     /* Half of the time is kept for storing. */
     pg_call_init(&claim->pg, w->loop, w->transaction_lane,
                  (loop_now_ms(w->loop) + keys->deadline_ms) / 2);

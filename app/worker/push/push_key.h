@@ -4,11 +4,6 @@
 
 #include "worker/push/push_types.h"
 
-/* Takes the key from the member uniqueKey, or else from the header queen-unique-key. A wrong value
- * only gets a warning. */
-void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
-                   struct push_item *item);
-
 struct push_keys {
     struct worker *w;
     struct request *r;
@@ -16,6 +11,8 @@ struct push_keys {
     size_t count;
     uint64_t deadline_ms;
     bool leaves_repeats; /* an item with the id of the waiting job is left to deduplication */
+    bool again;          /* the request has claimed before, and must not wait for its own claims */
+    const bool *committed; /* of a transaction; NULL = the statuses of the items tell */
     void (*done)(void *owner);
     void *owner;
 };

@@ -218,10 +218,23 @@ struct push_limiter *push_limiter_new(struct worker *w, struct pg_lane *lane,
     return limiter;
 }
 
+static uint64_t limit_key(struct slice queue)
+{
+    return table_hash(queue, (struct slice){0}) | 1;
+}
+
+bool push_limit_is_busy(const struct push_limiter *limiter, struct slice queue)
+{
+    const struct batch_list *list =
+        (const struct batch_list *)fair_find(&limiter->batcher.queue, limit_key(queue));
+    return list != NULL && (list->list.length > 0 || list->busy || list->blocked_ms != 0 ||
+                            loop_now_ms(limiter->w->loop) < list->apart_until_ms);
+}
+
 void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit)
 {
     const struct slice *limited = push_room_limited(limiter->w, &limit->demand);
     struct slice queue = limited != NULL ? *limited : limit->demand.groups[0].queue;
-    limit->member.key = table_hash(queue, (struct slice){0}) | 1;
+    limit->member.key = limit_key(queue);
     batcher_add(&limiter->batcher, limiter->w, &limit->member);
 }

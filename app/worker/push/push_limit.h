@@ -47,6 +47,9 @@ struct push_limit_kind {
 struct push_limiter *push_limiter_new(struct worker *w, struct pg_lane *lane,
                                       const struct push_limit_kind *kind);
 
+/* Whether requests for the queue wait here, or it was nearly full or blocked a moment ago. */
+bool push_limit_is_busy(const struct push_limiter *limiter, struct slice queue);
+
 /* The request is run or refused later, never from within. */
 void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit);
 

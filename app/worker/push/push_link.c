@@ -4,8 +4,8 @@
 #include "base/logger.h"
 #include "fcgi/request_input.h"
 #include "pg/result.h"
-#include "wire/json_field.h"
 #include "worker/core/payload.h"
+#include "worker/push/push_call.h"
 
 #include <stdlib.h>
 
@@ -19,63 +19,6 @@ PG_STATEMENT(read_statement, "link_sources",
              "select base_offset, blob from queen.link_sources_v1($1, $2, $3, $4)", PG_UUID_ARRAY,
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
 enum { READ_BASE, READ_BLOB };
-
-static int link_parse_place(struct request *r, struct json_value id, struct json_value queue,
-                            struct json_value partition, struct push_link *link, struct err *err)
-{
-    struct arena *arena = request_arena(r);
-    struct slice text;
-    if (json_present(id)) {
-        if (!json_field_string(id, "partitionId", arena, &text, err))
-            return 400;
-        if (!uuid_read(text, &link->partition_id)) /* no partition has the nil id */
-            link->partition_id = (struct uuid){{0}};
-        return 0;
-    }
-    struct push_item place = {.partition = SLICE_LITERAL("Default")};
-    if (!json_field_string(queue, "queue", arena, &place.queue, err) ||
-        !json_field_string(partition, "partition", arena, &place.partition, err))
-        return 400;
-    int status = push_item_address(r, &place, err);
-    link->queue = place.queue;
-    link->partition = place.partition;
-    return status;
-}
-
-int push_link_parse(struct request *r, struct json_value source,
-                    const struct uuid *default_partition, struct push_item *item, struct err *err)
-{
-    struct json_value id, queue, partition, offset, transaction_id;
-    /* Every group sees a message at the same offset, so the group does not matter. */
-    const struct json_field fields[] = {{"partitionId", &id},
-                                        {"queue", &queue},
-                                        {"partition", &partition},
-                                        {"offset", &offset},
-                                        {"transactionId", &transaction_id},
-                                        {"consumerGroup", NULL}};
-    struct push_link *link = item->link = arena_zarray(request_arena(r), 1, sizeof *link);
-    link->item = item;
-    if (!json_field_pick(source, JSON_FIELDS(fields), err) ||
-        !json_field_range(offset, "offset", 0, INT64_MAX, &link->offset, err) ||
-        !json_field_string(transaction_id, "transactionId", request_arena(r), &link->transaction_id,
-                           err))
-        return 400;
-    bool placed = json_present(id) || json_present(queue);
-    if (!json_present(offset) || (!placed && default_partition == NULL)) {
-        (void)err_set(err, "%s is required",
-                      json_present(offset) ? "partitionId or queue" : "offset");
-        return 400;
-    }
-    if (link->transaction_id.n > TRANSACTION_ID_MAX_BYTES) {
-        (void)err_set(err, "transactionId has %zu bytes, the limit is %d", link->transaction_id.n,
-                      TRANSACTION_ID_MAX_BYTES);
-        return 400;
-    }
-    if (placed)
-        return link_parse_place(r, id, queue, partition, link, err);
-    link->partition_id = *default_partition;
-    return 0;
-}
 
 void push_links_add(struct push_links *links, struct push_item *item, size_t index)
 {
@@ -191,9 +134,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
         result = link_take(links, link,
                            source_read(&reader, links->w, outcome->result, row, link->offset));
     }
-    if (result == LINKS_NO_MEMORY)
-        request_answer_overloaded(links->r);
-    else if (result == LINKS_READ && links->read < links->count)
+    if (result == LINKS_READ && links->read < links->count)
         pg_call_run(&links->pg, &read_statement, read_build, read_done);
     else
         links->done(links, result, outcome);

@@ -28,7 +28,7 @@ enum push_links_result {
     LINKS_READ,
     LINKS_SOURCE_REFUSED, /* `reason` and `error` say why */
     LINKS_TOO_LARGE,      /* `error` names the limit */
-    LINKS_NO_MEMORY,      /* never passed to done() */
+    LINKS_NO_MEMORY,      /* the worker has none for the copies */
     LINKS_FAILED,         /* the statement did */
 };
 
@@ -51,17 +51,11 @@ struct push_links {
                  const struct pg_outcome *outcome);
 };
 
-/* Reads a link's source into a new item->link. default_partition: NULL = the source must name one.
- * Returns 0 or the HTTP status. */
-MUST_CHECK int push_link_parse(struct request *r, struct json_value source,
-                               const struct uuid *default_partition, struct push_item *item,
-                               struct err *err);
-
 /* Adds item->link, if the item has one. */
 void push_links_add(struct push_links *links, struct push_item *item, size_t index);
 
 /* Completes the items of links that are not empty, with the lane, deadline and scope of `like`.
- * done() runs once, unless the worker has no memory for the copies: then it answers r with 429. */
+ * done() runs once. */
 void push_links_read(struct push_links *links, struct worker *w, struct request *r,
                      const struct pg_call *like,
                      void (*done)(struct push_links *links, enum push_links_result result,

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_ORIGINALS_H
 #define WORKER_PUSH_ORIGINALS_H
 
-#include "worker/push/push_types.h"
+#include "worker/push/push_settle.h"
 
 struct push_originals;
 

@@ -1,9 +1,7 @@
-/* The parameters, results and answers of maxSize. When they are used is in push_limit.c. */
+/* The parameters and results of maxSize. When they are used is in push_limit.c. */
 #include "worker/push/push_room.h"
 
 #include "pg/result.h"
-#include "wire/json_write.h"
-#include "worker/admission/admission.h"
 #include "worker/core/queue_list.h"
 #include "worker/push/push_types.h"
 
@@ -64,11 +62,6 @@ size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refu
     return (size_t)pg_get_int4(r, row, LOOK_REQUEST);
 }
 
-static bool refusal_can_fit(const struct push_refusal *refusal)
-{
-    return refusal->pushed <= refusal->max_size;
-}
-
 void push_refusal_text(const struct push_refusal *refusal, struct err *text)
 {
     if (refusal->why != PUSH_NO_ROOM)
@@ -79,34 +72,6 @@ void push_refusal_text(const struct push_refusal *refusal, struct err *text)
     else
         (void)err_set(
             text, "%s: %" PRId64 " pending and %" PRId64 " new messages exceed maxSize %" PRId64,
-            refusal_can_fit(refusal) ? "the queue is full" : "split the request", refusal->pending,
-            refusal->pushed, refusal->max_size);
-}
-
-void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
-{
-    if (refusal->why == PUSH_JAMMED) {
-        admission_set_reason(r, REFUSED_BACKLOG);
-        request_answer_overloaded(r);
-        return;
-    }
-    if (refusal->why == PUSH_LEFT)
-        admission_set_reason(r, REFUSED_CLIENT_LEFT);
-    struct buf body = {0};
-    struct err text;
-    int status = 503;
-    push_refusal_text(refusal, &text);
-    BUF_PUT_LITERAL(&body, "{\"error\":");
-    json_write_string(&body, slice_of(text.text));
-    if (refusal->why == PUSH_NO_ROOM) {
-        status = refusal_can_fit(refusal) ? 429 : 413;
-        BUF_PUT_LITERAL(&body, ",\"code\":\"queue_full\",\"queue\":");
-        json_write_string(&body, refusal->queue);
-    } else {
-        BUF_PUT_LITERAL(&body, ",\"code\":\"timeout\"");
-    }
-    buf_putc(&body, '}');
-    if (status != 413)
-        request_add_header(r, "Retry-After", slice_of("1"));
-    request_answer(r, status, NULL, (struct slice){0}, &body);
+            push_refusal_can_fit(refusal) ? "the queue is full" : "split the request",
+            refusal->pending, refusal->pushed, refusal->max_size);
 }

@@ -26,9 +26,9 @@ void push_room_bind(const struct push_demand *const *demands, size_t count,
 struct push_refusal {
     enum {
         PUSH_NOT_REFUSED,
-        PUSH_NO_ROOM, /* 429, or 413 if it can never fit */
-        PUSH_JAMMED,  /* 429: too many wait for a queue that is blocked */
-        PUSH_LATE,    /* 503: PostgreSQL has not decided in time */
+        PUSH_NO_ROOM, /* its messages exceed maxSize */
+        PUSH_JAMMED,  /* too many wait for a queue that is blocked */
+        PUSH_LATE,    /* PostgreSQL has not decided in time */
         PUSH_LEFT,    /* its client has left */
     } why;
     /* With PUSH_NO_ROOM: */
@@ -46,6 +46,11 @@ void push_room_look_bind(const struct push_demand *const *demands, size_t count,
 size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refusal);
 
 void push_refusal_text(const struct push_refusal *refusal, struct err *text);
-void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
+
+/* With PUSH_NO_ROOM: whether the request would fit into the empty queue. */
+static inline bool push_refusal_can_fit(const struct push_refusal *refusal)
+{
+    return refusal->pushed <= refusal->max_size;
+}
 
 #endif

@@ -110,7 +110,7 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
         logger_error("push", "cannot spool %zu messages: %s", batch->count, why);
     for (size_t i = 0; i < batch->count; i++) {
         const struct push_item *item = batch->entries[i].item;
-        struct push_request *push = item->request;
+        struct push_call *push = item->request;
         if (ok)
             spool_order_mark(w->shm, item->queue, partition_label(item->partition));
         if (!ok && push->failure[0] == '\0')
@@ -158,7 +158,7 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     loop_task_queue(w->loop, &spool->hand_task);
 }
 
-void push_spool_pending(struct push_request *push)
+void push_spool_pending(struct push_call *push)
 {
     for (struct push_item *item = push->items; item < push->items + push->count; item++)
         if (item->leader == NULL && item->status == PUSH_PENDING)

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_SPOOL_H
 #define WORKER_PUSH_SPOOL_H
 
-#include "worker/push/push_types.h"
+#include "worker/push/push_settle.h"
 
 MUST_CHECK bool push_spool_start(struct worker *w, struct err *err);
 /* After the loop has ended. What was not written yet was not answered either. */
@@ -13,7 +13,7 @@ void push_spool_stop(struct worker *w);
  */
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise);
 /* The same for all pending items of the request, which count as unsettled already. */
-void push_spool_pending(struct push_request *push);
+void push_spool_pending(struct push_call *push);
 /* Whether everything that this worker has spooled is in the log. */
 bool push_spool_is_drained(const struct worker *w);
 

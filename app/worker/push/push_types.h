@@ -1,10 +1,8 @@
-/* The items, groups and requests that all steps of a push share. push.h shows the steps. */
+/* The items and groups that all steps of a push share. README.md shows the steps. */
 #ifndef WORKER_PUSH_TYPES_H
 #define WORKER_PUSH_TYPES_H
 
 #include "store/store.h"
-#include "wire/json.h"
-#include "worker/core/route_call.h"
 #include "worker/push/push_gate.h"
 #include "worker/push/push_room.h"
 
@@ -18,7 +16,7 @@ enum push_status {
     PUSH_UNKNOWN,   /* the deadline passed before it could be settled whether it is stored */
 };
 
-struct push_request;
+struct push_call;
 struct push_link;
 struct timer_op;
 
@@ -33,7 +31,7 @@ struct push_key {
 
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
-    struct push_request *request; /* NULL in a transaction or stream cycle */
+    struct push_call *request; /* NULL in a transaction or stream cycle */
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
@@ -45,52 +43,8 @@ struct push_item {
     struct push_key *key;     /* NULL unless it has a uniqueKey */
 };
 
-struct push_request {
-    struct worker *w;
-    struct request *r;
-    struct push_item *items;
-    size_t count, room; /* of items: used, allocated */
-    struct push_group *groups;
-    size_t group_count;
-    struct push_gate gate;
-    struct push_refusal refusal; /* the answer, unless a part of the request is stored */
-    bool turned_back; /* SQL has told the fusion that a queue has a limit: items are left pending */
-    void (*again)(struct push_request *push); /* stores those items */
-    void (*rest)(
-        struct push_request *push); /* if not NULL, it runs before any answer but a refusal */
-    /* If not NULL, it runs before the answer, and returns true if it has more to store. */
-    bool (*recheck)(struct push_request *push);
-    bool spools;          /* its items go to the spool */
-    bool counts_only;     /* the answer has no result for each item */
-    bool maintenance;     /* all of it went to the spool */
-    size_t unsettled;     /* items in a segment that is not settled yet */
-    uint64_t deadline_ms; /* clock_mono_ms() */
-    char failure[256];    /* text of the first failure, "" = none */
-};
-
 /* Bounds the memory of one request: 500 bytes an item with what grew before it. */
 enum { PUSH_MAX_ITEMS = 100000 };
-
-/* Where an item was sent. Outside the push route, `data` stands in for a payload and a missing one
- * is {}. */
-enum push_origin {
-    PUSH_ROUTE,
-    PUSH_TRANSACTION,
-    PUSH_SINK, /* `data` replaces a null payload too, a messageId is kept, and it may be a link */
-};
-
-/* The next two return 0, or the HTTP status of the refusal with a text that does not say which
- * item.
- */
-
-/* Reads the item at the iterator, which must have one, and moves behind it. source: for a sink, the
- * partition that its link means by default. */
-MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                               enum push_origin origin, const struct uuid *source,
-                               struct push_item *item, struct err *err);
-
-/* Checks the item's queue and partition, and replaces the queue by its stored name. */
-MUST_CHECK int push_item_address(struct request *r, struct push_item *item, struct err *err);
 
 /* Gives the pending and delayed items for Default their partitions, if their queue has the option
  * spread. They must be identified. It does nothing while the worker's list is too old for the
@@ -98,15 +52,9 @@ MUST_CHECK int push_item_address(struct request *r, struct push_item *item, stru
 void push_items_spread(const struct worker *w, struct request *r, struct push_item *items,
                        size_t count);
 
-/* Checks and hashes the transaction id. An empty one becomes the text of the message id. */
-MUST_CHECK bool push_item_identify(struct arena *arena, struct push_item *item, struct err *err);
-
-/* key_guard_refuses() for each item. True: r was answered. */
-MUST_CHECK bool push_items_lack_key(struct worker *w, struct request *r,
-                                    const struct push_item *items, size_t count);
-
-/* Answers a request whose items are all settled, or that has none. */
-void push_answer(struct push_request *push);
+/* The first item that key_guard_objects() to, or NULL. */
+const struct push_item *push_items_keyless(const struct worker *w, const struct push_item *items,
+                                           size_t count);
 
 /* The same hash for items with the same id and partition: a mark for the batcher. */
 static inline uint64_t push_item_mark(const struct push_item *item)
@@ -158,12 +106,11 @@ const struct store_message *push_items_message(const void *items, size_t i);
 struct store_segment *push_groups_segments(struct arena *arena, const struct push_group *groups,
                                            size_t count);
 
+/* A segment this big takes no further items. */
+enum { SEGMENT_FUSE_BYTES = 1024 * 1024 };
+
 /* Hands a group to the fusion: it becomes (part of) a segment of the partition's next flush, or,
  * when it is large, several that are stored one after the other. */
 void push_fusion_add(struct worker *w, const struct push_group *group);
-
-/* Settles an item; answers the request when it was the last one. PUSH_PENDING turns the item back:
- * the request goes to its `again` in place of the answer. */
-void push_item_settle(struct push_item *item, enum push_status status);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "worker/push/push_dispatch.h"
+#include "worker/push/push_fusion.h"
 #include "worker/push/push_limit.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
@@ -22,7 +23,7 @@ PG_STATEMENT(whole_statement, "push_limited",
 struct whole_member {
     struct push_limit limit;
     struct pg_call call; /* never runs */
-    struct push_request *push;
+    struct push_call *push;
 };
 
 /* One statement. In its batch's arena. */
@@ -176,7 +177,8 @@ static void whole_stored(struct whole *whole, const PGresult *r)
         const struct store_segment *s =
             &whole->segments[store_row_segment(r, row, whole->group_count)];
         struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
-        (void)store_note_row(push_store(w), s, r, row);
+        if (store_note_row(push_store(w), s, r, row))
+            push_fusion_contested(w);
         wake_pushed(w, s->queue, s->partition, &partition_id,
                     pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1);
     }
@@ -255,7 +257,7 @@ void push_whole_start(struct worker *w)
 
 /* Whether an id that two requests push is a duplicate depends on the queue's window, which only SQL
  * knows. So the ids are the marks, and such requests share no statement. */
-void push_whole_add(struct push_request *push)
+void push_whole_add(struct push_call *push)
 {
     struct worker *w = push->w;
     struct arena *arena = request_arena(push->r);

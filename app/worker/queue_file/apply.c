@@ -16,6 +16,7 @@
 #include "worker/call/confirm.h"
 #include "worker/core/listing.h"
 #include "worker/queue_file/contents.h"
+#include "worker/queue_file/doubts.h"
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 
@@ -177,6 +178,9 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
     for (int row = 0; row < PQntuples(r); row++)
         if (row_is(r, row, "warning"))
             row_write(apply, r, row, body);
+        else if (row_is(r, row, "queue"))
+            doubts_write_new_queue(pg_get_bytes(r, row, ROW_QUEUE), body);
+    doubts_write(&apply->file, request_arena(call->r), body);
     BUF_PUT_LITERAL(body, "]}");
     if (apply->dry_run)
         return 200;

@@ -146,6 +146,10 @@ void schedule_write(struct worker *w, const PGresult *r, int row, struct buf *bo
         listing_write_time(body, "lastSkippedAt", r, row, SCHEDULE_SKIPPED_AT);
         listing_write_text(body, "lastSkipReason", r, row, SCHEDULE_SKIP_REASON);
     }
+    if (!pg_is_null(r, row, SCHEDULE_BLOCKED_BY)) {
+        BUF_PUT_LITERAL(body, ",\"blockedBy\":");
+        buf_put_slice(body, pg_get_bytes(r, row, SCHEDULE_BLOCKED_BY));
+    }
     schedule_write_next(r, row, paused, body);
     listing_write_time(body, "lastFiredAt", r, row, SCHEDULE_LAST_TICK_AT);
     if (pg_get_bool(r, row, SCHEDULE_OVERDUE))

@@ -14,6 +14,8 @@
     " not paused and queen.schedule_is_overdue_v1(next_at), attempts,"                             \
     " last_error, created_at, updated_at, paused, skips_overlap, skipped, skipped_at, "            \
     "skip_reason,"                                                                                 \
+    " case when skipped_at > last_tick_at and not paused"                                          \
+    " then queen.schedule_blocker_v1(key, last_job_id) end,"                                       \
     " clock_timestamp()"
 enum {
     SCHEDULE_QUEUE,
@@ -35,6 +37,7 @@ enum {
     SCHEDULE_SKIPPED,
     SCHEDULE_SKIPPED_AT,
     SCHEDULE_SKIP_REASON,
+    SCHEDULE_BLOCKED_BY, /* JSON */
     SCHEDULE_NOW,
     SCHEDULE_MEETS_CONDITIONS, /* only from schedule_look */
 };

@@ -1,8 +1,6 @@
 /* What needs attention, the timers of all queues, and a queue's running leases. */
 #include "worker/status/dashboard.h"
 
-#include "wire/input.h"
-#include "wire/uri.h"
 #include "worker/call/report.h"
 
 enum { DEFAULT_LIMIT = 100, MAX_LIMIT = 1000 };
@@ -27,17 +25,9 @@ void dashboard_handle_attention(const struct route_call *c)
 void dashboard_handle_timers(const struct route_call *c)
 {
     static const char *const names[] = {"queue", "timerKey", "afterQueue", "afterKey"};
-    struct slice path, query;
-    struct err err;
-    int64_t limit = DEFAULT_LIMIT;
-    uri_split(request_head(c->r)->target, &path, &query);
-    if (!uri_param_int(query, "limit", &limit, &err)) {
-        request_answer_error(c->r, 400, "%s", err.text);
-        return;
-    }
     struct report *report = report_new(c->w, c->r, &timers_statement);
-    report->call.number[0] = input_clamp("limit", limit, 1, MAX_LIMIT);
-    if (report_query(report, names, sizeof names / sizeof *names, 0))
+    if (report_limit(report, DEFAULT_LIMIT, MAX_LIMIT, 0) &&
+        report_query(report, names, sizeof names / sizeof *names, 0))
         report_start(report);
 }
 

@@ -22,19 +22,20 @@ struct parked {
 PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4)", PG_TEXT,
              PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY);
 
-/* One element for each set of polls that names a queue: that name, or the size of the set. */
+/* One element for each queue that a set of polls names: that name, or the size of the set. */
 static void parked_array(const struct table *sets, enum pg_oid element, struct pg_params *params)
 {
     pg_array_begin(params, element);
     for (size_t i = 0; i < sets->bucket_count; i++) {
         for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next) {
             const struct pop_set *set = TABLE_OWNER(node, struct pop_set, node);
-            if (set->discovery || set->parked.length == 0)
-                continue;
-            if (element == PG_TEXT)
-                pg_array_bytes(params, FAIR_FIRST(&set->parked, struct pop_call)->queue);
-            else
-                pg_array_int4(params, (int32_t)set->members);
+            const struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
+            for (size_t k = 0; call != NULL && !set->by_labels && k < call->count; k++) {
+                if (element == PG_TEXT)
+                    pg_array_bytes(params, call->entries[k].queue);
+                else
+                    pg_array_int4(params, (int32_t)set->members);
+            }
         }
     }
     pg_array_end(params);

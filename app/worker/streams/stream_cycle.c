@@ -7,8 +7,9 @@
 #include "pg/result.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
-#include "worker/ack/ack.h"
+#include "worker/ack/ack_params.h"
 #include "worker/core/observe.h"
+#include "worker/push/push_render.h"
 #include "worker/wait/wake.h"
 #include "worker/streams/stream_sinks.h"
 
@@ -370,6 +371,8 @@ static void cycle_links_read(struct push_links *links, enum push_links_result re
         return;
     if (result == LINKS_READ)
         cycle_start(c);
+    else if (result == LINKS_NO_MEMORY)
+        request_answer_overloaded(c->r);
     else if (result == LINKS_SOURCE_REFUSED)
         cycle_answer_failure(c, (struct slice){0}, slice_of(links->reason));
     else if (result == LINKS_TOO_LARGE)

@@ -2,6 +2,7 @@
 #ifndef WORKER_STREAM_SINKS_H
 #define WORKER_STREAM_SINKS_H
 
+#include "wire/json.h"
 #include "worker/push/push_link.h"
 
 struct stream_sinks {

@@ -460,22 +460,8 @@ void timer_op_write(const struct timer_op *op, struct slice status, int64_t deli
     json_write_time(out, deliver_us);
 }
 
-void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
+static void timer_record_send(struct worker *w, struct timer_record record)
 {
-    int64_t earliest = INT64_MAX;
-    for (size_t i = 0; i < ops->count; i++)
-        if (!ops->list[i].cancel && ops->list[i].delay_us < earliest)
-            earliest = ops->list[i].delay_us;
-    for (size_t i = 0; i < ops->count; i++) /* polls time a retry themselves */
-        if (ops->list[i].key.n > 6 && memcmp(ops->list[i].key.p, "retry:", 6) == 0)
-            wake_send(w, table_hash(ops->list[i].queue, (struct slice){0}), 0, 0);
-    if (earliest != INT64_MAX)
-        timer_tell_keeper(w, ops->bound_ms + (uint64_t)earliest / 1000);
-}
-
-void timer_tell_keeper(struct worker *w, uint64_t due_ms)
-{
-    struct timer_record record = {due_ms};
     for (int tries = 0; tries < 2; tries++) {
         if (w->timers_fifo < 0) {
             char path[PATH_MAX];
@@ -487,4 +473,26 @@ void timer_tell_keeper(struct worker *w, uint64_t due_ms)
         (void)close(w->timers_fifo);
         w->timers_fifo = -1;
     }
+}
+
+void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
+{
+    int64_t earliest[2] = {INT64_MAX, INT64_MAX}; /* by whether they are paced */
+    for (size_t i = 0; i < ops->count; i++) {
+        bool paced = i >= ops->count - ops->pushed && ops->list[i].delay_us > 0;
+        if (!ops->list[i].cancel && ops->list[i].delay_us < earliest[paced])
+            earliest[paced] = ops->list[i].delay_us;
+    }
+    for (size_t i = 0; i < ops->count; i++) /* polls time a retry themselves */
+        if (ops->list[i].key.n > 6 && memcmp(ops->list[i].key.p, "retry:", 6) == 0)
+            wake_send(w, table_hash(ops->list[i].queue, (struct slice){0}), 0, 0);
+    for (uint64_t paced = 0; paced < 2; paced++)
+        if (earliest[paced] != INT64_MAX)
+            timer_record_send(
+                w, timer_record_of(ops->bound_ms + (uint64_t)earliest[paced] / 1000, paced == 1));
+}
+
+void timer_tell_keeper(struct worker *w, uint64_t due_ms)
+{
+    timer_record_send(w, timer_record_of(due_ms, false));
 }

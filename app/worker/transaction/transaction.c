@@ -10,9 +10,10 @@
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
-#include "worker/push/push_binary.h"
 #include "worker/push/push_delay.h"
 #include "worker/push/push_key.h"
+#include "worker/push/push_params.h"
+#include "worker/push/push_render.h"
 
 #include <stdio.h>
 
@@ -310,7 +311,8 @@ enum batch_end transaction_limit_end(const struct transaction *t, const struct p
 {
     const PGresult *r = outcome->result;
     if (outcome->status != PG_DONE)
-        return t->pg.job.impatient && batch_is_blocked(&t->pg, outcome) ? BATCH_BLOCKED : BATCH_DONE;
+        return t->pg.job.impatient && batch_is_blocked(&t->pg, outcome) ? BATCH_BLOCKED
+                                                                        : BATCH_DONE;
     bool full = pg_is_null(r, 0, TXN_OUTCOME) && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT007");
     return full ? BATCH_HELD : BATCH_DONE;
 }
@@ -348,6 +350,7 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
                                    .count = t->push_count,
                                    .deadline_ms = t->pg.job.deadline_ms,
                                    .leaves_repeats = true,
+                                   .committed = &t->committed,
                                    .done = keys_claimed,
                                    .owner = t};
     if (result == GATE_TIMEOUT)
@@ -385,6 +388,8 @@ static void links_read(struct push_links *links, enum push_links_result result,
     if (result == LINKS_READ) {
         if (!storage_refuses(t->w, t->r))
             start(t);
+    } else if (result == LINKS_NO_MEMORY) {
+        request_answer_overloaded(t->r);
     } else if (result == LINKS_FAILED) {
         failed(t, outcome);
     } else {

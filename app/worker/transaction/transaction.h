@@ -59,6 +59,7 @@ struct transaction {
     size_t entry_count;
     struct push_item *pushes;
     size_t push_count;
+    bool committed;
     bool checks_keys;        /* some of them are duplicates by their uniqueKey */
     struct push_links links; /* of those pushes that are links */
     struct ack_item *acks;
@@ -67,7 +68,7 @@ struct transaction {
     size_t group_count;
     struct store_segment *segments; /* from the first try on: for the groups, and then probes */
     size_t segment_count;
-    struct txn_cursor **cursors;    /* in order of first mention */
+    struct txn_cursor **cursors; /* in order of first mention */
     size_t cursor_count;
     struct slice *leases; /* all that the request names; own ones of acks too */
     size_t lease_count;

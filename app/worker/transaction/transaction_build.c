@@ -1,6 +1,6 @@
 /* A transaction as one statement: the parameters of log_transaction_call_v2. */
 #include "shm/lease_index.h"
-#include "worker/ack/ack_errors.h"
+#include "worker/ack/ack_hash_params.h"
 #include "worker/push/push_key.h"
 #include "worker/transaction/transaction.h"
 

@@ -3,10 +3,11 @@
 
 #include "log/job_id.h"
 #include "wire/json_field.h"
-#include "worker/ack/ack_result.h"
+#include "worker/ack/ack_params.h"
 #include "worker/core/payload.h"
 #include "worker/kv/kv_condition.h"
-#include "worker/push/push_binary.h"
+#include "worker/push/push_params.h"
+#include "worker/push/push_render.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -104,7 +105,7 @@ static bool parse_link(struct txn_parse *p, struct json_value op, size_t index)
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (!json_present(queue) || !json_present(from))
         return refuse(p->refusal, 400, "operations[%zu]: a link needs queue and from", index);
-    int status = push_item_address(t->r, item, &err);
+    int status = push_fault_status(push_item_address(t->r, item, &err));
     if (status != 0)
         return refuse(p->refusal, status, "operations[%zu]: %s", index, err.text);
     status = push_link_parse(t->r, from, NULL, item, &err);
@@ -223,7 +224,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     entry->ack = ack;
     name_lease(p, lease);
     if (!uuid_read(partition, &key.partition_id)) {
-        hopeless(t, t->entry_count++, ACK_UNRESOLVABLE);
+        hopeless(t, t->entry_count++, ack_error_text(ACK_UNRESOLVABLE));
         return true;
     }
     ack_result_read(t->w, result, job_id_offset(&key.partition_id) >= 0, p->arena, ack);
@@ -231,7 +232,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     /* One cursor has one lease: a second id of the same cursor is stale for certain. */
     if (!ack_lease_is_plausible(lease) ||
         (lease.n > 0 && c->lease.n > 0 && !slice_equal(c->lease, lease)))
-        hopeless(t, t->entry_count, ACK_INVALID_LEASE);
+        hopeless(t, t->entry_count, ack_error_text(ACK_INVALID_LEASE));
     if (c->lease.n == 0)
         c->lease = lease;
     c->all_completed &= ack->status == ACK_COMPLETED;

@@ -473,6 +473,7 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     const struct json_field fields[] = {
         {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
     struct err err;
+    t->committed = true;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
         die("log_transaction_call_v2 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);

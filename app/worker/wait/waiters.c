@@ -25,20 +25,20 @@ struct waiter *waiter_first(const struct worker *w, uint64_t queue)
     return list == NULL ? NULL : FAIR_FIRST(list, struct waiter);
 }
 
-static void wake_from(struct waiter *waiter, uint64_t partition, uint64_t group)
+static void wake_from(struct waiter *waiter, uint64_t queue, uint64_t partition, uint64_t group)
 {
     for (; waiter != NULL; waiter = waiter_next(waiter))
-        waiter->wake(waiter, partition, group);
+        waiter->wake(waiter, queue, partition, group);
 }
 
 void waiters_wake(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group)
 {
     if (queue != 0) {
-        wake_from(waiter_first(w, queue), partition, group);
-        wake_from(waiter_first(w, 0), partition, group);
+        wake_from(waiter_first(w, queue), queue, partition, group);
+        wake_from(waiter_first(w, 0), queue, partition, group);
         return;
     }
     struct fair_list *list = FAIR_FIRST_LIST(&w->waiters, struct fair_list);
     for (; list != NULL; list = FAIR_NEXT_LIST(list, struct fair_list))
-        wake_from(FAIR_FIRST(list, struct waiter), partition, group);
+        wake_from(FAIR_FIRST(list, struct waiter), queue, partition, group);
 }

@@ -8,7 +8,7 @@
 /* Embedded in its owner, which sets `wake` and removes the waiter before it is freed. */
 struct waiter {
     /* Gets the fields of a wake_record (shm/fifo.h). It must not add or remove a waiter. */
-    void (*wake)(struct waiter *waiter, uint64_t partition, uint64_t group);
+    void (*wake)(struct waiter *waiter, uint64_t queue, uint64_t partition, uint64_t group);
 
     /* Private. */
     struct fair_entry entry;

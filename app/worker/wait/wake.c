@@ -131,7 +131,7 @@ static void wake_flush(struct wake_out *wake)
     uint32_t others[SLOT_MOST_WORKERS];
     size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, SLOT_MOST_WORKERS);
     for (size_t i = 0; i < count; i++)
-        if (slot_parked(wake->w->shm, others[i]) > 0)
+        if (slot_parked(wake->w->shm, others[i]) > 0 || board_keeps_labels(wake->w->shm))
             wake_write(wake, others[i], &wake->for_workers);
     if (slot_hosts_wait(wake->w->shm))
         wake_write(wake, slot_keeper(wake->w->shm), &wake->for_hosts);

@@ -8,13 +8,15 @@ static const struct uuid JOBS = {{[6] = 0x80, [8] = 0x80}};
 
 static enum board_answer take_few(uint32_t polls, bool all)
 {
-    last = board_take(shm, A, TRUST_MS, (struct board_terms){UINT32_MAX, polls, all});
+    last = board_take(shm, A, TRUST_MS,
+                      (struct board_terms){.least = UINT32_MAX, .few = polls, .all = all});
     return last.answer;
 }
 
 static bool jobs_claimed(uint64_t asked_us, int64_t upto, int64_t next_ms)
 {
-    return board_jobs_claimed(shm, A, &(struct board_jobs_claim){JOBS, asked_us, upto, next_ms});
+    return board_jobs_claimed(shm, A,
+                              &(struct board_jobs_claim){JOBS, asked_us, upto, next_ms, true});
 }
 
 /* Returns when the claim of the job began. */
@@ -51,8 +53,23 @@ static void test_autopilot_does_not_have_a_backlog_listed(void **state)
     open_list(A);
     push(1, 0);
     push(2, 0);
-    assert_false(board_take(shm, A, 0, (struct board_terms){UINT32_MAX, 1, false}).ask);
-    assert_true(board_take(shm, A, 0, (struct board_terms){UINT32_MAX, 2, false}).ask);
+    assert_false(
+        board_take(shm, A, 0, (struct board_terms){.least = UINT32_MAX, .few = 1, .all = false})
+            .ask);
+    assert_true(
+        board_take(shm, A, 0, (struct board_terms){.least = UINT32_MAX, .few = 2, .all = false})
+            .ask);
+}
+
+static void test_jobs_that_were_served_before_the_first_answer_go_second(void **state)
+{
+    (void)state;
+    assert_int_equal(take(A), CLOSED);
+    uint64_t asked = clock_mono_us();
+    assert_true(board_jobs_claimed(shm, A, &(struct board_jobs_claim){JOBS, asked, 0, 0, false}));
+    answer(A, asked, 1, 1, -1);
+    assert_int_equal(take(A), 1);
+    assert_int_equal(take_few(1, false), BOARD_JOBS);
 }
 
 static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **state)
@@ -217,17 +234,40 @@ static void test_hints_that_do_not_fit_still_name_their_queues(void **state)
     }
 }
 
+static void test_jobs_keep_their_turn_across_an_answer(void **state)
+{
+    (void)state;
+    open_list(A);
+    for (int i = 0; i < 6; i++) {
+        uint64_t first = 10 + (uint64_t)(i + 1) / 2;
+        const struct uuid named[] = {uuid_number(first), uuid_number(first + 1), JOBS};
+        for (uint64_t now = clock_mono_us(); clock_mono_us() == now;)
+            ;
+        board_looked(shm, A,
+                     &(struct board_look){.asked_us = clock_mono_us(),
+                                          .from = BOARD_START,
+                                          .reached = BOARD_END,
+                                          .partitions = named,
+                                          .count = 3,
+                                          .next_ms = -1});
+        (void)take(A);
+        assert_int_equal(last.answer, i % 2 ? BOARD_JOBS : BOARD_TAKEN);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_backlog_is_left_to_autopilot),
         TEST(autopilot_does_not_have_a_backlog_listed),
+        TEST(jobs_that_were_served_before_the_first_answer_go_second),
         TEST(stale_partitions_go_unless_they_were_pushed_to_since),
         TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
         TEST(a_claim_hides_no_later_push_or_nack),
         TEST(an_older_answer_keeps_the_due_time_of_a_job),
         TEST(an_older_claim_hides_no_job_that_an_answer_names),
+        TEST(jobs_keep_their_turn_across_an_answer),
         TEST(missed_partitions_make_room_for_a_push),
         TEST(a_release_elsewhere_frees_what_was_held),
         TEST(a_lease_that_was_acked_elsewhere_hides_no_push),

@@ -119,6 +119,36 @@ static void offsets_given_again_start_over(void **state)
     assert_int_equal(asked(f, 0, 205, 1).suspects.count, 2);
 }
 
+/* Other partitions take the place of partition 0's record. */
+static void crowd_out(struct fixture *f)
+{
+    const struct txn_hash hash = hash_of(200);
+    for (int i = 0; i < 20000; i++) {
+        char name[24];
+        (void)snprintf(name, sizeof name, "other%d", i);
+        struct dedup_vouch none = {0};
+        struct dedup_news news = {.created_us = f->model->clock_us + i, .behind = true};
+        news.stored = bytes_of(&hash, 1);
+        dedup_note(f->shm, QUEUE, slice_of(name), &none, &news);
+    }
+    assert_int_equal(asked(f, 0, 1, 1).vouch.record, 0);
+}
+
+/* The vouch has held, so the statement says nothing about what lies below the push. */
+static void a_record_lost_during_a_push_forgets_nothing(void **state)
+{
+    struct fixture *f = *state;
+    (void)pushed(f, 0, 0, 3);
+    struct push p = asked(f, 0, 100, 1);
+    crowd_out(f);
+    commit(f, 0, &p);
+    assert_true(p.news.accepted);
+    note(f, 0, &p);
+    p = asked(f, 0, 0, 1);
+    assert_int_equal(p.vouch.from, 3);
+    assert_true(p.vouch.unknown_us >= f->model->partitions[0].created[2]);
+}
+
 /* A record makes room for others while a push is on its way; an older push, whose answer came late,
  * begins it anew: between the two lies what nobody has stored. */
 static void a_late_note_leaves_no_hole(void **state)
@@ -134,15 +164,7 @@ static void a_late_note_leaves_no_hole(void **state)
     written_silently(f, 0, 300, 4);
     (void)pushed(f, 0, 400, 1);
     ask(f, 0, &late);
-    for (int i = 0; i < 20000; i++) {
-        char name[24];
-        (void)snprintf(name, sizeof name, "other%d", i);
-        struct dedup_vouch none = {0};
-        struct dedup_news news = {.created_us = f->model->clock_us + i, .behind = true};
-        news.stored = bytes_of(late.hashes, 1);
-        dedup_note(f->shm, QUEUE, slice_of(name), &none, &news);
-    }
-    assert_int_equal(asked(f, 0, 1, 1).vouch.record, 0);
+    crowd_out(f);
     commit(f, 0, &late);
     note(f, 0, &early);
     note(f, 0, &late);
@@ -241,6 +263,7 @@ int main(void)
         DEDUP_TEST(what_was_there_before_is_read_up),
         DEDUP_TEST(another_incarnation_starts_over),
         DEDUP_TEST(offsets_given_again_start_over),
+        DEDUP_TEST(a_record_lost_during_a_push_forgets_nothing),
         DEDUP_TEST(a_late_note_leaves_no_hole),
         DEDUP_TEST(offsets_beyond_forty_bits),
         DEDUP_TEST(one_id_again_and_again),

@@ -208,11 +208,34 @@ static void test_writes_are_atomic(void **state)
     (void)close(in);
 }
 
+static void test_records_keep_their_released_sizes(void **state)
+{
+    (void)state;
+    assert_int_equal(sizeof(struct timer_record), 8);
+    assert_int_equal(sizeof(struct wake_record), 24);
+    assert_int_equal(sizeof(struct verdict_record), 24);
+    assert_int_equal(sizeof(struct ack_record), 96);
+}
+
+static void test_timer_record_is_never_early(void **state)
+{
+    (void)state;
+    for (uint64_t due_ms = 1000; due_ms < 1002; due_ms++) {
+        for (int paced = 0; paced < 2; paced++) {
+            struct timer_record record = timer_record_of(due_ms, paced == 1);
+            assert_in_range(record.due_ms, due_ms, due_ms + 1);
+            assert_int_equal(timer_record_is_paced(record), paced);
+        }
+    }
+}
+
 int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_paths),
+        cmocka_unit_test(test_records_keep_their_released_sizes),
+        cmocka_unit_test(test_timer_record_is_never_early),
         cmocka_unit_test_setup_teardown(test_record_goes_through, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_full_then_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_reader_gone_and_back, set_up, tear_down),

@@ -1,5 +1,6 @@
 /* What a committed stream cycle reports and tells the dedup index.
  * objects: worker/streams/stream_sinks worker/push/push_group */
+#include "worker/push/push_params.h"
 #include "worker/streams/stream_sinks.h"
 #include "worker/streams/streams.h"
 #include "worker/wait/wake.h"
@@ -38,6 +39,13 @@ struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice p
                              struct dedup_suspects *suspects)
 {
     (void)shm, (void)queue, (void)partition, (void)hashes, (void)count, (void)suspects;
+    abort();
+}
+
+void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition,
+                     const struct uuid *partition_id, int64_t created_us)
+{
+    (void)shm, (void)queue, (void)partition, (void)partition_id, (void)created_us;
     abort();
 }
 

@@ -1,6 +1,6 @@
 /* The route that renews a lease. */
-#ifndef WORKER_LEASE_H
-#define WORKER_LEASE_H
+#ifndef WORKER_RENEW_ROUTE_H
+#define WORKER_RENEW_ROUTE_H
 
 #include "worker/core/route_call.h"
 

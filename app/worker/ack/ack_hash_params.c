@@ -1,5 +1,5 @@
 /* Only SQL knows which nack comes first in the partition, so it gets the text of each. */
-#include "worker/ack/ack_errors.h"
+#include "worker/ack/ack_hash_params.h"
 
 #include "wire/base64.h"
 #include "wire/json_write.h"

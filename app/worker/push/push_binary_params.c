@@ -1,12 +1,12 @@
 /* Turns the messages of a binary body into items. */
-#include "worker/push/push_binary.h"
+#include "worker/push/push_params.h"
 
 #include "wire/utf8.h"
 #include "worker/access/gate.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
 #include "worker/core/payload.h"
-#include "worker/push/push_key.h"
+#include "worker/push/push_render.h"
 
 /* What an item holds besides its payload and producer. A few bytes can unpack to very many items.
  */
@@ -68,11 +68,10 @@ static int item_fill(struct worker *w, struct request *r, const struct binary_me
         (void)err_prefix(err, "payload");
         return 400;
     }
-    struct attributes attributes = payload_read_attributes(r, (struct json_value){0}, headers);
-    item->message.payload =
-        payload_seal(w, request_arena(r), item->queue, payload.raw, &attributes);
+    struct attributes attributes = payload_read_push_attributes(r, (struct json_value){0}, headers);
     push_key_read(request_arena(r), (struct json_value){0}, headers, item);
-    return push_item_identify(request_arena(r), item, err) ? 0 : 400;
+    return push_fault_status(
+        push_item_fill(w, request_arena(r), payload.raw, &attributes, item, err));
 }
 
 static int items_fill(struct worker *w, struct request *r, const struct binary_message *messages,
@@ -83,7 +82,7 @@ static int items_fill(struct worker *w, struct request *r, const struct binary_m
         struct push_item *item = &out->items[i];
         item->queue = messages[i].queue;
         item->partition = messages[i].partition;
-        int status = push_item_address(r, item, err);
+        int status = push_fault_status(push_item_address(r, item, err));
         if (status == 0)
             status = item_fill(w, r, &messages[i], item, err);
         if (status != 0) {

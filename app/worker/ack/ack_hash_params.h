@@ -1,6 +1,6 @@
-/* What nacks bring besides their status: error texts and delays. */
-#ifndef WORKER_ACK_ERRORS_H
-#define WORKER_ACK_ERRORS_H
+/* The parameter of log_ack_by_hash_v1 that holds error texts, delays and results. */
+#ifndef WORKER_ACK_HASH_PARAMS_H
+#define WORKER_ACK_HASH_PARAMS_H
 
 #include "worker/ack/ack_group.h"
 #include "worker/ack/ack_tokens.h"

@@ -1,0 +1,80 @@
+/* The limits of an acknowledgement's fields, and the words for its status and errors. */
+#include "worker/ack/ack_item.h"
+
+#include "wire/input.h"
+#include "worker/core/payload.h"
+#include "worker/core/queue_list.h"
+
+enum { DELAY_MAX_SECONDS = 365 * 86400, RESULT_MAX_BYTES = 64 << 10 };
+
+bool ack_item_takes_delay(const struct ack_item *item)
+{
+    if (item->status == ACK_FAILED || item->status == ACK_RETRY)
+        return true;
+    input_warn("delaySeconds was ignored: it needs the status failed or retry");
+    return false;
+}
+
+void ack_item_set_delay(struct ack_item *item, double seconds)
+{
+    if (!ack_item_takes_delay(item))
+        return;
+    if (seconds < 0) {
+        input_warn("delaySeconds was raised to the minimum, 0");
+        item->delay_ms = 0;
+    } else if (seconds > DELAY_MAX_SECONDS) {
+        input_warn("delaySeconds was lowered to the maximum, %d", DELAY_MAX_SECONDS);
+        item->delay_ms = (int64_t)DELAY_MAX_SECONDS * 1000;
+    } else {
+        item->delay_ms = (int64_t)(seconds * 1000 + 0.999);
+    }
+}
+
+void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *arena, bool is_job,
+                         struct slice json)
+{
+    if (!is_job) {
+        input_warn("result was ignored: it applies only to jobs without a partition");
+    } else if (item->status != ACK_COMPLETED) {
+        input_warn("result was ignored: it needs the status completed");
+    } else if (json.n > RESULT_MAX_BYTES) {
+        input_warn("result was dropped: it has %zu bytes, the limit is %d", json.n,
+                   RESULT_MAX_BYTES);
+        item->result = SLICE_LITERAL("");
+    } else {
+        if (queue_list_key_is_elsewhere(w))
+            input_warn("result is dropped if the queue is encrypted: this host has no "
+                       "QUEEN_ENCRYPTION_KEY");
+        item->result = payload_seal_any(w, arena, json);
+    }
+}
+
+struct slice ack_status_word(enum ack_status status)
+{
+    static const char *const words[] = {[ACK_COMPLETED] = "completed",
+                                        [ACK_FAILED] = "failed",
+                                        [ACK_RETRY] = "retry",
+                                        [ACK_DLQ] = "dlq"};
+    return slice_of(words[status]);
+}
+
+struct slice ack_error_text(enum ack_error error)
+{
+    static const char *const texts[] = {
+        [ACK_NO_ERROR] = "",
+        [ACK_INVALID_LEASE] = "invalid or expired lease",
+        [ACK_UNRESOLVABLE] = ("unresolvable: transaction not in the ack window (hash purged or "
+                              "never pushed); if leased, the message redelivers"),
+        [ACK_STALE] = "already committed: the cursor moved past this message before this ack",
+        [ACK_NO_CONSUMER] = "consumer not found",
+        [ACK_DLQ_REJECTED] = "dlq rejected",
+        [ACK_FLUSH_FAILED] = "ack flush failed; lease will expire and redeliver",
+        [ACK_DATABASE_FAILED] = "ack failed in the database",
+        [ACK_DATABASE_AWAY] = "database unavailable; if leased, the message redelivers"};
+    return slice_of(texts[error]);
+}
+
+bool ack_lease_is_plausible(struct slice lease)
+{
+    return lease.n <= ACK_MAX_LEASE_BYTES && (lease.n == 0 || memchr(lease.p, 0, lease.n) == NULL);
+}

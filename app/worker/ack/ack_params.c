@@ -1,0 +1,145 @@
+/* Reads the body of an ack request into a typed call. */
+#include "worker/ack/ack_params.h"
+
+#include "log/job_id.h"
+#include "wire/json_field.h"
+
+enum ack_status ack_status_of(struct json_value v, struct slice text)
+{
+    static const char *const completed[] = {"completed", "success", "acked", "ok"};
+    if (!json_present(v))
+        return ACK_COMPLETED;
+    for (size_t i = 0; i < sizeof completed / sizeof *completed; i++)
+        if (slice_is(text, completed[i]))
+            return ACK_COMPLETED;
+    if (slice_is(text, "retry"))
+        return ACK_RETRY;
+    if (slice_is(text, "dlq"))
+        return ACK_DLQ;
+    if (!slice_is(text, "failed"))
+        input_warn("status \"%.*s\" is not completed, failed, retry or dlq, and counts as failed",
+                   INPUT_QUOTE(text));
+    return ACK_FAILED;
+}
+
+void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item)
+{
+    struct err err;
+    double seconds = 0;
+    item->delay_ms = -1;
+    if (!json_present(v) || !ack_item_takes_delay(item))
+        return;
+    if (json_field_number(v, "delaySeconds", arena, &seconds, &err))
+        ack_item_set_delay(item, seconds);
+    else
+        input_warn("%s, so it was ignored", err.text);
+}
+
+void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct arena *arena,
+                     struct ack_item *item)
+{
+    if (json_present(v))
+        ack_item_set_result(item, w, arena, is_job, v.raw);
+}
+
+struct ack_fields {
+    struct json_value transaction_id, partition_id, status, lease_id, reason, delay, result;
+};
+
+static bool ack_item_read(const struct ack_call *call, struct ack_item *item, struct json_value v,
+                          bool single, struct err *err)
+{
+    struct ack_fields f;
+    const struct json_field fields[] = {{"transactionId", &f.transaction_id},
+                                        {"partitionId", &f.partition_id},
+                                        {"status", &f.status},
+                                        {"leaseId", &f.lease_id},
+                                        {"error", &f.reason},
+                                        {"delaySeconds", &f.delay},
+                                        {"result", &f.result},
+                                        {"consumerGroup", NULL},
+                                        {"answer", NULL}};
+    /* Only a single ack has the last two beside the other fields. */
+    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 2);
+    struct slice partition = {0}, status = {0};
+    struct arena *arena = request_arena(call->r);
+    item->transaction_id = item->lease_id = SLICE_LITERAL("");
+    if (v.type != JSON_OBJECT)
+        return err_set(err, "must be an object, found %s", json_type_name(v.type));
+    if (!json_field_pick(v, fields, count, err) ||
+        !json_field_string(f.transaction_id, "transactionId", arena, &item->transaction_id, err) ||
+        !json_field_string(f.partition_id, "partitionId", arena, &partition, err) ||
+        !json_field_string(f.status, "status", arena, &status, err) ||
+        !json_field_string(f.lease_id, "leaseId", arena, &item->lease_id, err))
+        return false;
+    json_field_prose(f.reason, arena, &item->reason);
+    item->lacks_partition = !uuid_read(partition, &item->partition_id);
+    if (item->lacks_partition)
+        item->partition_id = (struct uuid){0};
+    item->status = ack_status_of(f.status, status);
+    ack_delay_read(f.delay, arena, item);
+    ack_result_read(call->w, f.result, job_id_offset(&item->partition_id) >= 0, arena, item);
+    return true;
+}
+
+static int ack_list_read(struct ack_call *call, struct json_value list, struct err *err)
+{
+    struct json_value element;
+    if (list.type != JSON_ARRAY) {
+        (void)err_set(err, "acknowledgments must be an array, found %s", json_type_name(list.type));
+        return 400;
+    }
+    struct json_iter it = json_iterate(list);
+    while (json_next(&it, &element))
+        call->count++;
+    if (call->count > ACK_MAX_ITEMS) {
+        (void)err_set(err, "acknowledgments has %zu elements, the limit is %d", call->count,
+                      ACK_MAX_ITEMS);
+        return 413;
+    }
+    call->items = arena_zarray(request_arena(call->r), call->count, sizeof *call->items);
+    it = json_iterate(list);
+    for (size_t i = 0; json_next(&it, &element); i++) {
+        if (ack_item_read(call, &call->items[i], element, false, err))
+            continue;
+        if (call->count > 1)
+            (void)err_prefix(err, "acknowledgments[%zu]", i);
+        return 400;
+    }
+    return 0;
+}
+
+int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params, struct err *err)
+{
+    struct arena *arena = request_arena(call->r);
+    struct json_value body, group, answer, list = {0}, next = {0};
+    const struct json_field fields[] = {{"consumerGroup", &group},
+                                        {"answer", &answer},
+                                        {"acknowledgments", batch ? &list : NULL},
+                                        {"next", batch ? &next : NULL}};
+    call->consumer_group = SLICE_LITERAL(QUEUE_MODE_GROUP);
+    if (!json_field_document(request_body(call->r), &body, err) ||
+        !(batch ? json_field_pick(body, JSON_FIELDS(fields), err)
+                : json_field_peek(body, JSON_FIELDS(fields), err)) ||
+        !json_field_string(group, "consumerGroup", arena, &call->consumer_group, err))
+        return 400;
+    params->counts_only =
+        answer.type == JSON_STRING && slice_is(json_prose(answer, arena), "counts");
+    if (json_present(answer) && !params->counts_only)
+        input_warn("answer is not \"counts\" and was ignored");
+    int status = name_check("consumerGroup", call->consumer_group, err);
+    if (status != 0)
+        return status;
+    if (!batch) {
+        call->count = 1;
+        call->items = arena_zarray(arena, 1, sizeof *call->items);
+        return ack_item_read(call, call->items, body, true, err) ? 0 : 400;
+    }
+    status = ack_list_read(call, list, err);
+    if (next.type == JSON_OBJECT)
+        params->next = next;
+    else if (status == 0 && json_present(next))
+        input_warn("next was ignored: it must be an object with queue, found %s",
+                   json_type_name(next.type));
+    return status;
+}

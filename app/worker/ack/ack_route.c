@@ -1,0 +1,87 @@
+/* POST /api/v1/ack and /ack/batch: parses, calls, renders, and joins the pop of `next`. */
+#include "worker/ack/ack_route.h"
+
+#include "log/job_id.h"
+#include "worker/ack/ack_params.h"
+#include "worker/ack/ack_render.h"
+#include "worker/pop/pop_next.h"
+
+/* In the request's arena. */
+struct ack_route {
+    struct ack_call call;
+    struct ack_params params;
+    struct pop_next *pop; /* NULL without the field next */
+    int awaited;          /* of the handler's end and the call's end, which come in any order */
+};
+
+static enum pop_next_acks ack_route_kind(const struct ack_call *call)
+{
+    bool jobs = true;
+    for (const struct ack_item *item = call->items; item < call->items + call->count; item++) {
+        if (item->status != ACK_COMPLETED)
+            return NEXT_AFTER_NACKS;
+        jobs &= job_id_offset(&item->partition_id) >= 0;
+    }
+    return jobs ? NEXT_AFTER_JOBS : NEXT_AFTER_MESSAGES;
+}
+
+static void ack_route_answer(const struct ack_route *route)
+{
+    const struct ack_call *call = &route->call;
+    struct buf body = {0};
+    int status = 200;
+    if (call->outcome == ACK_CALL_UNKNOWN) {
+        status = 503;
+        BUF_PUT_LITERAL(&body, "{\"error\":\"outcome_unknown: the ack may or may not have applied; "
+                               "send it again\",\"code\":\"outcome_unknown\"}");
+        request_add_header(call->r, "Retry-After", SLICE_LITERAL("1"));
+    } else if (route->params.counts_only) {
+        ack_render_counts(call, &body);
+    } else {
+        ack_render_items(call, &body);
+    }
+    if (route->pop != NULL)
+        pop_next_finish(route->pop, status, &body, call->freed);
+    else
+        request_answer(call->r, status, NULL, (struct slice){0}, &body);
+}
+
+static void ack_route_continue(struct ack_call *call)
+{
+    struct ack_route *route = TABLE_OWNER(call, struct ack_route, call);
+    if (--route->awaited == 0)
+        ack_route_answer(route);
+}
+
+static void ack_handle(const struct route_call *c, bool batch)
+{
+    struct err err;
+    struct ack_route *route = arena_alloc(request_arena(c->r), sizeof *route);
+    *route = (struct ack_route){.call = {.w = c->w, .r = c->r, .done = ack_route_continue},
+                                .awaited = 2};
+    struct ack_call *call = &route->call;
+    int refused = ack_params_read(call, batch, &route->params, &err);
+    if (refused != 0) {
+        WORKER_COUNT(c->w, ack_requests, 1); /* the call counts the others */
+        request_answer_error(c->r, refused, "bad body: %s", err.text);
+        return;
+    }
+    if (json_present(route->params.next)) {
+        route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group);
+        call->rider = pop_next_rider(route->pop);
+    }
+    ack_call_start(call);
+    if (route->pop != NULL)
+        pop_next_overlap(route->pop, ack_route_kind(call));
+    ack_route_continue(call);
+}
+
+void ack_handle_single(const struct route_call *c)
+{
+    ack_handle(c, false);
+}
+
+void ack_handle_batch(const struct route_call *c)
+{
+    ack_handle(c, true);
+}

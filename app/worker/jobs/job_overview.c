@@ -1,0 +1,69 @@
+/* GET /api/v1/resources/jobs: what runs and what fails in all job queues. */
+#include "worker/jobs/jobs.h"
+
+#include "wire/json_write.h"
+#include "worker/call/report.h"
+#include "worker/jobs/job_row.h"
+
+enum { OVERVIEW_DEFAULT_LIMIT = 25, OVERVIEW_MAX_LIMIT = 200 };
+
+PG_STATEMENT(overview_statement, "jobs_overview",
+             "select list, entry, blob, index, txn, progress from queen.jobs_overview_v1($1, $2)",
+             PG_TEXT, PG_INT4);
+enum { ROW_LIST, ROW_ENTRY, ROW_BLOB, ROW_INDEX, ROW_TXN, ROW_PROGRESS };
+enum { LIST_RUNNING = 1, LIST_ERRORS };
+
+/* Leaves the object open. */
+static void overview_write_entry(const PGresult *r, int row, struct buf *body)
+{
+    struct slice entry = pg_get_bytes(r, row, ROW_ENTRY);
+    buf_put(body, entry.p, entry.n - 1);
+}
+
+static void overview_write_id(struct worker *w, const PGresult *r, int row,
+                              struct segment_iter *segment, struct buf *body)
+{
+    struct frame frame;
+    BUF_PUT_LITERAL(body, ",\"transactionId\":");
+    if (!pg_is_null(r, row, ROW_TXN))
+        json_write_string(body, pg_get_bytes(r, row, ROW_TXN));
+    else if (!pg_is_null(r, row, ROW_BLOB) &&
+             job_row_find_frame(w, pg_get_bytes(r, row, ROW_BLOB), pg_get_int4(r, row, ROW_INDEX),
+                                segment, &frame))
+        json_write_string(body, frame.transaction_id);
+    else
+        BUF_PUT_LITERAL(body, "null");
+}
+
+static int overview_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    struct segment_iter segment = {0};
+    int row = 0;
+    overview_write_entry(r, row++, body);
+    for (int list = LIST_RUNNING; list <= LIST_ERRORS; list++) {
+        buf_printf(body, ",\"%s\":[", list == LIST_RUNNING ? "running" : "errors");
+        for (int first = row; row < PQntuples(r) && pg_get_int4(r, row, ROW_LIST) == list; row++) {
+            if (row > first)
+                buf_putc(body, ',');
+            overview_write_entry(r, row, body);
+            overview_write_id(call->w, r, row, &segment, body);
+            if (list == LIST_RUNNING)
+                job_row_write_stored(call->w, "progress",
+                                     pg_get_bytes_or_empty(r, row, ROW_PROGRESS), body);
+            buf_putc(body, '}');
+        }
+        buf_putc(body, ']');
+    }
+    buf_putc(body, '}');
+    return 200;
+}
+
+void jobs_handle_overview(const struct route_call *c)
+{
+    static const char *const names[] = {"queue"};
+    struct report *report = report_new(c->w, c->r, &overview_statement);
+    report->call.render = overview_render;
+    if (report_limit(report, OVERVIEW_DEFAULT_LIMIT, OVERVIEW_MAX_LIMIT, 0) &&
+        report_query(report, names, 1, 0))
+        report_start(report);
+}

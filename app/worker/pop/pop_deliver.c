@@ -1,0 +1,217 @@
+/* Unpacks and decrypts the claimed segments for the caller. Each leased batch then enters the ack
+ * registry and the lease index, and what cannot be read becomes a dead letter. */
+#include "worker/pop/pop_deliver.h"
+
+#include "base/clock.h"
+#include "base/logger.h"
+#include "log/job_id.h"
+#include "log/spread.h"
+#include "log/txn_hash.h"
+#include "shm/fifo.h"
+#include "shm/lease_index.h"
+#include "shm/registry.h"
+#include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_unreadable.h"
+
+enum { REGISTRY_MARGIN_MS = 10000 }; /* an entry outlives its lease by so long */
+
+struct unpacking {
+    const struct pop_call *call;
+    const PGresult *r;
+    bool undecryptable; /* err says why */
+    struct err *err;
+    size_t messages; /* handed over so far */
+    struct uuid id;  /* of the partition, or of the first job of a run */
+    struct pop_delivery delivery;
+    struct buf plain;  /* a decrypted payload */
+    struct buf hashes; /* struct txn_hash of the partition's delivered messages */
+    struct buf sorted; /* the same, for their fingerprint */
+    struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
+};
+
+/* See pop_expiries_v1. */
+static struct pop_delivery unpack_delivery(const struct unpacking *p, int row, int64_t offset)
+{
+    const struct pop_call *call = p->call;
+    const PGresult *r = p->r;
+    struct pop_delivery d = {.queue = scope_plain_name(pg_get_bytes(r, row, POP_QUEUE)),
+                             .partition = partition_label(pg_get_bytes(r, row, POP_PARTITION)),
+                             .group = call->at.group,
+                             .attempt = pg_get_int4(r, row, POP_ATTEMPT)};
+    if (!call->auto_ack && !call->commits_late)
+        d.lease = pop_call_lease(call);
+    if (!pg_is_null(r, row, POP_LAST_ERROR))
+        d.last_error = pg_get_bytes(r, row, POP_LAST_ERROR);
+    size_t known = pg_is_null(r, row, POP_EXPIRIES) ? 0 : pg_array_length(r, row, POP_EXPIRIES);
+    for (size_t i = 1; i < known; i++)
+        d.attempt -= pg_array_int(r, row, POP_EXPIRIES, i) < offset;
+    if (known > 0 && p->hashes.n == 0)
+        d.expiries = pg_array_int(r, row, POP_EXPIRIES, 0);
+    return d;
+}
+
+/* False: it cannot be decrypted. */
+static bool unpack_message(struct unpacking *p, int row, const struct frame *frame,
+                           struct pop_message *message)
+{
+    struct payload payload;
+    payload_open(frame, &payload);
+    if (payload.encrypted || payload.content.n == 0) {
+        buf_clear(&p->plain);
+        if (!payload_write_json(p->call->w, &payload, &p->plain, p->err))
+            return false;
+        payload.content = buf_slice(&p->plain);
+        payload.encrypted = false;
+    }
+    message->new_delivery = p->hashes.n == 0 || !pg_is_null(p->r, row, POP_EXPIRIES);
+    if (message->new_delivery)
+        p->delivery = unpack_delivery(p, row, message->offset);
+    message->id = frame->message_id;
+    message->partition_id =
+        job_id_offset(&p->id) < 0 ? p->id : job_id_make(&p->id, message->offset);
+    message->transaction_id = frame->transaction_id;
+    message->payload = &payload;
+    p->call->caller->message(p->call->caller, message);
+    message->payload = NULL;
+    p->messages++;
+    struct txn_hash hash = txn_hash_of(frame->transaction_id);
+    buf_put(&p->hashes, &hash, sizeof hash);
+    return true;
+}
+
+/* One claimed run of a segment: frames start .. start + take - 1. */
+static void unpack_segment(struct unpacking *p, int row)
+{
+    struct worker *w = p->call->w;
+    struct err err;
+    int64_t start = pg_get_int4(p->r, row, POP_START), take = pg_get_int4(p->r, row, POP_TAKE);
+    struct pop_message message = {.delivery = &p->delivery,
+                                  .created_us = pg_get_time_us(p->r, row, POP_CREATED)};
+    int64_t age_us = clock_wall_us() - message.created_us;
+    if (age_us > 0) /* the server's clock may be ahead */
+        WORKER_COUNT(w, pop_lag_ms, (uint64_t)(age_us / 1000 * take));
+    int64_t base = pg_get_int8(p->r, row, POP_BASE);
+    struct pop_run rest = {base + start, base + start + take - 1};
+    struct segment_iter it;
+    if (!segment_open(w->unpacker, pop_row_blob(p->r, row), &it, &err)) {
+        buf_put(&p->lost, &rest, sizeof rest);
+        logger_error("pop", "segment at offset %lld cannot be read: %s", (long long)base, err.text);
+        return;
+    }
+    for (int64_t i = 0; i < start + take && !p->undecryptable; i++) {
+        struct frame frame;
+        if (!segment_next(&it, &frame)) {
+            rest.from = base + (i > start ? i : start);
+            buf_put(&p->lost, &rest, sizeof rest);
+            logger_error("pop", "segment at offset %lld ends at frame %lld", (long long)base,
+                         (long long)i);
+            return;
+        }
+        message.offset = base + i;
+        if (i >= start)
+            p->undecryptable = !unpack_message(p, row, &frame, &message);
+    }
+}
+
+/* Entries are born on a leasing pop that delivered every frame of its batch. A job or a retry is
+ * no batch of a cursor. */
+static void pop_register(struct unpacking *p, int row)
+{
+    const struct pop_call *call = p->call;
+    size_t count = p->hashes.n / sizeof(struct txn_hash), distinct;
+    if (p->lost.n > 0 || count == 0 || call->auto_ack || call->commits_late ||
+        !call->w->settings.ack_registry || job_id_offset(&p->id) >= 0 ||
+        !pg_is_null(p->r, row, POP_LAST_ERROR))
+        return;
+    buf_clear(&p->sorted);
+    buf_put_slice(&p->sorted, buf_slice(&p->hashes));
+    struct txn_hash fingerprint =
+        txn_hash_fingerprint((struct txn_hash *)(void *)p->sorted.p, count, &distinct);
+    if (distinct < count) /* which of its copies an id means, only PostgreSQL can tell */
+        return;
+    struct uuid id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
+    int32_t conflated =
+        pg_is_null(p->r, row, POP_CONFLATED) ? -1 : pg_get_int4(p->r, row, POP_CONFLATED);
+    struct registry_batch batch = {
+        .lease_id = call->lease_id,
+        .batch_end = pg_get_int8(p->r, row, POP_BATCH_END),
+        .message_count = (uint32_t)count + (uint32_t)(conflated > 0 ? conflated : 0),
+        .conflated = conflated,
+        .fingerprint = fingerprint,
+        .expires_mono_ms = clock_mono_ms() +
+                           (uint64_t)pg_get_int4(p->r, row, POP_LEASE_SECONDS) * 1000u +
+                           REGISTRY_MARGIN_MS,
+        .queue = pop_row_queue(p->r, row),
+        .single = call->at.batch == 1 && pop_call_is_single(call) && pop_ready_serves(call) &&
+                  pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
+                  pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
+    };
+    int64_t first = pg_get_int8(p->r, row, POP_BASE) + pg_get_int4(p->r, row, POP_START);
+    bool consecutive = conflated < 0 && first + (int64_t)count - 1 == batch.batch_end;
+    struct uuid key = scope_registry_key(call->scope, &id);
+    registry_put(call->w->shm, &key, call->at.group, &batch,
+                 consecutive ? buf_slice(&p->hashes) : (struct slice){0});
+}
+
+/* Without a search, the choice follows from what was there. */
+static int32_t chosen_batch(const struct unpacking *p, int row)
+{
+    if (!pg_is_null(p->r, row, POP_AUTO_BATCH))
+        return pg_get_int4(p->r, row, POP_AUTO_BATCH);
+    if (pop_row_is_job(p->r, row))
+        return pg_is_null(p->r, row, POP_LAST_ERROR) ? pop_call_width(p->call) : 1;
+    return p->messages > POP_AUTO_BATCH_MIN ? (int32_t)p->messages : POP_AUTO_BATCH_MIN;
+}
+
+static void note_autopilot(const struct unpacking *p, int row, struct pop_result *result)
+{
+    const struct pop_entry *at = &p->call->at;
+    if (at->partitions > 0 && at->batch > 0 && !at->chose_partitions)
+        return;
+    result->chosen_batch = at->batch > 0 ? at->batch : chosen_batch(p, row);
+    result->chosen_partitions = at->partitions > 0 ? at->partitions : 1;
+    if (!pg_is_null(p->r, row, POP_AUTO_PARTITIONS))
+        result->chosen_partitions = pg_get_int4(p->r, row, POP_AUTO_PARTITIONS);
+}
+
+ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
+                    struct pop_result *result, struct err *err)
+{
+    struct unpacking p = {.call = call, .r = r, .err = err};
+    struct buf leased = {0}; /* struct uuid of each partition */
+    bool jobs = pop_row_is_job(r, first);
+    for (int row = first; row < last;) {
+        int begin = row;
+        p.id = pg_get_uuid(r, row, POP_PARTITION_ID);
+        struct uuid partition = job_id_partition(&p.id);
+        if (row == first || !jobs)
+            buf_put(&leased, &partition, sizeof partition);
+        buf_clear(&p.lost);
+        buf_clear(&p.hashes);
+        for (; row < last; row++) {
+            struct uuid next = pg_get_uuid(r, row, POP_PARTITION_ID);
+            if (!uuid_equal(&p.id, &next))
+                break;
+            unpack_segment(&p, row);
+        }
+        if (p.undecryptable)
+            break;
+        pop_register(&p, begin);
+        result->partitions += p.hashes.n > 0;
+        if (p.lost.n > 0)
+            pop_unreadable_send(call, r, begin, &p.lost, p.hashes.n == 0);
+    }
+    if (jobs)
+        result->partitions = p.messages;
+    result->batch_in_vain = jobs && call->at.lacks_partitions;
+    note_autopilot(&p, first, result);
+    if (!call->auto_ack && !p.undecryptable)
+        lease_index_put(call->w->shm, lease_index_key(pop_call_lease(call), call->scope),
+                        call->at.group, buf_slice(&leased));
+    buf_free(&leased);
+    buf_free(&p.plain);
+    buf_free(&p.hashes);
+    buf_free(&p.sorted);
+    buf_free(&p.lost);
+    return p.undecryptable ? -1 : (ssize_t)p.messages;
+}

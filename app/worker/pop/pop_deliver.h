@@ -1,0 +1,12 @@
+/* Hands a claim's messages to the caller, and records its leases. */
+#ifndef WORKER_POP_DELIVER_H
+#define WORKER_POP_DELIVER_H
+
+#include "worker/pop/pop_sql.h"
+
+/* For rows [first, last). Returns the number of messages, or -1 with err if one of them cannot be
+ * decrypted. Sets the partitions and autopilot's choices in *result. */
+ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
+                    struct pop_result *result, struct err *err);
+
+#endif

@@ -1,0 +1,113 @@
+/* The keys and lifetimes of sets. */
+#include "worker/pop/pop_set.h"
+
+#include "base/buf.h"
+#include "log/spread.h"
+#include "worker/pop/pop_doubts.h"
+
+static bool set_equal(const struct table_node *node, const void *key)
+{
+    return slice_equal(TABLE_OWNER(node, const struct pop_set, node)->key,
+                       *(const struct slice *)key);
+}
+
+/* Names are length-prefixed, so that no two different sets share a key. */
+static void key_put(struct buf *key, struct slice name)
+{
+    uint32_t n = (uint32_t)name.n;
+    buf_put(key, &n, sizeof n);
+    buf_put_slice(key, name);
+}
+
+static int entry_compare(const void *left, const void *right)
+{
+    const struct pop_entry *const *a = left, *const *b = right;
+    return memcmp(&(*a)->key, &(*b)->key, sizeof(*a)->key);
+}
+
+static void set_key(const struct pop_call *call, struct buf *key)
+{
+    if (call->kind == POP_OF_LABELS) {
+        /* Only a search of all its queues tells the policy that a wish is compared with. */
+        buf_putc(key, call->conflation == POP_UNSAID ? 'l' : 'w');
+        key_put(key, call->at.group);
+        key_put(key, call->namespace);
+        key_put(key, call->task);
+        key_put(key, call->scope);
+        return;
+    }
+    const struct pop_entry *sorted[POP_MAX_QUEUES];
+    for (size_t i = 0; i < call->count; i++)
+        sorted[i] = &call->entries[i];
+    qsort(sorted, call->count, sizeof *sorted, entry_compare);
+    buf_putc(key, call->kind == POP_OF_PARTITION ? 'p' : 'q');
+    key_put(key, call->partition);
+    for (size_t i = 0; i < call->count; i++) {
+        key_put(key, sorted[i]->queue);
+        key_put(key, sorted[i]->group);
+    }
+}
+
+static struct pop_set *set_new(const struct pop_call *call, struct slice key)
+{
+    const struct slice none = {0};
+    struct pop_set *set = mem_zalloc(sizeof *set + key.n);
+    memcpy(set + 1, key.p, key.n);
+    set->key = (struct slice){(const char *)(set + 1), key.n};
+    set->engine = call->w->pop;
+    set->pinned = call->kind == POP_OF_PARTITION;
+    set->by_labels = call->kind == POP_OF_LABELS;
+    set->partition_hash = set->pinned ? table_hash(call->partition, none) : 0;
+    set->jobs_hash = slice_is(call->partition, DEFAULT_PARTITION)
+                         ? table_hash(SLICE_LITERAL(JOB_PARTITION), none)
+                         : set->partition_hash;
+    fair_list_init(&set->parked);
+    if (set->by_labels)
+        pop_doubts_add(set);
+    return set;
+}
+
+struct pop_set *pop_set_open(const struct pop_call *call)
+{
+    struct table *sets = &call->w->pop->sets;
+    struct buf text = {0};
+    set_key(call, &text);
+    struct slice key = buf_slice(&text);
+    uint64_t hash = table_hash(key, (struct slice){0});
+    sets->equal = set_equal;
+    struct table_node *node = table_find(sets, hash, &key);
+    if (node == NULL) {
+        node = &set_new(call, key)->node;
+        table_insert(sets, node, hash);
+    }
+    buf_free(&text);
+    return TABLE_OWNER(node, struct pop_set, node);
+}
+
+void pop_set_watch(struct pop_set *set, const struct pop_entry *entries, size_t count,
+                   void (*hear)(struct waiter *, uint64_t queue, uint64_t partition,
+                                uint64_t group))
+{
+    struct worker *w = set->engine->w;
+    for (size_t i = 0; i < set->watch_count; i++)
+        waiter_remove(w, &set->watches[i].waiter);
+    free(set->watches);
+    set->watches = count == 0 ? NULL : mem_alloc(count * sizeof *set->watches);
+    set->watch_count = count;
+    for (size_t i = 0; i < count; i++) {
+        set->watches[i] =
+            (struct pop_watch){.waiter.wake = hear, .set = set, .key = entries[i].key};
+        waiter_add(w, &set->watches[i].waiter, entries[i].key.queue);
+    }
+}
+
+void pop_set_free(struct pop_set *set)
+{
+    pop_set_watch(set, NULL, 0, NULL);
+    if (set->by_labels)
+        pop_doubts_remove(set);
+    pop_labelled_drop(set->labelled);
+    loop_timer_cancel(set->engine->w->loop, &set->look_timer);
+    table_remove(&set->engine->sets, &set->node);
+    free(set);
+}

@@ -1,0 +1,165 @@
+/* Reading an item that a request wants stored. For the push
+ * route, transactions and stream sinks. */
+#include "worker/push/push_params.h"
+
+#include "wire/json_field.h"
+#include "wire/timestamp.h"
+#include "worker/core/payload.h"
+#include "worker/push/push_link.h"
+#include "worker/push/push_render.h"
+
+void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
+                   struct push_item *item)
+{
+    struct json_value name, value;
+    if (headers.type == JSON_OBJECT)
+        for (struct json_iter it = json_iterate(headers); json_next_member(&it, &name, &value);) {
+            if (!json_present(value) ||
+                !slice_is_any_case(json_prose(name, arena), UNIQUE_KEY_HEADER))
+                continue;
+            if (!json_present(key))
+                key = value;
+            else if (!slice_equal(json_prose(key, arena), json_prose(value, arena)))
+                input_warn("header \"" UNIQUE_KEY_HEADER
+                           "\" was ignored: the item has another key");
+        }
+    if (!json_present(key))
+        return;
+    if ((key.type != JSON_STRING && key.type != JSON_NUMBER) || slice_is(key.raw, "\"\"")) {
+        input_warn("uniqueKey was ignored: it must be a string that is not empty, found %.*s",
+                   INPUT_QUOTE(key.raw));
+        return;
+    }
+    push_item_set_key(arena, json_prose(key, arena), item);
+}
+
+/* What forms, templates and serialisers send for a field that is not set. */
+static bool delay_is_blank(struct arena *arena, struct json_value v)
+{
+    static const char *const words[] = {"",    "false",     "null",       "none",
+                                        "nil", "undefined", "0000-00-00", "0000-00-00 00:00:00"};
+    if (v.type == JSON_ARRAY || v.type == JSON_OBJECT)
+        return slice_trim((struct slice){v.raw.p + 1, v.raw.n - 2}).n == 0;
+    struct slice text = slice_trim(json_prose(v, arena));
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (slice_is_any_case(text, words[i]))
+            return true;
+    return false;
+}
+
+static bool delay_is_given(struct arena *arena, struct json_value v, const char *name)
+{
+    if (!json_present(v))
+        return false;
+    if (!delay_is_blank(arena, v))
+        return true;
+    input_warn("%s was read as no delay, found %.*s", name, INPUT_QUOTE(v.raw));
+    return false;
+}
+
+/* The zero values of time types are 1970 or earlier, so *deliver_us is not positive for them. */
+static bool delay_read_time(struct arena *arena, struct json_value deliver_at, int64_t *deliver_us,
+                            struct err *err)
+{
+    struct slice text;
+    double number;
+    if (json_field_number(deliver_at, "deliverAt", arena, &number, err) && number <= 0)
+        return true;
+    return json_field_time(deliver_at, "deliverAt", arena, &text, err) &&
+           timestamp_parse(text, "deliverAt", deliver_us, err);
+}
+
+static int item_delay(const struct worker *w, struct arena *arena, struct json_value delay_seconds,
+                      struct json_value deliver_at, size_t payload_bytes, struct push_item *item,
+                      struct err *err)
+{
+    struct push_delay delay = {.payload_bytes = payload_bytes};
+    if ((delay_is_given(arena, delay_seconds, "delaySeconds") &&
+         !json_field_number(delay_seconds, "delaySeconds", arena, &delay.seconds, err)) ||
+        (delay_is_given(arena, deliver_at, "deliverAt") &&
+         !delay_read_time(arena, deliver_at, &delay.deliver_us, err)))
+        return 400;
+    return push_fault_status(push_item_delay(w, arena, delay, item, err));
+}
+
+/* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */
+static int item_link(struct request *r, struct json_value link, const struct uuid *source,
+                     bool has_payload, struct push_item *item, struct err *err)
+{
+    int status = push_link_parse(r, link, source, item, err);
+    if (status == 0)
+        return 0;
+    item->link = NULL;
+    (void)err_prefix(err, has_payload ? "link was ignored" : "link");
+    if (has_payload)
+        input_warn("%s", err->text);
+    return has_payload ? 0 : status;
+}
+
+int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
+                    enum push_origin origin, const struct uuid *source, struct push_item *item,
+                    struct err *err)
+{
+    struct arena *arena = request_arena(r);
+    struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
+    struct json_value delay_seconds, deliver_at, key;
+    bool sink = origin == PUSH_SINK;
+    const struct json_field fields[] = {
+        {"queue", &queue},
+        {"partition", &partition},
+        {"payload", &payload},
+        {"transactionId", &transaction_id},
+        {"traceId", &trace_id},
+        {"headers", &headers},
+        {sink ? "messageId" : "delaySeconds", sink ? &id : &delay_seconds},
+        {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
+        {sink ? "data" : "uniqueKey", sink ? &data : &key},
+        {"data", &data},
+        {"type", NULL}};
+    size_t count = origin == PUSH_TRANSACTION ? 11 : 9;
+    if (!json_field_next_pick(at, fields, count, err))
+        return 400;
+    if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
+        payload = data;
+    if (origin == PUSH_SINK && json_present(link)) {
+        int refused = item_link(r, link, source, payload.type != JSON_ABSENT, item, err);
+        if (refused != 0)
+            return refused;
+        if (item->link != NULL)
+            item->link->payload = payload.raw;
+    }
+    if (origin != PUSH_ROUTE && payload.type == JSON_ABSENT)
+        payload =
+            data.type != JSON_ABSENT ? data : (struct json_value){JSON_OBJECT, SLICE_LITERAL("{}")};
+    if (!json_present(queue) || payload.type == JSON_ABSENT) {
+        (void)err_set(err, "%s is required", json_present(queue) ? "payload" : "queue");
+        return 400;
+    }
+    item->partition = SLICE_LITERAL("Default");
+    bool has_id = origin == PUSH_SINK && payload_read_id(arena, "messageId", id, &item->message.id);
+    if (!has_id)
+        item->message.id = uuid_v7_ordered();
+    if (!json_field_string(queue, "queue", arena, &item->queue, err) ||
+        !json_field_string(partition, "partition", arena, &item->partition, err))
+        return 400;
+    int status = push_fault_status(push_item_address(r, item, err));
+    if (status != 0)
+        return status;
+    struct attributes attributes = sink ? payload_read_attributes(r, trace_id, headers)
+                                        : payload_read_push_attributes(r, trace_id, headers);
+    if (!json_field_string(transaction_id, "transactionId", arena, &item->message.transaction_id,
+                           err))
+        return 400;
+    if (item->link != NULL) {
+        item->link->attributes = attributes;
+        item->link->keeps_id = has_id;
+        if (item->message.transaction_id.n == 0) /* it gets the source's */
+            return 0;
+        return push_fault_status(push_item_identify(arena, item, err));
+    }
+    status = push_fault_status(push_item_fill(w, arena, payload.raw, &attributes, item, err));
+    if (status != 0 || sink)
+        return status;
+    push_key_read(arena, key, headers, item);
+    return item_delay(w, arena, delay_seconds, deliver_at, payload.raw.n, item, err);
+}

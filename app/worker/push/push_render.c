@@ -1,0 +1,143 @@
+/* Writes the outcome of a push as an HTTP answer. */
+#include "worker/push/push_render.h"
+
+#include "wire/json_write.h"
+#include "worker/access/key_guard.h"
+#include "worker/admission/admission.h"
+#include "worker/core/observe.h"
+#include "worker/core/refusal.h"
+
+static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
+{
+    static const char *const words[] = {[PUSH_QUEUED] = "queued",
+                                        [PUSH_DUPLICATE] = "duplicate",
+                                        [PUSH_BUFFERED] = "buffered",
+                                        [PUSH_FAILED] = "failed"};
+    struct push_result result = push_call_result(push, index);
+    BUF_PUT_LITERAL(out, "{\"index\":");
+    buf_put_int(out, (int64_t)index);
+    BUF_PUT_LITERAL(out, ",\"message_id\":");
+    json_write_uuid(out, &result.message->id);
+    BUF_PUT_LITERAL(out, ",\"transaction_id\":");
+    json_write_string(out, result.message->transaction_id);
+    BUF_PUT_LITERAL(out, ",\"queueName\":");
+    json_write_string(out, scope_plain_name(push->items[index].queue));
+    BUF_PUT_LITERAL(out, ",\"status\":\"");
+    buf_put_slice(out, slice_of(words[result.status]));
+    buf_putc(out, '"');
+    if (result.status == PUSH_FAILED) {
+        BUF_PUT_LITERAL(out, ",\"error\":");
+        json_write_string(out, slice_of(result.failure));
+    }
+    buf_putc(out, '}');
+}
+
+/* A buffered message is durable too, so it counts as queued. */
+static void push_write_counts(struct buf *out, size_t count, const size_t *tally)
+{
+    buf_printf(out, "{\"count\":%zu,\"queued\":%zu,\"duplicate\":%zu,\"error\":%zu}", count,
+               tally[PUSH_QUEUED] + tally[PUSH_BUFFERED], tally[PUSH_DUPLICATE],
+               tally[PUSH_FAILED]);
+}
+
+static void push_write_items(struct buf *out, const struct push_call *push)
+{
+    buf_reserve(out, push->count * 192);
+    buf_putc(out, '[');
+    for (size_t i = 0; i < push->count; i++) {
+        if (i > 0)
+            buf_putc(out, ',');
+        push_write_item(out, push, i);
+    }
+    buf_putc(out, ']');
+}
+
+static void push_answer_results(const struct push_call *push, bool counts_only)
+{
+    struct buf body = {0};
+    if (counts_only)
+        push_write_counts(&body, push->count, push->tally);
+    else
+        push_write_items(&body, push);
+    bool failed = push->tally[PUSH_FAILED] > 0, only_keys_taken = push->failure[0] == '\0';
+    int status = push->maintenance && failed && !only_keys_taken ? 500 : 201;
+    if (failed)
+        observe_failure(push->r, status,
+                        slice_of(only_keys_taken ? PUSH_KEY_TAKEN : push->failure));
+    request_answer(push->r, status, NULL, (struct slice){0}, &body);
+}
+
+static void push_answer_unknown(struct request *r)
+{
+    struct buf body = {0};
+    BUF_PUT_LITERAL(&body, "{\"error\":\"timeout\",\"code\":\"timeout\"}");
+    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
+}
+
+static void push_answer_delays_failed(const struct push_call *push)
+{
+    struct refusal refusal;
+    refusal_from_outcome(&refusal, "timers", push->delays.outcome, push->delays.unsettled);
+    refusal_answer(push->r, &refusal);
+}
+
+void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
+{
+    if (refusal->why == PUSH_JAMMED) {
+        admission_set_reason(r, REFUSED_BACKLOG);
+        request_answer_overloaded(r);
+        return;
+    }
+    if (refusal->why == PUSH_LEFT)
+        admission_set_reason(r, REFUSED_CLIENT_LEFT);
+    struct buf body = {0};
+    struct err text;
+    int status = 503;
+    push_refusal_text(refusal, &text);
+    BUF_PUT_LITERAL(&body, "{\"error\":");
+    json_write_string(&body, slice_of(text.text));
+    if (refusal->why == PUSH_NO_ROOM) {
+        status = push_refusal_can_fit(refusal) ? 429 : 413;
+        BUF_PUT_LITERAL(&body, ",\"code\":\"queue_full\",\"queue\":");
+        json_write_string(&body, refusal->queue);
+    } else {
+        BUF_PUT_LITERAL(&body, ",\"code\":\"timeout\"");
+    }
+    buf_putc(&body, '}');
+    if (status != 413)
+        request_add_header(r, "Retry-After", slice_of("1"));
+    request_answer(r, status, NULL, (struct slice){0}, &body);
+}
+
+void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only)
+{
+    switch (outcome) {
+    case PUSH_CALL_SETTLED:
+        push_answer_results(push, counts_only);
+        break;
+    case PUSH_CALL_REFUSED:
+        push_refusal_answer(&push->refusal, push->r);
+        break;
+    case PUSH_CALL_STORAGE_FULL:
+        storage_answer_full(push->r);
+        break;
+    case PUSH_CALL_KEY_MISSING:
+        key_guard_answer(push->r, push->keyless);
+        break;
+    case PUSH_CALL_DELAYS_FAILED:
+        push_answer_delays_failed(push);
+        break;
+    case PUSH_CALL_UNKNOWN:
+        push_answer_unknown(push->r);
+        break;
+    }
+}
+
+bool push_items_lack_key(const struct worker *w, struct request *r, const struct push_item *items,
+                         size_t count)
+{
+    const struct push_item *keyless = push_items_keyless(w, items, count);
+    if (keyless != NULL)
+        key_guard_answer(r, keyless->queue);
+    return keyless != NULL;
+}

@@ -1,0 +1,24 @@
+/* The HTTP answers to a push, and those that transactions and stream cycles share with it. */
+#ifndef WORKER_PUSH_RENDER_H
+#define WORKER_PUSH_RENDER_H
+
+#include "worker/push/push_call.h"
+
+/* counts_only: the answer has no result for each item. */
+void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only);
+
+/* The HTTP status of a fault; 0 for PUSH_VALID. */
+static inline int push_fault_status(enum push_fault fault)
+{
+    static const int statuses[] = {
+        [PUSH_INVALID] = 400, [PUSH_FORBIDDEN] = 403, [PUSH_TOO_LARGE] = 413};
+    return statuses[fault];
+}
+
+void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
+
+/* True: push_items_keyless() has found an item, and r was answered. */
+MUST_CHECK bool push_items_lack_key(const struct worker *w, struct request *r,
+                                    const struct push_item *items, size_t count);
+
+#endif
