@@ -3,6 +3,7 @@
 #include "ctl/doctor_database.h"
 #include "ctl/doctor_host.h"
 #include "ctl/remote/duration.h"
+#include "wire/typed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +19,9 @@ int doctor_command(const struct settings *settings, int argc, char **argv)
 {
     char digits[sizeof "9223372036854775807"];
     int64_t seconds;
-    const char *age = argc == 3 && strcmp(argv[1], "--older-than") == 0 ? argv[2] : "";
+    const char *age = argc == 3 && strcmp(argv[1], "--older-than") == 0
+                          ? typed_plain(slice_of(argv[2]), argv[2])
+                          : "";
     if (duration_parse(age, DURATION_SECOND_MS, &seconds)) {
         (void)snprintf(digits, sizeof digits, "%lld", (long long)seconds);
         age = digits;

@@ -9,7 +9,10 @@
 #include "base/uuid.h"
 #include "ctl/ctl.h"
 #include "ctl/remote/duration.h"
+#include "ctl/remote/terminal.h"
+#include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
+#include "wire/typed.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -40,6 +43,13 @@ static bool mint_set_role(const struct settings *settings, json_object *claims, 
         return err_set(err, "the claim %s cannot hold the role as well as another option", name);
     mint_set_text(claims, name, accepted_first(setting));
     return true;
+}
+
+static void mint_check_queue(const char *queue)
+{
+    const char *doubt = typed_new_queue_doubt(slice_of(queue));
+    if (doubt != NULL)
+        terminal_note("queenctl: warning: --queue \"%s\" has %s", queue, doubt);
 }
 
 static void mint_add_queue(json_object *claims, const char *name, const char *queue)
@@ -81,19 +91,22 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
     for (int option; (option = getopt_long(argc, argv, ":", options, NULL)) != -1;) {
         switch (option) {
         case 'r':
-            role = optarg;
+            role = typed_plain(slice_of(optarg), optarg);
             break;
         case 's':
+            typing_check_name("--sub", optarg);
             subject = optarg;
             break;
         case 'q':
+            mint_check_queue(optarg);
             mint_add_queue(claims, settings->jwt_queues_claim, optarg);
             break;
         case 'l':
-            if (!mint_parse_ttl(optarg, &ttl, err))
+            if (!mint_parse_ttl(typed_plain(slice_of(optarg), optarg), &ttl, err))
                 return false;
             break;
         case 't':
+            typing_check_name("--tenant", optarg);
             if (!mint_set_tenant(settings, claims, optarg, err))
                 return false;
             break;

@@ -1,27 +1,9 @@
-/* queenctl apply: sends a queue file as it is, and prints the differences that the broker reports.
- */
+/* queenctl apply: sends a queue file, and prints the differences that the broker reports. */
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/text_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
-enum { FILE_MAX_MIB = 64, READ_BYTES = 1 << 16 };
-
-static bool file_read(int fd, const char *name, struct buf *text)
-{
-    while (text->n <= (size_t)FILE_MAX_MIB << 20) {
-        buf_reserve(text, READ_BYTES);
-        ssize_t got = read(fd, text->p + text->n, READ_BYTES);
-        if (got < 0)
-            return terminal_error("%s: %s", name, strerror(errno));
-        if (got == 0)
-            return text->n > 0 || terminal_error("%s is empty", name);
-        text->n += (size_t)got;
-    }
-    return terminal_error("%s has more than %d MiB", name, FILE_MAX_MIB);
-}
+enum { FILE_MAX_MIB = 64 };
 
 static void change_print(struct arena *arena, struct json_value change)
 {
@@ -91,14 +73,12 @@ bool command_apply(struct client *client, const struct options *options)
     const char *path = options_operand(options, 0);
     bool piped = strcmp(path, "-") == 0;
     const char *name = piped ? "standard input" : path;
-    int fd = piped ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return terminal_error("%s: %s", name, strerror(errno));
     struct buf text = {0};
-    bool done = file_read(fd, name, &text) && apply_send(client, options, name, buf_slice(&text));
+    struct err err;
+    bool done = text_file_read(piped ? NULL : path, FILE_MAX_MIB, &text, &err)
+                    ? apply_send(client, options, name, buf_slice(&text))
+                    : terminal_error("%s: %s", name, err.text);
     buf_free(&text);
-    if (!piped)
-        close(fd);
     if (done)
         apply_print(client, options);
     return done;

@@ -162,6 +162,14 @@ struct slice client_url(const struct client *client)
     return buf_slice(&client->base);
 }
 
+void client_path_peek(struct client *client, struct json_object *body)
+{
+    json_tree_add_bool(body, "peek", true);
+    client_path(client, "fetch");
+    client_allow_repeat(client, true);
+    client->expected_warning = "peek"; /* 0.6.0 does not know the field */
+}
+
 void client_set_timeout(struct client *client, int64_t ms)
 {
     curl_easy_setopt(client->channel.curl, CURLOPT_TIMEOUT_MS, (long)ms);

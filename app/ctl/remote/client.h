@@ -54,6 +54,9 @@ void client_filters(struct client *client, const struct options *options);
 /* Says whether it does no harm to send the next request twice, as with a dry run. */
 void client_allow_repeat(struct client *client, bool harmless);
 
+/* Starts a fetch with this body that does not count as a reader of its queue. */
+void client_path_peek(struct client *client, struct json_object *body);
+
 /* Sends the request, and only once unless it is a GET or a repeat was allowed. True for a 2xx
  * answer in JSON; otherwise client->error says why. */
 MUST_CHECK bool client_send(struct client *client, const char *method, struct slice body);

@@ -11,7 +11,8 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
     static const char *const marks[][2] = {
         {"paused", "paused"},       {"queuePaused", "queue paused"},
         {"idle", "idle"},           {"maxConcurrency", "maxConcurrency"},
-        {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"}};
+        {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"},
+        {"blockedBy", "blocked"}};
     const char *text = "";
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)

@@ -6,8 +6,10 @@
 #include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
 #include "wire/json_write.h"
+#include "wire/typed.h"
 #include "wire/utf8.h"
 
 #include <stdlib.h>
@@ -82,6 +84,10 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
         strcmp(unit, "seconds") == 0 ? DURATION_SECOND_MS : strcmp(unit, "milliseconds") == 0;
     int64_t count;
     struct json_value json;
+    if (strcmp(type, "string") == 0 && *text != '"')
+        typing_check_name(answer_text(arena, entry, "name"), text);
+    else if (json_present(entry) && strcmp(type, "string") != 0)
+        text = typed_plain(slice_of(text), arena_alloc(arena, strlen(text) + 1));
     bool is_json = json_validate(slice_of(text), &json, NULL);
     if (is_json &&
         (strcmp(type, "string") != 0 || json.type == JSON_STRING || json.type == JSON_NULL))

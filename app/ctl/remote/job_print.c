@@ -57,13 +57,25 @@ static const char *job_when(struct arena *arena, struct json_value job)
     return answer_format(arena, "%s %s ago", times[i].label, answer_seconds(arena, -seconds));
 }
 
-static void job_print_counts(struct arena *arena, struct json_value counts, const char *title)
+static bool job_count_is_cut(struct json_value page, const char *state, struct arena *arena)
+{
+    struct json_value cut;
+    for (struct json_iter it = answer_each(page, "atLeast"); json_next(&it, &cut);)
+        if (strcmp(answer_text(arena, cut, ""), state) == 0)
+            return true;
+    return false;
+}
+
+static void job_print_counts(struct arena *arena, struct json_value page, const char *title)
 {
     struct buf line = {0};
-    struct json_value state, count;
-    for (struct json_iter it = json_iterate(counts); json_next_member(&it, &state, &count);)
-        buf_printf(&line, "%s%lld %s", line.n > 0 ? ", " : "", answer_int(count, ""),
-                   answer_text(arena, state, ""));
+    struct json_value key, count, counts = answer_get(page, "counts");
+    for (struct json_iter it = json_iterate(counts); json_next_member(&it, &key, &count);) {
+        const char *state = answer_text(arena, key, "");
+        if (count.type != JSON_NULL)
+            buf_printf(&line, "%s%lld%s %s", line.n > 0 ? ", " : "", answer_int(count, ""),
+                       job_count_is_cut(page, state, arena) ? "+" : "", state);
+    }
     terminal_note("%s: %.*s.", title, (int)line.n, line.p);
     buf_free(&line);
 }
@@ -73,8 +85,7 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     struct buf text = {0};
     struct json_value job, rows;
     if (answer_get(page, "counts").type == JSON_OBJECT)
-        job_print_counts(arena, answer_get(page, "counts"),
-                         one_partition ? "Jobs of all partitions" : "Jobs");
+        job_print_counts(arena, page, one_partition ? "Jobs of all partitions" : "Jobs");
     buf_putc(&text, '[');
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");

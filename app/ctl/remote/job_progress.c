@@ -6,6 +6,7 @@
 #include "ctl/remote/jobs.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
+#include "wire/typed.h"
 
 enum { PROGRESS_TIMEOUT_MS = 10000 }; /* the job waits meanwhile */
 
@@ -17,6 +18,27 @@ void job_progress_inherit(struct options *options)
     for (int id = 0; id < OPT_COUNT; id++)
         if (variables[id] != NULL && options->value[id] == NULL)
             options->value[id] = settings_env(variables[id]);
+}
+
+/* Writes 40, 40%, "40,5 %" or .5% as a JSON number. A comma counts only before a percent sign. */
+static bool progress_write_number(struct arena *arena, struct buf *out, struct slice value)
+{
+    static const char digits[] = "0123456789";
+    const char *whole = typed_plain(value, arena_alloc(arena, value.n + 1));
+    size_t length = strspn(whole, digits);
+    char point = whole[length];
+    const char *fraction = whole + length + (point == '.' || point == ',');
+    size_t places = strspn(fraction, digits);
+    const char *unit = fraction + places + strspn(fraction + places, " ");
+    bool is_percentage = strcmp(unit, "%") == 0;
+    if (length + places == 0 || (places == 0 && fraction > whole + length) ||
+        !(is_percentage || (*unit == '\0' && point != ',' && (*whole != '0' || length == 1))))
+        return false;
+    for (; length > 1 && *whole == '0'; length--)
+        whole++;
+    buf_printf(out, "%s%.*s%s%.*s", length == 0 ? "0" : "", (int)length, whole,
+               places > 0 ? "." : "", (int)places, fraction);
+    return true;
 }
 
 static bool progress_send(struct client *client, const char *value)
@@ -32,7 +54,8 @@ static bool progress_send(struct client *client, const char *value)
     BUF_PUT_LITERAL(&body, "{\"leaseId\":");
     json_write_string(&body, slice_of(lease));
     BUF_PUT_LITERAL(&body, ",\"progress\":");
-    jobs_write_value(&body, slice_of(value));
+    if (!progress_write_number(&client->arena, &body, slice_of(value)))
+        jobs_write_value(&body, slice_of(value));
     buf_putc(&body, '}');
     client_path(client, "jobs/:/:/progress", queue, id);
     client_parameter(client, "consumerGroup", settings_env("QUEEN_JOB_GROUP"));

@@ -5,6 +5,7 @@
 #include "ctl/remote/commands.h"
 #include "ctl/remote/job_print.h"
 #include "ctl/remote/terminal.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 
 /* Handles one job. On failure, client->error says why. */
@@ -33,10 +34,11 @@ bool jobs_fail(struct client *client)
 
 void jobs_write_value(struct buf *out, struct slice text)
 {
-    struct json_value value;
+    struct json_value value, outer;
     struct buf nested = {0}; /* as deep as in a batch of acks */
-    buf_printf(&nested, "[[[%.*s]]]", SLICE_WHOLE(text));
-    if (json_validate(buf_slice(&nested), &value, NULL) && json_validate(text, &value, NULL))
+    if (json_field_document(text, &value, NULL))
+        buf_printf(&nested, "[[[%.*s]]]", SLICE_WHOLE(value.raw));
+    if (nested.n > 0 && json_validate(buf_slice(&nested), &outer, NULL))
         buf_put_slice(out, value.raw);
     else
         json_write_string(out, text);
@@ -53,6 +55,10 @@ static bool jobs_send(struct client *client, const struct options *options, cons
 bool command_jobs_list(struct client *client, const struct options *options)
 {
     client_path(client, "jobs/:", options->queue);
+    if (!options->value[OPT_JSON]) {
+        client_parameter(client, "countLimit", "10000");
+        client->expected_warning = "countLimit"; /* an older host counts everything */
+    }
     if (!jobs_send(client, options, "GET"))
         return jobs_fail(client);
     if (options->value[OPT_JSON])

@@ -2,17 +2,31 @@
 #include "ctl/remote/options.h"
 
 #include "base/arena.h"
+#include "base/settings_syntax.h"
 #include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
-#include "wire/json.h"
+#include "wire/json_field.h"
+#include "wire/typed.h"
 #include "wire/utf8.h"
 
+#include <ctype.h>
 #include <getopt.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define COMMON_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(CACERT) | OPT(JSON))
 #define FIRST_OPTIONS  (OPT(ONLY_FAILED_GROUP) - 1)
+
+/* What options_clean() does with a value that is no number. Search texts and files are in no set.
+ */
+#define KEYWORD_OPTIONS                                                                            \
+    (OPT(FROM) | OPT(TO) | OPT(AT) | OPT(SORT) | OPT(STATE) | OPT(BY) | OPT(CRON) |                \
+     OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON))
+#define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
+#define NAME_OPTIONS                                                                               \
+    (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY))
 
 enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is this plus its id */
 
@@ -109,6 +123,18 @@ static void options_resolve_time(const char **value, char storage[CLOCK_ISO_SIZE
     *value = storage;
 }
 
+/* The value is not shown, because a misplaced argument may be a token. */
+static const char *options_number_hint(const char *value)
+{
+    size_t digits = strspn(value, "0123456789");
+    if (typed_is_variable(slice_of(value)))
+        return "; found an unexpanded variable";
+    if (digits > 0 && strspn(value + digits, ",._' ") == 1 &&
+        isdigit((unsigned char)value[digits + 1]))
+        return "; write it without thousands separators or a fraction";
+    return "";
+}
+
 static bool options_check_value(int id, const char *value)
 {
     /* An unset shell variable must not turn a filter into "everything". */
@@ -125,7 +151,7 @@ static bool options_check_value(int id, const char *value)
             "--state must be scheduled, ready, running, retrying, completed, dead or cancelled");
     struct json_value json;
     struct err err;
-    if (known[id].json && !json_validate(slice_of(value), &json, &err))
+    if (known[id].json && !json_field_document(slice_of(value), &json, &err))
         return terminal_error("--%s must be JSON: %s; for example, '{\"kind\":\"daily\"}'",
                               known[id].name, err.text);
     int64_t number;
@@ -134,16 +160,33 @@ static bool options_check_value(int id, const char *value)
                               known[id].name, value);
     if (known[id].max > 0 && (!options_parse_number(id, value, &number) || number < known[id].min ||
                               number > known[id].max))
-        return terminal_error("--%s must be a whole number from %lld to %lld%s", known[id].name,
+        return terminal_error("--%s must be a whole number from %lld to %lld%s%s", known[id].name,
                               (long long)known[id].min, (long long)known[id].max,
                               known[id].seconds ? ", or that many seconds with a unit, such as 5m"
-                                                : "");
+                                                : "",
+                              options_number_hint(value));
     return true;
 }
 
 static bool options_among(uint64_t set, int id)
 {
     return (set >> id & 1) != 0;
+}
+
+/* Works in place. Names keep their bytes, and so does JSON behind a byte order mark. */
+static void options_clean(int id, char *value)
+{
+    char what[sizeof "--only-failed-group"];
+    (void)snprintf(what, sizeof what, "--%s", known[id].name);
+    size_t mark = strlen(SETTINGS_BOM);
+    if (known[id].max > 0 || options_among(KEYWORD_OPTIONS, id))
+        typed_plain(slice_of(value), value);
+    else if (options_among(SETTING_OPTIONS, id))
+        typing_clean_setting(what, value);
+    else if (options_among(NAME_OPTIONS, id))
+        typing_check_name(what, value);
+    while (known[id].json && strncmp(value, SETTINGS_BOM, mark) == 0)
+        memmove(value, value + mark, strlen(value + mark) + 1);
 }
 
 static int options_code(int id)
@@ -251,11 +294,28 @@ static bool options_read(uint64_t taken, const struct option *table, int argc, c
             id++;
         if (id == OPT_COUNT)
             return options_refuse(taken, argv, code);
+        if (!known[id].flag)
+            options_clean(id, optarg);
         if (!options_keep(taken, id, known[id].flag ? "" : optarg, out))
             return false;
         if (!known[id].flag && !options_check_value(id, optarg))
             return false;
     }
+    return true;
+}
+
+/* A word processor turns -- into a dash. As an argument, such a --dry-run would protect nothing. */
+static bool options_check_dashes(uint64_t taken, const char *argument)
+{
+    struct slice rest = slice_of(argument);
+    for (size_t n; (n = typed_dash(rest)) > 0 || (rest.p > argument && (n = *rest.p == '-') > 0);)
+        rest = (struct slice){rest.p + n, rest.n - n};
+    struct slice name = {rest.p, strcspn(rest.p, "=")};
+    for (int id = 0; rest.p > argument && id < OPT_COUNT; id++)
+        if (options_among(taken, id) &&
+            (slice_is(name, known[id].name) || (name.n == 1 && *name.p == known[id].letter)))
+            return terminal_error("%.*s begins with a typographic dash; write --%s with hyphens",
+                                  (int)(name.p + name.n - argument), argument, known[id].name);
     return true;
 }
 
@@ -267,15 +327,24 @@ uint64_t options_taken(const struct syntax *syntax)
     return taken;
 }
 
+bool options_start_with_queue(const char *command)
+{
+    return strcmp(command, "apply") != 0 && strcmp(command, "progress") != 0;
+}
+
 bool options_parse(const struct syntax *syntax, int argc, char **argv, struct options *out)
 {
     *out = (struct options){0};
+    typing_clean_environment();
     uint64_t taken = options_taken(syntax);
     struct arena arena = {0};
     bool read = options_read(taken, options_table(syntax, argc, argv, &arena), argc, argv, out);
     arena_free(&arena);
     if (!read)
         return false;
+    for (int i = optind; i < argc && strcmp(argv[optind - 1], "--") != 0; i++)
+        if (!options_check_dashes(taken, argv[i]))
+            return false;
     for (int id = 0; id < OPT_COUNT; id++)
         if (out->value[id] != NULL && !options_among(taken, id))
             return terminal_error("%s does not take --%s", argv[0], known[id].name);
@@ -292,9 +361,9 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     options_resolve_time(&out->value[OPT_FROM], out->from);
     options_resolve_time(&out->value[OPT_TO], out->to);
     int count = argc - optind;
-    const char *first = strcmp(argv[0], "apply") == 0      ? "file name"
-                        : strcmp(argv[0], "progress") == 0 ? "value"
-                                                           : "queue name";
+    const char *first = options_start_with_queue(argv[0]) ? "queue name"
+                        : strcmp(argv[0], "apply") == 0   ? "file name"
+                                                          : "value";
     if (count > syntax->max_arguments)
         return terminal_error("unexpected argument %s", argv[optind + syntax->max_arguments]);
     if (count == 0 ? syntax->min_arguments > 0 : *argv[optind] == '\0')
@@ -304,8 +373,11 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     out->queue = count > 0 ? argv[optind] : NULL;
     out->arguments = argv + optind + (count > 0);
     out->argument_count = count - (count > 0);
-    return count == 0 || utf8_valid(slice_of(out->queue)) ||
-           terminal_error("the %s is not valid UTF-8", first);
+    if (count > 0 && !utf8_valid(slice_of(out->queue)))
+        return terminal_error("the %s is not valid UTF-8", first);
+    if (syntax->min_arguments > 1)
+        typing_check_name("key", out->arguments[0]);
+    return true;
 }
 
 const char *options_value(const struct options *options, enum option_id id, int index)

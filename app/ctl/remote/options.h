@@ -104,7 +104,10 @@ struct syntax {
 /* The set of all options that the command takes. */
 uint64_t options_taken(const struct syntax *syntax);
 
-/* Prints the reason on failure. */
+/* Whether the first argument of this command or action is a queue. */
+bool options_start_with_queue(const char *command);
+
+/* Prints the reason on failure, and warnings about doubtful names. Cleans values in argv. */
 MUST_CHECK bool options_parse(const struct syntax *syntax, int argc, char **argv,
                               struct options *out);
 

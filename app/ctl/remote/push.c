@@ -45,13 +45,19 @@ static bool push_stop(struct push *push, const char *reason)
 static const char *line_doubt(struct json_value value)
 {
     struct shape shape;
-    if (!shape_read(value, &shape, NULL) || shape.kind == SHAPE_PLAIN)
+    if (!shape_read(value, &shape, NULL))
         return NULL;
+    if (shape.kind == SHAPE_PLAIN)
+        return shape.other_members > 2 && answer_get(value, "nextAfter").type != JSON_ABSENT &&
+                       answer_has(value, "truncated")
+                   ? "a listing, such as timers list --json prints, is stored as one message"
+                   : NULL;
     if (shape.kind == SHAPE_LIST)
-        return "a list of messages, such as dlq list --json prints, is stored as one message; to "
-               "push each message, use --items";
+        return "a list of messages, such as jobs --json or dlq list --json prints, is stored as "
+               "one "
+               "message; to push each message, use --items";
     if (shape.kind != SHAPE_ITEM)
-        return "a line of tail --json or dlq list --json is stored whole; to push its payload, "
+        return "a line of tail, dlq list or jobs with --json is stored whole; to push its payload, "
                "use --items";
     if (shape.other_members == 0 && shape.payload.type != JSON_ABSENT)
         return "a push item is stored whole; to push its payload, use --items";
@@ -77,9 +83,10 @@ static bool push_line(struct push *push, const struct input_value *line)
 /* Sorts as text, by when a dead letter failed or a message was pushed. Empty for a push item. */
 static const char *listed_age(struct arena *arena, struct json_value value)
 {
-    if (!answer_has(value, "partitionId"))
+    bool job = shape_is_job(value);
+    if (!job && !answer_has(value, "partitionId"))
         return "";
-    const char *time = answer_has(value, "failedAt") ? "failedAt" : "createdAt";
+    const char *time = !job && answer_has(value, "failedAt") ? "failedAt" : "createdAt";
     return answer_format(arena, "%s %019lld", answer_text(arena, value, time),
                          answer_int(value, "offset"));
 }
@@ -150,6 +157,9 @@ static bool push_list(struct push *push, const struct shape *shape, long long li
     if (line >= push->from.line && answer_has(shape->value, "next"))
         client_say_once(push->batch.client, "warning: the search that made the listing had not "
                                             "finished, so more messages may match");
+    if (line >= push->from.line && answer_has(shape->value, "nextAfter"))
+        client_say_once(push->batch.client, "warning: the listing is one page; for the other jobs, "
+                                            "use jobs --limit and --after");
     bool ok = true;
     for (size_t i = 0; ok && i < count; i++)
         ok = !push_advance(push, line) || push_entry(push, entries[i].value);
@@ -246,22 +256,19 @@ static void push_report(const struct push *push)
                       "--from-item name");
 }
 
-bool command_push(struct client *client, const struct options *options)
+static bool push_file(struct client *client, const struct options *options, struct push_wait *wait)
 {
-    if (!push_wait_check(client, options))
-        return false;
     const char *file = options->argument_count > 0 ? options->arguments[0] : "-";
     int fd = strcmp(file, "-") != 0 ? open(file, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
     if (fd < 0)
         return terminal_error("%s: %s", file, strerror(errno));
     if (isatty(fd))
         terminal_note("Type one JSON value per line; end with Ctrl-D.");
-    struct push_wait wait = {0};
     struct push push = {
         .options = options,
         .ages = json_tree_new(),
         .batch = {.client = client,
-                  .wait = options->value[OPT_WAIT] ? &wait : NULL,
+                  .wait = options->value[OPT_WAIT] ? wait : NULL,
                   .max_wait_s = options_number(options, OPT_MAX_WAIT, -1)},
         .from = {options_number(options, OPT_FROM_LINE, 1),
                  options_number(options, OPT_FROM_ITEM, 1)},
@@ -278,7 +285,14 @@ bool command_push(struct client *client, const struct options *options)
     close(fd);
     push_report(&push);
     interrupt_deliver();
-    done = done && push_wait_run(&wait, client, options);
+    return done;
+}
+
+bool command_push(struct client *client, const struct options *options)
+{
+    struct push_wait wait = {0};
+    bool done = push_wait_check(&wait, client, options) && push_file(client, options, &wait) &&
+                push_wait_run(&wait, client, options);
     push_wait_free(&wait);
     return done;
 }

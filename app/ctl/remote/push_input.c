@@ -31,7 +31,9 @@ static void input_read(struct push_input *in)
         (void)err_set(&in->failure, "%s", strerror(errno));
     in->ended = got <= 0;
     in->failed = got < 0;
+    size_t from = in->text.n;
     in->text.n += got > 0 ? (size_t)got : 0;
+    text_decode(&in->decoder, &in->text, from, in->ended);
 }
 
 /* The byte that is `ahead` bytes further on, or EOF. */
@@ -101,16 +103,18 @@ static size_t input_measure_value(struct push_input *in)
 static void input_relocate_error(const struct push_input *in, struct err *err)
 {
     static const char line_words[] = " at line ", column_words[] = " column ";
-    char *place = strstr(err->text, line_words), *rest;
+    struct err found = *err;
+    char *place = strstr(found.text, line_words), *rest;
     if (place == NULL)
         return;
     long long line = strtoll(place + strlen(line_words), &rest, 10);
-    long long column = strtoll(rest + strlen(column_words), NULL, 10);
-    size_t room = sizeof err->text - (size_t)(place - err->text);
+    long long column = strtoll(rest + strlen(column_words), &rest, 10);
+    int length = (int)(place - found.text);
     if (line == 1)
-        (void)snprintf(place, room, " at column %lld", in->column + column);
+        (void)err_set(err, "%.*s at column %lld%s", length, found.text, in->column + column, rest);
     else
-        (void)snprintf(place, room, " at line %lld column %lld", in->line + line, column);
+        (void)err_set(err, "%.*s at line %lld column %lld%s", length, found.text, in->line + line,
+                      column, rest);
 }
 
 /* Validates the next `length` bytes, and consumes them if they are a value. */
@@ -211,6 +215,12 @@ enum input_status push_input_value(struct push_input *in, struct input_value *ou
         if (in->array_line != 0 && in->after == AFTER_VALUE && in->line + 1 >= in->from_line) {
             *out = (struct input_value){.line = in->line + 1};
             (void)err_set(err, "expected ',' or ']' at column %lld", in->column + 1);
+            return INPUT_FAILED;
+        }
+        if (in->array_line != 0 && input_peek(in, 0) == ']' && in->line + 1 >= in->from_line) {
+            *out = (struct input_value){.line = in->line + 1};
+            (void)err_set(err, "JSON allows no trailing comma before the ']' at column %lld",
+                          in->column + 1);
             return INPUT_FAILED;
         }
         size_t length = input_measure_value(in);

@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "wire/json.h"
+#include "wire/text_decoder.h"
 
 struct push_input {
     int fd;
@@ -13,6 +14,7 @@ struct push_input {
     void *context;
 
     /* Private; zero at first. */
+    struct text_decoder decoder;
     struct buf text;
     size_t at;              /* the first byte of `text` that is not consumed */
     long long line, column; /* of that byte, from 0 */

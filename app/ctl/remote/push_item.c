@@ -7,7 +7,7 @@
 
 static bool item_is_copy(const struct shape *shape)
 {
-    return shape->kind == SHAPE_MESSAGE || shape->kind == SHAPE_LETTER;
+    return shape->kind == SHAPE_MESSAGE || shape->kind == SHAPE_LETTER || shape->kind == SHAPE_JOB;
 }
 
 static bool item_names_queue(const struct shape *shape, const char *queue)
@@ -37,9 +37,12 @@ static const char *item_fault(struct arena *arena, const struct options *options
                              answer_text(arena, shape->value, "decryptionError"));
     if (item_is_copy(shape) && answer_is_true(shape->value, "dataOmitted"))
         return "the listing lacks this payload, because it is too large";
-    if (shape->kind == SHAPE_LETTER && shape->payload.type == JSON_NULL &&
-        shape->transaction_id.type == JSON_NULL)
+    if ((shape->kind == SHAPE_LETTER || shape->kind == SHAPE_JOB) &&
+        shape->payload.type == JSON_NULL && shape->transaction_id.type == JSON_NULL)
         return "the listing lacks this payload, because the broker could not read the message";
+    if (shape->kind == SHAPE_JOB && shape->payload.type == JSON_NULL &&
+        answer_get(shape->value, "id").type == JSON_NULL)
+        return "the listing lacks this payload, because the job's message is deleted";
     if (!item_is_copy(shape) && json_present(shape->queue) &&
         !item_names_queue(shape, options->queue))
         return answer_format(arena, "the item is for the queue %.*s, not for %s",
@@ -56,6 +59,9 @@ static void item_warn_about_copy(struct client *client, const struct options *op
                         SLICE_ARGS(shape->queue.raw), options->queue);
     if (shape->kind == SHAPE_LETTER)
         client_say_once(client, "note: the dead letters stay listed; remove them with dlq purge");
+    if (shape->kind == SHAPE_JOB)
+        client_say_once(client, "note: a copy is a new job, without the state, due time and unique "
+                                "key of its original; jobs run repeats a dead job in its queue");
     if (answer_is_true(original, "isEncrypted"))
         client_say_once(client, "note: copies are encrypted only if %s has encryptionEnabled",
                         options->queue);

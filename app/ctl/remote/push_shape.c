@@ -27,6 +27,12 @@ static bool shape_has(const struct shape *shape, const char *member)
     return answer_get(shape->value, member).type != JSON_ABSENT;
 }
 
+bool shape_is_job(struct json_value value)
+{
+    return answer_has(value, "state") && answer_get(value, "attempts").type != JSON_ABSENT &&
+           answer_get(value, "lastError").type != JSON_ABSENT;
+}
+
 /* An order with "items" is no list, so the first element must be what such a list holds. */
 static bool shape_find_list(struct shape *shape)
 {
@@ -36,6 +42,8 @@ static bool shape_find_list(struct shape *shape)
                        : shape_has(shape, "pagination") || shape_has(shape, "progress");
     if (listing)
         shape->list = answer_get(shape->value, "messages");
+    else if (shape_has(shape, "counts") && shape_has(shape, "consumerGroups"))
+        shape->list = answer_get(shape->value, "jobs");
     else if (shape->other_members == 1 &&
              answer_get(answer_first(shape->value, "items"), "payload").type != JSON_ABSENT)
         shape->list = answer_get(shape->value, "items");
@@ -50,6 +58,8 @@ static enum shape_kind shape_find_kind(struct shape *shape, size_t members)
         return shape_has(shape, "offset") && shape_has(shape, "ts") ? SHAPE_MESSAGE : SHAPE_ITEM;
     if (shape_has(shape, "data") && shape_has(shape, "partitionId")) {
         shape->payload = answer_get(shape->value, "data");
+        if (shape_is_job(shape->value))
+            return SHAPE_JOB;
         return shape_has(shape, "failedAt") ? SHAPE_LETTER : SHAPE_MESSAGE;
     }
     return shape_find_list(shape) ? SHAPE_LIST : SHAPE_PLAIN;
@@ -77,6 +87,8 @@ bool shape_read(struct json_value value, struct shape *out, struct err *err)
 bool shape_passes_on(const struct shape *shape, struct json_value key, struct json_value value)
 {
     const char *at = value.raw.p;
+    if (shape->kind == SHAPE_JOB && !key_among(key, item_members))
+        return false;
     return value.type != JSON_NULL && at != shape->payload.raw.p && at != shape->queue.raw.p &&
            at != shape->partition.raw.p && at != shape->transaction_id.raw.p &&
            (shape->kind == SHAPE_ITEM || !key_among(key, history_members));

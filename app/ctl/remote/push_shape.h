@@ -9,7 +9,8 @@ enum shape_kind {
     SHAPE_ITEM,    /* a push item, perhaps without its payload */
     SHAPE_MESSAGE, /* a stored message, as tail and search print it */
     SHAPE_LETTER,  /* a dead letter, as dlq list prints it */
-    SHAPE_LIST,    /* an answer that lists messages or dead letters, or the body of a push */
+    SHAPE_JOB,     /* a job, as jobs prints it */
+    SHAPE_LIST,    /* an answer that lists messages, dead letters or jobs, or the body of a push */
 };
 
 /* The members point into the value. Those that it lacks are JSON_ABSENT. */
@@ -23,6 +24,8 @@ struct shape {
 
 /* Fails if a member of a push item stands twice. */
 MUST_CHECK bool shape_read(struct json_value value, struct shape *out, struct err *err);
+
+bool shape_is_job(struct json_value value);
 
 /* Whether a member goes into the push item as it is. The broker warns about unknown ones. */
 bool shape_passes_on(const struct shape *shape, struct json_value key, struct json_value value);

@@ -16,7 +16,14 @@ struct pushed_job {
     bool spooled;     /* it may not be in the queue yet */
 };
 
-bool push_wait_check(struct client *client, const struct options *options)
+/* The wait stays with the group of the first answer that has one, even if the queue gets others. */
+static void push_wait_follow(struct push_wait *wait, struct json_value answer)
+{
+    if (wait->group == NULL && answer_has(answer, "consumerGroup"))
+        wait->group = answer_text(&wait->arena, answer, "consumerGroup");
+}
+
+bool push_wait_check(struct push_wait *wait, struct client *client, const struct options *options)
 {
     if (options->value[OPT_WAIT] == NULL)
         return (options->value[OPT_TIMEOUT] == NULL && options->value[OPT_GROUP] == NULL) ||
@@ -25,12 +32,14 @@ bool push_wait_check(struct client *client, const struct options *options)
         return client_wrong_usage(client, "--timeout must be at least 1 second");
     client_path(client, "jobs/:?limit=1&state=running", options->queue);
     client_parameter(client, "consumerGroup", options->value[OPT_GROUP]);
-    if (!client_send(client, "GET", SLICE_LITERAL("")))
+    if (!client_send(client, "GET", SLICE_LITERAL(""))) {
         jobs_fail(client);
-    else if (!answer_has(client->answer, "hasPartitions"))
+    } else if (!answer_has(client->answer, "hasPartitions")) {
         terminal_error("the broker is older than 0.6.0");
-    else
+    } else {
+        push_wait_follow(wait, client->answer);
         return true;
+    }
     return terminal_error("nothing was pushed, because --wait cannot follow the queue's jobs");
 }
 
@@ -47,14 +56,14 @@ void push_wait_add(struct push_wait *wait, struct slice item, struct json_value 
     buf_put(&wait->jobs, &job, sizeof job);
 }
 
-static bool pushed_job_poll(struct pushed_job *job, struct client *client,
+static bool pushed_job_poll(struct pushed_job *job, struct push_wait *wait, struct client *client,
                             const struct options *options, uint64_t end_ms)
 {
     long long left_ms = (long long)end_ms - (long long)clock_mono_ms();
     long long poll_ms = left_ms < 0 ? 0 : left_ms < POLL_MS ? left_ms : POLL_MS;
     arena_free(&client->arena);
     client_path(client, "jobs/:/:", options->queue, job->id);
-    client_parameter(client, "consumerGroup", options->value[OPT_GROUP]);
+    client_parameter(client, "consumerGroup", wait->group);
     client_parameter(client, "partition", job->partition);
     if (job->offset >= 0)
         client_parameter(client, "offset", answer_format(&client->arena, "%lld", job->offset));
@@ -64,18 +73,19 @@ static bool pushed_job_poll(struct pushed_job *job, struct client *client,
     if (!client_send(client, "GET", SLICE_LITERAL("")))
         return false;
     job->spooled = false;
+    push_wait_follow(wait, client->answer);
     if (answer_has(client->answer, "offset"))
         job->offset = answer_int(client->answer, "offset");
     return true;
 }
 
 /* True when client->answer is the job that has ended. */
-static bool pushed_job_await(struct pushed_job *job, struct client *client,
+static bool pushed_job_await(struct pushed_job *job, struct push_wait *wait, struct client *client,
                              const struct options *options, uint64_t end_ms)
 {
     struct slice state;
     do {
-        bool found = pushed_job_poll(job, client, options, end_ms);
+        bool found = pushed_job_poll(job, wait, client, options, end_ms);
         state = slice_of(found ? answer_text(&client->arena, client->answer, "state") : "unknown");
         if (slice_is(state, "completed") || slice_is(state, "dead") || slice_is(state, "cancelled"))
             return true;
@@ -125,7 +135,7 @@ bool push_wait_run(struct push_wait *wait, struct client *client, const struct o
     bool completed = true;
     client->expected_warning = "timeout"; /* the broker may allow only shorter polls */
     for (size_t i = 0; i < wait->jobs.n / sizeof *jobs; i++) {
-        if (!terminal_flush() || !pushed_job_await(&jobs[i], client, options, end_ms))
+        if (!terminal_flush() || !pushed_job_await(&jobs[i], wait, client, options, end_ms))
             return false;
         completed &= ended_job_report(&client->arena, client->answer, options->value[OPT_JSON]);
     }

@@ -8,10 +8,12 @@
 struct push_wait {
     struct arena arena;
     struct buf jobs;
+    const char *group; /* NULL = the queue has none yet */
 };
 
 /* Call it before the first push, so that a wait that cannot work leaves no job behind. */
-MUST_CHECK bool push_wait_check(struct client *client, const struct options *options);
+MUST_CHECK bool push_wait_check(struct push_wait *wait, struct client *client,
+                                const struct options *options);
 
 /* Notes a job by its push item and the broker's result for that item. */
 void push_wait_add(struct push_wait *wait, struct slice item, struct json_value result);

@@ -6,6 +6,7 @@
 #include "ctl/remote/commands.h"
 #include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
 
 #include <locale.h>
@@ -94,9 +95,11 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
     if (remote->run == command_jobs_progress && options_operand(&options, 0) != NULL)
         job_progress_inherit(&options);
     bool takes_cause = (options_taken(&remote->syntax) & OPT(CAUSE)) != 0;
-    bool done = client_open(&client, &options) &&
-                (!takes_cause || cause_from_reason(&client, &options)) &&
-                remote->run(&client, &options) && terminal_flush();
+    bool done = client_open(&client, &options);
+    if (done && options.queue != NULL && options_start_with_queue(argv[0]))
+        typing_check_queue(&client, options.queue);
+    done = done && (!takes_cause || cause_from_reason(&client, &options)) &&
+           remote->run(&client, &options) && terminal_flush();
     if (!done && client.in_doubt)
         (void)terminal_error("the outcome is unknown: the broker may have made the change; check "
                              "that before you run the command again");

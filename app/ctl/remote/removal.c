@@ -90,8 +90,7 @@ static bool partition_count(struct client *client, const struct options *options
     json_tree_add_int(entry, "offset", INT64_C(1) << 52);
     json_object_array_add(entries, entry);
     json_tree_add(body, "entries", entries);
-    client_path(client, "fetch");
-    client_allow_repeat(client, true);
+    client_path_peek(client, body);
     if (!client_call(client, "POST", body))
         return false;
     struct json_value bounds = answer_first(client->answer, "entries");

@@ -3,6 +3,7 @@
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/message.h"
+#include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
 
@@ -18,6 +19,23 @@ static const struct column schedule_columns[] = {
     {0},
 };
 
+static void schedule_print_blocker(struct arena *arena, const struct options *options,
+                                   struct json_value schedule)
+{
+    if (!answer_has(schedule, "blockedBy"))
+        return;
+    struct options of_queue = *options;
+    of_queue.queue = answer_text(arena, schedule, "queue");
+    terminal_print("%s: %s %s", of_queue.queue,
+                   answer_text(arena, schedule, "blockedBy.explanation"),
+                   answer_text(arena, schedule, "blockedBy.remedy"));
+    if (answer_has(schedule, "blockedBy.consumerGroup"))
+        suggest(
+            &of_queue, "  To remove it:",
+            (struct suggestion){.command = "unsubscribe",
+                                .group = answer_text(arena, schedule, "blockedBy.consumerGroup")});
+}
+
 bool command_schedule_list(struct client *client, const struct options *options)
 {
     client_path(client, "schedules");
@@ -29,6 +47,10 @@ bool command_schedule_list(struct client *client, const struct options *options)
         answer_print(client->answer);
     else if (columns_print(schedule_columns, answer_each(client->answer, "schedules")) == 0)
         terminal_note("No schedules.");
+    struct json_value schedule;
+    for (struct json_iter it = answer_each(client->answer, "schedules");
+         !options->value[OPT_JSON] && json_next(&it, &schedule);)
+        schedule_print_blocker(&client->arena, options, schedule);
     if (answer_is_true(client->answer, "truncated"))
         terminal_note("There are more; continue with --after %s",
                       answer_text(&client->arena, client->answer, "nextAfter"));
@@ -67,6 +89,7 @@ static void schedule_print(struct client *client, const struct options *options)
         terminal_print("  error:    %s", answer_text(arena, schedule, "lastError"));
     for (struct json_iter it = answer_each(schedule, "next"); json_next(&it, &time);)
         terminal_print("  next:     %s", answer_text(arena, time, ""));
+    schedule_print_blocker(arena, options, schedule);
 }
 
 static bool schedule_call(struct client *client, const struct options *options, const char *method,

@@ -111,8 +111,7 @@ static bool tail_fetch(struct tail *tail, struct partition *partition)
     json_tree_add_text(entry, "partition", partition->name);
     json_tree_add_int(entry, "offset", from);
     arena_free(&client->arena);
-    client_path(client, "fetch");
-    client_allow_repeat(client, true);
+    client_path_peek(client, body);
     if (!client_call(client, "POST", body))
         return false;
     struct json_value page = answer_first(client->answer, "entries"), record;

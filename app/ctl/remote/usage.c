@@ -3,6 +3,7 @@
 
 #include "base/spelling.h"
 #include "ctl/remote/terminal.h"
+#include "wire/typed.h"
 
 enum { LISTED_MAX_BYTES = 200, SWAP_EDITS = 2, BYTES_PER_FURTHER_EDIT = 9 };
 
@@ -37,6 +38,9 @@ bool usage_unknown(const char *owner, const char *kind, struct slice typed, cons
     const char *value = memchr(typed.p, '=', typed.n); /* it could be a token */
     if (value != NULL && *typed.p == '-')
         typed.n = (size_t)(value - typed.p);
+    if (typed_doubt(typed) != NULL)
+        return terminal_error("%s has no %s \"%.*s\", which has %s", owner, kind, SLICE_ARGS(typed),
+                              typed_doubt(typed));
     struct slice nearest = nearest_of(typed, words), all = slice_trim(slice_of(words));
     if (nearest.n > 0)
         return terminal_error("%s has no %s %.*s; did you mean %.*s?", owner, kind,

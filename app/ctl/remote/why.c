@@ -6,6 +6,7 @@
 #include "ctl/remote/why_cursor.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static const struct column group_columns[] = {
     {"GROUP", "name", COLUMN_NAME},
@@ -87,9 +88,16 @@ static void why_print_queue(struct arena *arena, const struct options *options,
     if (answer_is_true(why, "maintenance.push"))
         terminal_print("Push maintenance is on: new messages wait in the spool.");
     struct json_value finding;
-    for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);)
+    for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);) {
         terminal_print("%s %s", answer_text(arena, finding, "explanation"),
                        answer_text(arena, finding, "remedy"));
+        if (strcmp(answer_text(arena, finding, "state"), "no_consumer") == 0)
+            suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
+        if (answer_has(finding, "consumerGroup"))
+            suggest(options, "  To remove it:",
+                    (struct suggestion){.command = "unsubscribe",
+                                        .group = answer_text(arena, finding, "consumerGroup")});
+    }
     if (answer_is_true(why, "paused"))
         suggest(options, "To continue:", (struct suggestion){.command = "resume"});
     why_print_limits(why);

@@ -83,11 +83,16 @@ static struct call *consumer_begin(struct consumer *consumer, enum call_kind kin
     buf_clear(&call->body);
     consumer->busy[kind]++;
     consumer->reserved += search.slots;
-    if (search.slots > 0)
-        search.source->reserved += search.slots;
-    /* A broker of 0.5.0 ignores the first. One of 0.4.0 ignores the second, and gets no batches. */
-    call->client.expected_warning =
-        search.slots > 0 && source_allows_batches(search.source) ? "batchRetries" : "\"next\"";
+    if (search.entry_count > 0) {
+        size_t bytes = search.entry_count * sizeof *search.entries;
+        call->search.entries =
+            memcpy(arena_alloc(&call->client.arena, bytes), search.entries, bytes);
+    }
+    for (size_t i = 0; i < search.entry_count; i++) {
+        search.entries[i].source->requests++;
+        search.entries[i].source->polls += kind == CALL_POLL;
+    }
+    call->client.expected_warning = search_expected_warning(&search);
     return call;
 }
 
@@ -144,28 +149,10 @@ void consumer_read_state(struct consumer *consumer, struct task *task)
     consumer_send(consumer, call, STATE_TIMEOUT_MS);
 }
 
-static size_t search_batch(struct search search)
-{
-    return source_allows_batches(search.source) ? search.slots : 1;
-}
-
 void consumer_pop(struct consumer *consumer, struct search search, int wait_ms)
 {
     struct call *call = consumer_begin(consumer, wait_ms > 0 ? CALL_POLL : CALL_POP, search);
-    struct client *client = &call->client;
-    const char *batch = answer_format(&client->arena, "%zu", search_batch(search));
-    call->lease_s = search.source->lease_s;
-    client_path(
-        client,
-        "pop/queue/:?subscriptionMode=all&consumerGroup=:&batch=:&partitions=:&leaseSeconds=:",
-        search.source->name, search.source->group, batch, batch,
-        answer_format(&client->arena, "%lld", (long long)call->lease_s));
-    if (search_batch(search) > 1)
-        client_parameter(client, "batchRetries", "true");
-    if (wait_ms > 0) {
-        client_parameter(client, "wait", "true");
-        client_parameter(client, "timeout", answer_format(&client->arena, "%d", wait_ms));
-    }
+    search_write_pop(&search, wait_ms, &call->client, &call->body);
     consumer_send(consumer, call, wait_ms + REQUEST_TIMEOUT_MS);
 }
 
@@ -196,14 +183,8 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
         TAILQ_INSERT_TAIL(&call->acked, task, step);
     }
     if (search.slots > 0) {
-        size_t batch = search_batch(search);
-        call->lease_s = search.source->lease_s;
-        BUF_PUT_LITERAL(body, ",\"next\":{\"subscriptionMode\":\"all\",\"queue\":");
-        json_write_string(body, slice_of(search.source->name));
-        if (batch > 1)
-            BUF_PUT_LITERAL(body, ",\"batchRetries\":true");
-        buf_printf(body, ",\"batch\":%zu,\"partitions\":%zu,\"leaseSeconds\":%lld}", batch, batch,
-                   (long long)call->lease_s);
+        BUF_PUT_LITERAL(body, ",\"next\":");
+        search_write_next(&search, body);
     }
     buf_putc(body, '}');
     client_path(&call->client, "ack/batch");
@@ -234,8 +215,10 @@ static void consumer_end(struct consumer *consumer, struct call *call, CURLcode 
 {
     consumer->busy[call->kind]--;
     consumer->reserved -= call->search.slots;
-    if (call->search.slots > 0)
-        call->search.source->reserved -= call->search.slots;
+    for (size_t i = 0; i < call->search.entry_count; i++) {
+        call->search.entries[i].source->requests--;
+        call->search.entries[i].source->polls -= call->kind == CALL_POLL;
+    }
     call->result = call_judge(call, code);
     if (call->kind == CALL_STATE ||
         (call->kind == CALL_OPTIONS && call->search.source->group != NULL))

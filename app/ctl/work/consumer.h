@@ -3,6 +3,7 @@
 #define CTL_WORK_CONSUMER_H
 
 #include "ctl/work/outage.h"
+#include "ctl/work/search.h"
 #include "ctl/work/task.h"
 
 enum {
@@ -28,21 +29,12 @@ enum consumer_result {
     CONSUMER_REFUSED,     /* client.error says why; a repeat would be refused too */
 };
 
-/* A search for jobs, which asks one queue after the other. */
-struct search {
-    struct source *source; /* the queue that it has reached */
-    size_t slots;          /* reserved for what it finds; 0 = there is no search */
-    bool separate;         /* it did not begin with an ack */
-    bool final;            /* if it finds nothing, no job is ready or running */
-};
-
 struct call {
     struct client client;
     enum call_kind kind;
     enum consumer_result result;
     uint64_t start_ms;
-    struct search search;
-    int64_t lease_s;      /* of the jobs that it fetches */
+    struct search search; /* its entries are in the client's arena */
     struct tasks acked;   /* or asked about; the receiver of the call empties it */
     const char *lease_id; /* of a renewal */
     struct buf body;
@@ -71,7 +63,8 @@ void consumer_close(struct consumer *consumer);
 
 bool consumer_has_room(const struct consumer *consumer, enum call_kind kind);
 
-/* Each starts a call. The jobs and the search of an ack must have one group. */
+/* Each starts a call. The jobs of an ack must have one group, and so must a search without lists.
+ */
 void consumer_read_options(struct consumer *consumer, struct source *source);
 void consumer_read_groups(struct consumer *consumer, struct search search);
 void consumer_read_depth(struct consumer *consumer, struct search search);

@@ -3,12 +3,10 @@
 
 #include "ctl/work/deadline.h"
 #include "ctl/work/fetch.h"
-#include "ctl/work/isolation.h"
 #include "ctl/work/lease.h"
 #include "ctl/work/report.h"
 #include "ctl/work/setup.h"
 #include "ctl/work/stop.h"
-#include "ctl/work/streak.h"
 
 #include <stdlib.h>
 
@@ -16,7 +14,6 @@ enum {
     BATCH_CALLS_MAX = 2, /* jobs that finish during these acks share the next one */
     BATCH_ITEMS_MAX = 250,
     BATCH_RESULT_BYTES = 256 << 10, /* well below nginx's default limit for a body */
-    YIELD_MAX_MS = 60000,
 };
 
 bool dispatch_open(struct dispatch *dispatch, const struct options *options)
@@ -28,8 +25,11 @@ bool dispatch_open(struct dispatch *dispatch, const struct options *options)
         .slot_count = (size_t)options_number(options, OPT_CONCURRENCY, 1),
         .json = options->value[OPT_JSON] != NULL,
         .until_empty = options->value[OPT_UNTIL_EMPTY] != NULL,
+        .batch_max = SIZE_MAX,
+        .entries = mem_zalloc(count * sizeof *dispatch->entries),
     };
-    TAILQ_INIT(&dispatch->held);
+    dispatch->policy = (struct policy){.slot_count = dispatch->slot_count, .source_count = count};
+    TAILQ_INIT(&dispatch->policy.held);
     TAILQ_INIT(&dispatch->unacked);
     for (size_t i = 0; i < count; i++)
         source_open(&dispatch->sources[i], options_operand(options, (int)i),
@@ -45,6 +45,16 @@ void dispatch_close(struct dispatch *dispatch)
     for (size_t i = 0; i < dispatch->source_count; i++)
         source_close(&dispatch->sources[i]);
     free(dispatch->sources);
+    free(dispatch->entries);
+}
+
+struct decision dispatch_decide(struct dispatch *dispatch, struct event event)
+{
+    event.now_ms = clock_mono_ms();
+    struct decision decision = policy_decide(&dispatch->policy, &event);
+    if (decision.action == ACTION_WAIT)
+        (void)consumer_is_due(&dispatch->consumer, decision.until_ms);
+    return decision;
 }
 
 static void dispatch_await_ack(struct dispatch *dispatch, struct task *task)
@@ -53,66 +63,56 @@ static void dispatch_await_ack(struct dispatch *dispatch, struct task *task)
     TAILQ_INSERT_TAIL(&dispatch->unacked, task, step);
 }
 
-/* Starts the job, or gives it back. */
+/* Starts the job, lets it wait, or gives it back. */
 static void dispatch_start(struct dispatch *dispatch, struct task *task, bool may_start)
 {
-    task->waiting = false;
-    task->running = may_start && !stop_reached(STOP_DRAIN);
+    struct event event = {
+        .kind = EVENT_START, .task = task, .fetching = dispatch->consumer.reserved > 0};
+    bool stopping = may_start && stop_reached(STOP_DRAIN);
+    enum action action =
+        may_start && !stopping ? dispatch_decide(dispatch, event).action : ACTION_GIVE_BACK;
+    task->running = action == ACTION_GO;
+    task->waiting = action == ACTION_WAIT;
+    if (task->waiting || dispatch->waiting == task)
+        dispatch->waiting = task->waiting ? task : NULL;
+    if (task->running && task->suspect)
+        report_note("the job %s of the queue %s may have caused a crash, so other such jobs wait "
+                    "for it",
+                    answer_text(&task->job.arena, task->job.message, "transactionId"),
+                    task->source->name);
     if (task->running) {
-        task->start_ms = clock_mono_ms();
-        pace_start(&task->source->pace, task, task->start_ms);
         slots_start(&dispatch->slots, task);
-    } else {
-        job_end(&task->job, may_start ? JOB_STOPPED : JOB_UNSTARTED, "the runner is stopping");
+    } else if (!task->waiting) {
+        job_end(&task->job, stopping ? JOB_STOPPED : JOB_UNSTARTED, "the runner is stopping");
         dispatch_await_ack(dispatch, task);
     }
 }
 
 static void dispatch_hold(struct dispatch *dispatch, struct task *task, bool may_start)
 {
-    lease_note_delivery(task, &dispatch->held);
-    if (may_start && !isolation_admit(dispatch, task)) {
-        task->job.delay_s = isolation_delay_s(task);
-        may_start = false;
-    }
-    TAILQ_INSERT_TAIL(&dispatch->held, task, held);
+    lease_note_delivery(task, &dispatch->policy.held);
+    TAILQ_INSERT_TAIL(&dispatch->policy.held, task, held);
     dispatch->occupied++;
-    if (task->isolation == ISOLATION_NONE) {
-        dispatch_start(dispatch, task, may_start);
-        return;
-    }
-    task->waiting = true;
-    dispatch->isolated++;
-    report_note("the job %s of the queue %s will run alone, because it may have caused a crash",
-                answer_text(&task->job.arena, task->job.message, "transactionId"),
-                task->source->name);
+    dispatch_start(dispatch, task, may_start);
 }
 
-static void dispatch_start_isolated(struct dispatch *dispatch)
+static void dispatch_start_waiting(struct dispatch *dispatch)
 {
-    for (struct task *task = TAILQ_FIRST(&dispatch->held); task != NULL && dispatch->isolated > 0;
-         task = TAILQ_NEXT(task, held)) {
-        if (!task->waiting)
-            continue;
-        if (stop_reached(STOP_DRAIN) || job_is_cancelled(&task->job) ||
-            isolation_may_start(dispatch, task)) {
-            dispatch_start(dispatch, task, !task->job.lease_lost);
-        } else if (isolation_gives_up(dispatch, task)) {
-            task->job.delay_s = isolation_delay_s(task);
-            dispatch_start(dispatch, task, false);
-        }
-    }
+    struct task *task = dispatch->waiting;
+    if (task != NULL)
+        dispatch_start(dispatch, task, !job_is_cancelled(&task->job) || !task->job.lease_lost);
 }
 
 static void dispatch_release(struct dispatch *dispatch, struct task *task, struct report report)
 {
+    dispatch_decide(dispatch,
+                    (struct event){.kind = EVENT_RELEASE, .task = task, .dead = report.dead});
     report.queue = dispatch->source_count > 1 ? task->source->name : NULL;
     report.duration_ms = task->duration_ms;
     if (task->job.outcome != JOB_UNSTARTED)
         report_job(&task->job, &report, dispatch->json);
-    TAILQ_REMOVE(&dispatch->held, task, held);
+    TAILQ_REMOVE(&dispatch->policy.held, task, held);
     dispatch->occupied--;
-    dispatch->isolated -= task->isolation != ISOLATION_NONE;
     task_free(task);
 }
 
@@ -137,20 +137,6 @@ static void dispatch_receive_state(struct dispatch *dispatch, struct call *call)
         (struct report){.cancelled = cancelled, .ack_error = cancelled ? NULL : task->ack_error});
 }
 
-/* With fewer slots than queues, a slowed queue leaves its slot for as long as it has used it. */
-static void dispatch_pace(const struct dispatch *dispatch, struct task *task)
-{
-    struct pace *pace = &task->source->pace;
-    uint64_t now_ms = clock_mono_ms();
-    if (task->job.outcome == JOB_UNAVAILABLE)
-        streak_read(&task->job);
-    pace_finish(pace, task, now_ms);
-    source_report_pace(task->source, task->job.throttle_s > 0);
-    if (pace->slowed && dispatch->slot_count < dispatch->source_count)
-        pace_pause(pace,
-                   now_ms + (task->duration_ms < YIELD_MAX_MS ? task->duration_ms : YIELD_MAX_MS));
-}
-
 static void dispatch_collect(struct dispatch *dispatch)
 {
     for (struct task *task; (task = slots_take_finished(&dispatch->slots)) != NULL;) {
@@ -160,7 +146,9 @@ static void dispatch_collect(struct dispatch *dispatch)
             task_free(task);
             continue;
         }
-        dispatch_pace(dispatch, task);
+        dispatch_decide(dispatch, (struct event){.kind = EVENT_END, .task = task});
+        source_report_pace(task->source, task->job.throttle_s > 0);
+        task->source->troubled |= task->job.outcome != JOB_COMPLETED;
         if (task->job.lease_lost)
             dispatch_lose(dispatch, task, "its lease has ended");
         else
@@ -219,19 +207,10 @@ static void dispatch_pass_slot(struct dispatch *dispatch, struct task *task, str
 
 static void dispatch_confirm(struct dispatch *dispatch, struct task *task, struct json_value item)
 {
-    struct job *job = &task->job;
-    struct source *source = task->source;
-    bool dead = answer_is_true(item, "dlq");
-    uint64_t ready_ms = clock_mono_ms() + (uint64_t)(job->delay_s + 1) * SECOND_MS;
-    if (job->outcome == JOB_UNSTARTED && task->number > 0) /* only now does the job wait */
-        reach_report(&dispatch->reach, job);
-    if ((job->outcome == JOB_UNAVAILABLE || job->outcome == JOB_UNSTARTED) &&
-        source->returned_ms < ready_ms)
-        source->returned_ms = ready_ms;
-    if (dead)
-        pace_note_death(&source->pace, task);
+    if (task->job.outcome == JOB_UNSTARTED && task->number > 0) /* only now does the job wait */
+        reach_report(&dispatch->reach, &task->job);
     dispatch_pass_slot(dispatch, task, item);
-    dispatch_release(dispatch, task, (struct report){.dead = dead});
+    dispatch_release(dispatch, task, (struct report){.dead = answer_is_true(item, "dlq")});
 }
 
 /* A body limit must not make finished jobs run again. False if the call had no result to drop. */
@@ -284,7 +263,7 @@ static void dispatch_receive(void *context, struct call *call)
     else if (call->kind == CALL_STATE)
         dispatch_receive_state(dispatch, call);
     else if (call->kind == CALL_RENEWAL)
-        lease_end_renewal(call, &dispatch->held);
+        lease_end_renewal(call, &dispatch->policy.held);
     else if (call->kind == CALL_ACK)
         dispatch_end_ack(dispatch, call);
     if (call->search.slots > 0)
@@ -300,8 +279,8 @@ void *dispatch_run(void *argument)
     do {
         consumer_wait(consumer, dispatch_receive, dispatch);
         dispatch_collect(dispatch);
-        dispatch_start_isolated(dispatch);
-        lease_renew_due(consumer, &dispatch->held);
+        dispatch_start_waiting(dispatch);
+        lease_renew_due(consumer, &dispatch->policy.held);
         while (consumer_has_room(consumer, CALL_ACK) && dispatch_send_ack(dispatch))
             continue;
         if (!stop_reached(STOP_DRAIN)) {
@@ -309,7 +288,7 @@ void *dispatch_run(void *argument)
             if (setup_read(dispatch))
                 fetch_start(dispatch);
         }
-    } while (!stop_reached(STOP_DRAIN) || !TAILQ_EMPTY(&dispatch->held) || consumer->reserved > 0 ||
-             dispatch->reach.probing);
+    } while (!stop_reached(STOP_DRAIN) || !TAILQ_EMPTY(&dispatch->policy.held) ||
+             consumer->reserved > 0 || dispatch->reach.probing);
     return NULL;
 }

@@ -3,20 +3,26 @@
 
 #include "base/exit_code.h"
 #include "ctl/work/deadline.h"
-#include "ctl/work/isolation.h"
 #include "ctl/work/printer.h"
 #include "ctl/work/report.h"
 #include "ctl/work/stop.h"
 
 enum {
-    /* A stopping worker lets its polls end. If it hung up, a message that is already on its way
-     * would stay leased, and that expiry would count towards maxDeliveries. */
+    /* A worker lets its polls end, also to stop or to change their list. If it hung up, a message
+     * that is on its way would stay leased, and that expiry would count towards maxDeliveries. */
     POLL_MS = 2000,
-    /* With several queues, a poll keeps its slot from the others. It is also the least time between
+    /* With several lists, a poll keeps its slot from the others. It is also the least time between
      * empty polls, which end at once during pop maintenance. */
     SHORT_POLL_MS = 1000,
     SEARCH_AGAIN_MS = 250,
+    LIST_AGAIN_MS = 10000, /* after a host has refused a list */
 };
+
+static struct decision fetch_decide(struct dispatch *dispatch, enum event_kind kind,
+                                    struct source *source)
+{
+    return dispatch_decide(dispatch, (struct event){.kind = kind, .source = source});
+}
 
 /* How many further jobs may be fetched now, up to `most`. */
 static size_t fetch_room(struct dispatch *dispatch, size_t most)
@@ -31,59 +37,90 @@ static size_t fetch_room(struct dispatch *dispatch, size_t most)
     return room < most ? room : most;
 }
 
-/* The probes of a slowed queue may be slow to fail, so they get only its share of the slots. */
-static bool fetch_may_ask(struct dispatch *dispatch, const struct source *source)
+static size_t fetch_batch(struct dispatch *dispatch, size_t most)
 {
-    if (!consumer_is_due(&dispatch->consumer, source->pace.due_ms) ||
-        isolation_blocks(dispatch, source))
-        return false;
-    if (!source->pace.slowed)
-        return true;
-    size_t probes = 0, polls = source->poll_due_ms == NEVER;
-    for (const struct task *task = TAILQ_FIRST(&dispatch->held); task != NULL;
-         task = TAILQ_NEXT(task, held))
-        probes +=
-            task->source == source && task->running && task->number > source->pace.slowed_after;
-    return source->reserved == polls &&
-           (probes == 0 || probes < dispatch->slot_count / dispatch->source_count);
+    return fetch_room(dispatch, most < dispatch->batch_max ? most : dispatch->batch_max);
 }
 
-/* Moves the search on to a queue that may be asked. False if none is left. */
-static bool fetch_advance(struct dispatch *dispatch, struct search *search)
+/* An answer comes from one queue. If the jobs are spread over many, a request that reserved all
+ * free slots would keep other requests from filling them. */
+static void fetch_learn_batch(struct dispatch *dispatch, const struct search *search,
+                              const struct tasks *found)
 {
-    for (; search->source < dispatch->sources + dispatch->source_count; search->source++) {
-        if (fetch_may_ask(dispatch, search->source)) {
-            search->slots = fetch_room(
-                dispatch, search->source->pace.slowed && search->slots > 0 ? 1 : search->slots);
-            return true;
+    size_t count = 0;
+    for (const struct task *task = TAILQ_FIRST(found); task != NULL; task = TAILQ_NEXT(task, step))
+        count++;
+    if (search->slots > 1)
+        dispatch->batch_max =
+            search->entry_count > 1 && count < search->slots ? 2 * count : SIZE_MAX;
+}
+
+static bool fetch_tries_lists(const struct dispatch *dispatch)
+{
+    return clock_mono_ms() >= dispatch->lists_due_ms;
+}
+
+static size_t fetch_count_lists(const struct dispatch *dispatch, bool lists)
+{
+    return lists ? 1 : dispatch->source_count;
+}
+
+/* Fills the search with its next list, without the queues that must pause. */
+static void fetch_list(struct dispatch *dispatch, struct search *search)
+{
+    size_t end = search->lists ? dispatch->source_count : search->next + 1;
+    search->entries = dispatch->entries;
+    search->entry_count = 0;
+    search->whole = fetch_count_lists(dispatch, search->lists) == 1;
+    for (; search->next < end && search->next < dispatch->source_count; search->next++) {
+        struct source *source = &dispatch->sources[search->next];
+        if (fetch_decide(dispatch, EVENT_FETCH, source).action != ACTION_GO) {
+            search->final = false;
+            search->partial = true;
+            continue;
         }
-        search->final = false;
+        dispatch->entries[search->entry_count++] = (struct entry){
+            .source = source,
+            .lease_s = source->lease_s,
+            .batches = source_allows_batches(source) && !source->pace.slowed,
+        };
     }
+}
+
+static bool search_takes_batches(const struct search *search)
+{
+    for (size_t i = 0; i < search->entry_count; i++)
+        if (search->entries[i].batches)
+            return true;
     return false;
 }
 
-/* While no job can start, --until-empty only looks whether one is ready. */
-static void fetch_ask(struct dispatch *dispatch, struct search search)
+/* Moves the search on to a list with a queue that may be asked. False if none is left. */
+static bool fetch_advance(struct dispatch *dispatch, struct search *search)
 {
-    if (search.slots == 0 || (dispatch->reach.blocked && !search.final))
-        return;
-    dispatch->searching |= search.separate;
-    if (dispatch->reach.blocked)
-        consumer_read_depth(&dispatch->consumer, search);
-    else
-        consumer_pop(&dispatch->consumer, search, 0);
+    do
+        fetch_list(dispatch, search);
+    while (search->entry_count == 0 && search->next < dispatch->source_count);
+    return search->entry_count > 0;
+}
+
+static void fetch_rest(struct dispatch *dispatch)
+{
+    dispatch->dry = true;
+    dispatch->search_due_ms =
+        clock_mono_ms() + (dispatch->reach.blocked ? POLL_MS : SEARCH_AGAIN_MS);
+    (void)consumer_is_due(&dispatch->consumer, dispatch->search_due_ms);
 }
 
 /* Whether --until-empty ends if a search finds nothing now. */
 static bool fetch_may_end(struct dispatch *dispatch)
 {
-    if (!dispatch->until_empty || !TAILQ_EMPTY(&dispatch->held) ||
+    if (!dispatch->until_empty || !TAILQ_EMPTY(&dispatch->policy.held) ||
         dispatch->consumer.reserved > 0 ||
         (dispatch->reach.blocked && dispatch->reach.failed_ms == 0))
         return false;
     for (size_t i = 0; i < dispatch->source_count; i++)
-        if (!consumer_is_due(&dispatch->consumer, dispatch->sources[i].returned_ms) &&
-            !pace_has_given_up(&dispatch->sources[i].pace, clock_mono_ms()))
+        if (fetch_decide(dispatch, EVENT_EMPTY, &dispatch->sources[i]).action == ACTION_WAIT)
             return false;
     return true;
 }
@@ -92,7 +129,7 @@ static void fetch_end(struct dispatch *dispatch)
 {
     bool left = false;
     for (size_t i = 0; i < dispatch->source_count; i++)
-        left |= pace_is_in_outage(&dispatch->sources[i].pace);
+        left |= fetch_decide(dispatch, EVENT_EMPTY, &dispatch->sources[i]).action == ACTION_GIVE_UP;
     if (left)
         report_note(
             "the handler is still unavailable; jobs that it did not answer wait in the queue");
@@ -100,73 +137,21 @@ static void fetch_end(struct dispatch *dispatch)
     stop_with_failure(left ? CTL_FAILED : CTL_OK);
 }
 
-static void fetch_rest(struct dispatch *dispatch)
+/* The last step of --until-empty. From this queue on, it reads the depth of those for which no pop
+ * has shown that no job is ready. */
+static void fetch_check_backlog(struct dispatch *dispatch, struct search search,
+                                struct source *from)
 {
-    dispatch->dry = true;
-    dispatch->search_due_ms =
-        clock_mono_ms() + (dispatch->reach.blocked ? POLL_MS : SEARCH_AGAIN_MS);
-}
-
-/* A poll asks for one job, so that minPopWaitTime does not make it wait for more. */
-static void fetch_poll(struct dispatch *dispatch)
-{
-    for (size_t i = 0; i < dispatch->source_count; i++) {
-        struct source *source = &dispatch->sources[i];
-        if (!consumer_is_due(&dispatch->consumer, source->poll_due_ms) ||
-            !fetch_may_ask(dispatch, source))
-            continue;
-        source->poll_due_ms = NEVER;
-        consumer_pop(&dispatch->consumer, (struct search){.source = source, .slots = 1},
-                     dispatch->source_count > 1 ? SHORT_POLL_MS : POLL_MS);
+    search.entry_count = 0;
+    for (search.source = from; search.source < dispatch->sources + dispatch->source_count;
+         search.source++) {
+        if (search.source->rate_limited || search.unpopped) {
+            dispatch->searching = true;
+            consumer_read_depth(&dispatch->consumer, search);
+            return;
+        }
     }
-}
-
-void fetch_start(struct dispatch *dispatch)
-{
-    struct consumer *consumer = &dispatch->consumer;
-    size_t room = fetch_room(dispatch, SIZE_MAX);
-    if (room == 0 || dispatch->searching)
-        return;
-    bool can_poll = !dispatch->until_empty && !dispatch->reach.blocked &&
-                    room + consumer->busy[CALL_POLL] >= dispatch->source_count;
-    bool poll_suffices = dispatch->source_count == 1 && !source_allows_batches(dispatch->sources);
-    if (can_poll && (dispatch->dry || poll_suffices)) {
-        fetch_poll(dispatch);
-        return;
-    }
-    struct search search = {.source = dispatch->sources,
-                            .slots = room,
-                            .separate = true,
-                            .final = fetch_may_end(dispatch)};
-    if ((!dispatch->dry || consumer_is_due(consumer, dispatch->search_due_ms)) &&
-        fetch_advance(dispatch, &search))
-        fetch_ask(dispatch, search);
-}
-
-struct search fetch_with_ack(struct dispatch *dispatch, const char *group, size_t most)
-{
-    struct search search = {.source = dispatch->sources, .slots = most};
-    if (dispatch->reach.blocked || !fetch_advance(dispatch, &search) ||
-        strcmp(group, search.source->group) != 0)
-        search = (struct search){0};
-    if (search.slots == 0)
-        dispatch->dry = false; /* the freed slots begin with a search, which keeps the priorities */
-    if (dispatch->dry && dispatch->caught_up &&
-        (dispatch->source_count == 1 ||
-         dispatch->consumer.busy[CALL_POLL] == dispatch->source_count))
-        search.slots = 0; /* a poll gets the next job, and waiting costs the database nothing */
-    return search;
-}
-
-static void fetch_continue(struct dispatch *dispatch, struct search search)
-{
-    if (fetch_advance(dispatch, &search)) {
-        fetch_ask(dispatch, search);
-        return;
-    }
-    fetch_rest(dispatch);
-    if (search.final)
-        fetch_end(dispatch);
+    fetch_end(dispatch);
 }
 
 /* Ready jobs keep --until-empty waiting, unless their queue or group is paused. */
@@ -174,22 +159,104 @@ static void fetch_read_backlog(struct dispatch *dispatch, const struct call *cal
 {
     struct search search = call->search;
     struct json_value answer = call->client.answer;
-    if (call->kind == CALL_GROUPS) {
-        search.final = answer_is_true(answer_first(answer, ""), "paused");
-    } else if (answer_int(answer, "ready") > 0 && !search.source->paused) {
+    fetch_rest(dispatch);
+    if (call->kind == CALL_DEPTH && answer_int(answer, "ready") > 0 && !search.source->paused) {
         dispatch->searching = true;
         consumer_read_groups(&dispatch->consumer, search);
+    } else if (call->kind == CALL_DEPTH || answer_is_true(answer_first(answer, ""), "paused")) {
+        fetch_check_backlog(dispatch, search, search.source + 1);
+    }
+}
+
+/* Asks the next list. While no job can start, --until-empty only looks whether one is ready. */
+static void fetch_continue(struct dispatch *dispatch, struct search search)
+{
+    search.slots = fetch_batch(dispatch, search.slots);
+    search.unpopped = dispatch->reach.blocked;
+    if (search.slots == 0 || (search.unpopped && !search.final))
+        return;
+    if (!search.unpopped && fetch_advance(dispatch, &search)) {
+        dispatch->searching |= search.separate;
+        consumer_pop(&dispatch->consumer, search, 0);
         return;
     }
-    search.source++;
     fetch_rest(dispatch);
-    fetch_continue(dispatch, search);
+    if (search.final)
+        fetch_check_backlog(dispatch, search, dispatch->sources);
+}
+
+/* Polls each list in which a queue has no poll. A poll asks for one job, so that minPopWaitTime
+ * does not make it wait for more. It is short if a queue that it leaves out may need its slot. */
+static void fetch_poll(struct dispatch *dispatch, bool lists)
+{
+    struct search search = {.lists = lists, .slots = 1};
+    while (search.next < dispatch->source_count && fetch_room(dispatch, 1) > 0) {
+        bool needed = false;
+        search.partial = false;
+        fetch_list(dispatch, &search);
+        for (size_t i = 0; i < search.entry_count; i++) {
+            const struct source *source = search.entries[i].source;
+            needed |=
+                source->polls == 0 && consumer_is_due(&dispatch->consumer, source->poll_due_ms);
+        }
+        int wait_ms = search.whole ? POLL_MS : SHORT_POLL_MS;
+        if (needed)
+            consumer_pop(&dispatch->consumer, search, search.partial ? SEARCH_AGAIN_MS : wait_ms);
+    }
+}
+
+void fetch_start(struct dispatch *dispatch)
+{
+    struct consumer *consumer = &dispatch->consumer;
+    struct search search = {.lists = fetch_tries_lists(dispatch),
+                            .slots = fetch_room(dispatch, SIZE_MAX),
+                            .separate = true};
+    if (search.slots == 0 || dispatch->searching)
+        return;
+    struct search first = search;
+    fetch_list(dispatch, &first);
+    bool can_poll =
+        !dispatch->until_empty && !dispatch->reach.blocked &&
+        search.slots + consumer->busy[CALL_POLL] >= fetch_count_lists(dispatch, search.lists);
+    bool poll_suffices = first.whole && first.entry_count > 0 && !search_takes_batches(&first);
+    search.final = fetch_may_end(dispatch);
+    if (!can_poll || !(dispatch->dry || poll_suffices)) {
+        if (dispatch->dry && !consumer_is_due(consumer, dispatch->search_due_ms))
+            return;
+        fetch_continue(dispatch, search);
+    }
+    if (can_poll && !dispatch->searching)
+        fetch_poll(dispatch, search.lists);
+}
+
+struct search fetch_with_ack(struct dispatch *dispatch, const char *group, size_t most)
+{
+    struct search search = {.lists = dispatch->lists_work, .slots = fetch_batch(dispatch, most)};
+    if (dispatch->dry && !dispatch->until_empty &&
+        (dispatch->source_count == 1 ||
+         dispatch->consumer.busy[CALL_POLL] >= fetch_count_lists(dispatch, search.lists)))
+        return (struct search){0}; /* a poll gets the next job, which costs the database least */
+    dispatch->dry = false;         /* the freed slots begin with a search, which keeps the order */
+    if (search.slots == 0 || dispatch->reach.blocked || !fetch_advance(dispatch, &search) ||
+        (!search.lists && strcmp(group, search.entries->source->group) != 0))
+        return (struct search){0};
+    return search;
+}
+
+/* Older hosts and gateways refuse a list in different ways, and a list may be too long. If the
+ * cause is a queue, its own pop meets the same refusal. */
+static void fetch_give_up_lists(struct dispatch *dispatch)
+{
+    dispatch->lists_work = false;
+    dispatch->lists_due_ms = clock_mono_ms() + LIST_AGAIN_MS;
 }
 
 static void fetch_fail(struct dispatch *dispatch, const struct call *call)
 {
     dispatch->dry = false;
-    if (call->result == CONSUMER_REFUSED && stop_exit_code() == CTL_OK) {
+    if (call->result == CONSUMER_REFUSED && call->search.lists && call->search.entry_count > 0) {
+        fetch_give_up_lists(dispatch);
+    } else if (call->result == CONSUMER_REFUSED && stop_exit_code() == CTL_OK) {
         stop_with_failure(call->client.exit_code);
         report_note("%s", call->client.error.text);
     } else if (call->start_ms >= dispatch->fetch_due_ms) {
@@ -204,38 +271,43 @@ static void fetch_read_pop(struct dispatch *dispatch, const struct call *call,
                            struct json_value answer, struct tasks *found)
 {
     struct search search = call->search;
+    const struct entry *entry = search_find_entry(&search, answer);
     dispatch->fetch_pause_ms = 0;
-    task_read_pop(found, search.source, answer, call->lease_s);
+    dispatch->lists_work |= search.lists && fetch_tries_lists(dispatch);
+    if (entry != NULL) {
+        task_read_pop(found, entry->source, answer, entry->lease_s);
+    } else if (answer_first(answer, "messages").type != JSON_ABSENT) {
+        stop_with_failure(CTL_FAILED);
+        report_note("the broker sent jobs of a queue that the runner did not ask for; they return "
+                    "when their lease ends");
+        return;
+    }
     if (!TAILQ_EMPTY(found)) {
+        fetch_learn_batch(dispatch, &search, found);
         /* A short answer proves nothing, because a retry may come alone. */
-        dispatch->caught_up = call->client.drained;
-        dispatch->dry = dispatch->caught_up && (dispatch->dry || dispatch->source_count == 1);
+        dispatch->dry = call->client.drained && (dispatch->dry || search.whole);
     } else if (call->kind == CALL_POLL) {
-        search.source->poll_due_ms = call->start_ms + SHORT_POLL_MS;
-    } else if (search.final && search.source->rate_limited) {
-        dispatch->searching = true;
-        consumer_read_depth(&dispatch->consumer, search);
+        dispatch->dry |= search.whole;
+        for (size_t i = 0; i < search.entry_count; i++)
+            search.entries[i].source->poll_due_ms =
+                call->start_ms + (search.partial ? SEARCH_AGAIN_MS : SHORT_POLL_MS);
     } else {
-        search.source++;
         fetch_continue(dispatch, search);
     }
 }
 
 void fetch_receive(struct dispatch *dispatch, const struct call *call, struct tasks *found)
 {
-    struct search search = call->search;
     struct json_value answer = call->client.answer;
-    if (search.separate)
+    if (call->search.separate)
         dispatch->searching = false;
-    if (call->kind == CALL_POLL)
-        search.source->poll_due_ms = 0;
     if (call->kind == CALL_ACK) {
         /* A broker of 0.4.0 ignores `next`. If it failed, a pop of its own meets the same error. */
         answer = answer_get(answer, "next");
         if (answer.type != JSON_ABSENT && !answer_has(answer, "error"))
             fetch_read_pop(dispatch, call, answer, found);
-        else
-            fetch_continue(dispatch, search);
+        else if (call->search.lists && answer_int(answer, "status") == 400)
+            fetch_give_up_lists(dispatch);
     } else if (call->result != CONSUMER_DONE &&
                !(call->kind == CALL_DEPTH && call->client.exit_code == CTL_NOT_FOUND)) {
         fetch_fail(dispatch, call);

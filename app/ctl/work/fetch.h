@@ -1,8 +1,9 @@
-/* Decides which queue is asked for how many jobs. Each request reserves a slot for every job that
- * it may get, so no job waits in the worker for one.
+/* Asks the queues for jobs. Each request reserves a slot for every job that it may get, so no job
+ * waits in the worker for one.
  *
- * A search asks the queues in their order, without waiting, until one has jobs. When a search has
- * found nothing, each queue gets one long poll. Both pass over a queue that must pause. */
+ * A request names a list of queues, and the first with work answers. One list normally holds all
+ * queues. For a host that refuses lists, each queue is a list of its own. A search asks the lists
+ * in their order, without waiting. When it has found nothing, each list gets one long poll. */
 #ifndef CTL_WORK_FETCH_H
 #define CTL_WORK_FETCH_H
 

@@ -1,11 +1,14 @@
 /* A header of the user's can neither break the request nor pose as one of the job's. */
 #include "ctl/work/headers.h"
 
-#include "base/settings_secret.h"
 #include "ctl/remote/answer.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/text_file.h"
+#include "wire/typed.h"
 
 #include <ctype.h>
+
+enum { FILE_MAX_MIB = 1 };
 
 static void headers_put(struct headers *headers, const char *line)
 {
@@ -17,6 +20,7 @@ static bool headers_add(struct headers *headers, const char *text, struct secret
     static const char *const reserved[] = {
         "Content-Length:", "Transfer-Encoding:", "Expect:", "Queen-Job-", "Webhook-"};
     int n = 0;
+    text += typed_invisible(slice_of(text)); /* the mark of a file, after $(cat FILE) */
     while (text[n] != '\0' &&
            (isalnum((unsigned char)text[n]) || strchr("!#$%&'*+-.^_`|~", text[n]) != NULL))
         n++;
@@ -32,6 +36,9 @@ static bool headers_add(struct headers *headers, const char *text, struct secret
                                   text);
     if (value.n == 0)
         terminal_note("queenctl: warning: --header %.*s is empty", n, text);
+    if (typed_doubt(value) != NULL)
+        terminal_note("queenctl: warning: the value of --header %.*s has %s", n, text,
+                      typed_doubt(value));
     if (!slice_is_any_case((struct slice){text, (size_t)n}, "Connection"))
         secrets_add(secrets, value);
     headers_put(headers, answer_format(&headers->arena, "%.*s%s%.*s", n, text,
@@ -43,9 +50,12 @@ static bool headers_add_file(struct headers *headers, const char *file, struct s
 {
     struct buf content = {0};
     struct err err;
-    bool done = settings_secret_read(file, &content, &err)
-                    ? headers_add(headers, content.p, secrets)
-                    : terminal_error("cannot read the file of --header: %s", err.text);
+    bool done = text_file_read(file, FILE_MAX_MIB, &content, &err) &&
+                (memchr(content.p, '\0', content.n) == NULL ||
+                 err_set(&err, "it has a NUL byte; save it as UTF-8"));
+    done = done ? headers_add(headers, arena_cstr(&headers->arena, slice_trim(buf_slice(&content))),
+                              secrets)
+                : terminal_error("cannot read the file of --header: %s", err.text);
     buf_free(&content);
     return done;
 }

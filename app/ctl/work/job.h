@@ -10,8 +10,6 @@
 /* How much of the start of a handler's output becomes the job's error. */
 enum { JOB_OUTPUT_BYTES = 1000 };
 
-enum { JOB_FREE_TIMEOUTS = 3 }; /* 504s that use no retry */
-
 enum job_outcome {
     JOB_COMPLETED,
     JOB_FAILED,
@@ -46,10 +44,6 @@ struct job {
     struct result result;
     int64_t delay_s;
     int64_t throttle_s; /* postponed, and its whole queue is asked to pause this long */
-
-    /* Of JOB_UNAVAILABLE, with earlier deliveries (streak.h). */
-    uint64_t failing_s;
-    unsigned timeouts;
 };
 
 void job_free(struct job *job);

@@ -43,7 +43,7 @@ static bool renewal_lists(struct slice jobs, const struct task *task)
 
 void lease_note_delivery(const struct task *delivered, const struct tasks *held)
 {
-    if (answer_int(delivered->job.message, "deliveryAttempt") <= 1)
+    if (delivered->attempt <= 1)
         return;
     struct slice partition = answer_get(delivered->job.message, "partitionId").raw;
     for (struct task *task = TAILQ_FIRST(held); task != NULL; task = TAILQ_NEXT(task, held))

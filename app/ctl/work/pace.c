@@ -13,6 +13,7 @@ enum {
     PROBE_STEP_MS = 3,
     PROBE_MAX_MS = 1000,
     OUTAGE_ROUNDS = 4,
+    FREE_TIMEOUTS = 3,
     FREE_OUTAGE_S = 900, /* for several jobs, however short retryDelayMax is */
     RESTART_MS = 10000,
     GATEWAY_FAILS_MS = 100,
@@ -96,7 +97,8 @@ static bool pace_charge_for_time(struct pace *pace, const struct task *task, uin
     uint64_t period_s = (uint64_t)task->source->delay_max_s;
     if (pace->lone_id == 0 && period_s < FREE_OUTAGE_S)
         period_s = FREE_OUTAGE_S;
-    if (!pace_is_in_outage(pace) || task->job.failing_s < period_s || now_ms < pace->free_until_ms)
+    if (!pace_is_in_outage(pace) || task->streak.failing_s < period_s ||
+        now_ms < pace->free_until_ms)
         return false;
     if (pace->lone_id == 0 || task->ordered)
         pace->free_until_ms = now_ms + period_s * SECOND_MS;
@@ -112,6 +114,7 @@ static bool pace_note_restart(struct pace *pace, const struct task *task,
         return true;
     if (suspect->shared_crashes > 0) {
         pace->crash_duration_ms = task->duration_ms;
+        pace->restart_after = pace->started;
         pace->restart_end_ms = now_ms + RESTART_MS;
     }
     return false;
@@ -127,25 +130,26 @@ static bool pace_blames(const struct pace *pace, const struct job *job,
     return job->fault == FAULT_HANGUP ? pace->answered > suspect->number : suspect->evidence > 0;
 }
 
-/* Merges what the job's last error tells with what this worker has seen. */
+/* Merges what the job's last error tells with what this runner has seen. */
 static struct suspect *pace_recall(struct pace *pace, struct task *task, uint64_t now_ms)
 {
-    struct job *job = &task->job;
+    struct streak *streak = &task->streak;
     struct suspect *suspect =
-        suspects_get(&pace->suspects, task->id, now_ms - job->failing_s * SECOND_MS);
-    job->failing_s = (now_ms - suspect->since_ms) / SECOND_MS;
-    if (suspect->timeouts < job->timeouts)
-        suspect->timeouts = job->timeouts;
-    suspect->timeouts += job->fault == FAULT_TIMEOUT;
-    job->timeouts = suspect->timeouts;
+        suspects_get(&pace->suspects, task->id, now_ms - streak->failing_s * SECOND_MS);
+    unsigned noted = streak->charged_timeout ? FREE_TIMEOUTS : streak->timeouts;
+    if (suspect->timeouts < noted)
+        suspect->timeouts = noted;
+    suspect->timeouts += task->job.fault == FAULT_TIMEOUT;
+    *streak = (struct streak){.failing_s = (now_ms - suspect->since_ms) / SECOND_MS,
+                              .timeouts = suspect->timeouts};
     return suspect;
 }
 
 /* Whether the failure uses a retry. */
-static bool pace_judge(struct pace *pace, struct task *task, uint64_t now_ms)
+static bool pace_judge(struct pace *pace, struct task *task, bool convicted, uint64_t now_ms)
 {
     struct suspect *suspect = pace_recall(pace, task, now_ms);
-    if (task->job.fault == FAULT_TIMEOUT && suspect->timeouts > JOB_FREE_TIMEOUTS)
+    if (task->job.fault == FAULT_TIMEOUT && suspect->timeouts > FREE_TIMEOUTS)
         return true;
     bool blamed = pace_blames(pace, &task->job, suspect);
     if (!blamed)
@@ -159,7 +163,11 @@ static bool pace_judge(struct pace *pace, struct task *task, uint64_t now_ms)
     suspect->shared_crashes += task->shared_crash;
     if (task->job.fault == FAULT_TIMEOUT)
         return false;
-    bool bystander = pace_note_restart(pace, task, suspect, now_ms) || task->shared_crash;
+    bool restarting = pace_note_restart(pace, task, suspect, now_ms);
+    /* A suspect is not excused by the restart that it may have caused, or by one that is over. */
+    if (convicted)
+        restarting &= task->number > pace->restart_after && pace->answered <= pace->restart_after;
+    bool bystander = restarting || (task->shared_crash && !convicted);
     if (blamed && !bystander && suspect->evidence > 0)
         suspect->evidence--;
     return blamed ? !bystander : pace_charge_for_time(pace, task, now_ms);
@@ -167,13 +175,9 @@ static bool pace_judge(struct pace *pace, struct task *task, uint64_t now_ms)
 
 /* The delay grows slowly, so that jobs return soon after an outage. It also varies, or a job that
  * kills the handler would return just before the same others each time. */
-static void pace_note_unavailable(struct pace *pace, struct task *task, uint64_t now_ms)
+static void pace_give_back(const struct pace *pace, struct task *task)
 {
     struct job *job = &task->job;
-    if (pace_judge(pace, task, now_ms)) {
-        job->outcome = JOB_FAILED;
-        return;
-    }
     job->delay_s = 1;
     while (job->delay_s * job->delay_s < 2 * pace->rounds)
         job->delay_s++;
@@ -192,13 +196,15 @@ static void pace_note_throttle(struct pace *pace, const struct job *job, uint64_
     pace->throttle_end_ms = pace->due_ms;
 }
 
-void pace_finish(struct pace *pace, struct task *task, uint64_t now_ms)
+void pace_finish(struct pace *pace, struct task *task, bool convicted, uint64_t now_ms)
 {
     struct job *job = &task->job;
     if (job->delay_s > task->source->delay_max_s)
         job->delay_s = task->source->delay_max_s;
-    if (job->outcome == JOB_UNAVAILABLE)
-        pace_note_unavailable(pace, task, now_ms);
+    if (job->outcome == JOB_UNAVAILABLE && pace_judge(pace, task, convicted, now_ms))
+        job->outcome = JOB_FAILED;
+    else if (job->outcome == JOB_UNAVAILABLE)
+        pace_give_back(pace, task);
     else if (job->throttle_s > 0)
         pace_note_throttle(pace, job, now_ms);
     else if (task->answered)

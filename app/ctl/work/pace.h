@@ -1,5 +1,5 @@
-/* Slows one queue while its handler is down or asks for a pause, and decides which failures of
- * JOB_UNAVAILABLE use a retry. docs/recipes/jobs.md states the rules. */
+/* The part of policy.c that concerns one queue. It slows the queue while its handler is down or
+ * asks for a pause, and decides which failures of JOB_UNAVAILABLE use a retry. */
 #ifndef CTL_WORK_PACE_H
 #define CTL_WORK_PACE_H
 
@@ -13,6 +13,7 @@ struct pace {
     bool slowed;           /* jobs are fetched one by one, as probes */
     uint64_t slowed_after; /* only the answer to a job of a higher number ends that */
     int64_t rounds;        /* of failures since the last answer; parallel jobs count once */
+    uint64_t returned_ms;  /* when all jobs that were given back are ready again */
     struct suspects suspects;
 
     /* Private. */
@@ -23,19 +24,21 @@ struct pace {
     uint64_t down_since_ms;     /* when they began */
     uint64_t free_until_ms;     /* time alone costs no further retry before this */
     uint64_t crash_duration_ms; /* of the last job that may have killed the handler */
+    uint64_t restart_after;     /* the newest job at that crash */
     uint64_t restart_end_ms;    /* until when the handler may be restarting after that */
 };
 
 /* Numbers the job. */
 void pace_start(struct pace *pace, struct task *task, uint64_t now_ms);
 
-/* Learns from a finished job, and sets its final outcome and delay. */
-void pace_finish(struct pace *pace, struct task *task, uint64_t now_ms);
+/* Learns from a finished job, and sets its final outcome, delay and streak. `convicted` says that
+ * its shared crash counts as its own. */
+void pace_finish(struct pace *pace, struct task *task, bool convicted, uint64_t now_ms);
+
+void pace_pause(struct pace *pace, uint64_t until_ms);
 
 /* The job has become a dead letter. */
 void pace_note_death(struct pace *pace, const struct task *task);
-
-void pace_pause(struct pace *pace, uint64_t until_ms);
 
 /* Whether so many jobs have failed in a row that the handler counts as down. */
 bool pace_is_in_outage(const struct pace *pace);

@@ -2,7 +2,7 @@
 #ifndef CTL_WORK_RESULT_H
 #define CTL_WORK_RESULT_H
 
-#include "base/buf.h"
+#include "wire/text_decoder.h"
 
 enum { RESULT_MAX_BYTES = 64 << 10 }; /* the broker's limit, for the JSON */
 
@@ -10,6 +10,7 @@ enum { RESULT_MAX_BYTES = 64 << 10 }; /* the broker's limit, for the JSON */
 struct result {
     struct buf text; /* the output; after result_finish() the ack's JSON, or empty for none */
     bool dropped;    /* it is too large */
+    struct text_decoder decoder;
 };
 
 void result_add(struct result *result, struct slice more);

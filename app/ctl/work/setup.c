@@ -6,12 +6,22 @@
 #include "ctl/work/report.h"
 #include "ctl/work/stop.h"
 
+/* While their jobs succeed, all queues together are read as often as a single one would be. The
+ * options matter more to a job that fails, and to the end of --until-empty. */
+static uint64_t setup_due_ms(const struct dispatch *dispatch, const struct source *source)
+{
+    if (source->read_due_ms == NEVER || !source->asked || !source->known || source->troubled ||
+        dispatch->until_empty)
+        return source->read_due_ms;
+    return source->read_due_ms + (dispatch->source_count - 1) * SOURCE_READ_MS;
+}
+
 bool setup_read(struct dispatch *dispatch)
 {
     bool asked = true;
     for (size_t i = 0; i < dispatch->source_count; i++) {
         struct source *source = &dispatch->sources[i];
-        if (consumer_is_due(&dispatch->consumer, source->read_due_ms) &&
+        if (consumer_is_due(&dispatch->consumer, setup_due_ms(dispatch, source)) &&
             consumer_has_room(&dispatch->consumer, CALL_OPTIONS)) {
             source->read_due_ms = NEVER;
             consumer_read_options(&dispatch->consumer, source);
@@ -58,6 +68,8 @@ static void setup_fail(struct source *source, const struct call *call)
     if (call->result == CONSUMER_UNAVAILABLE)
         return;
     bool missing = call->client.exit_code == CTL_NOT_FOUND;
+    if (missing)
+        source_doubt_name(source);
     stop_with_failure(missing ? CTL_USAGE : call->client.exit_code);
     if (missing)
         report_note("the queue %s does not exist, so --group is required; check the name, or "

@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/report.h"
+#include "wire/typed.h"
 
 enum {
     LEASE_DEFAULT_S = 60,     /* that of a queue which a pop creates */
@@ -45,14 +46,28 @@ void source_report_pace(struct source *source, bool throttled)
     }
 }
 
+void source_doubt_name(const struct source *source)
+{
+    const char *doubt = typed_new_queue_doubt(slice_of(source->name));
+    if (strpbrk(source->name, ",; ") != NULL)
+        report_note("warning: \"%s\" is the name of one queue, not a list; give each queue as an "
+                    "argument of its own, as in queenctl work a b",
+                    source->name);
+    else if (doubt != NULL)
+        report_note("warning: the queue name \"%s\" has %s", source->name, doubt);
+}
+
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
 {
-    if (client->exit_code == CTL_NOT_FOUND && !source->missing)
+    if (client->exit_code == CTL_NOT_FOUND && !source->missing) {
+        source_doubt_name(source);
         report_note("the queue %s does not exist yet, so the runner creates it; check the name, or "
                     "make it a job queue with queenctl configure QUEUE profile=jobs",
                     source->name);
+    }
     source->missing = client->exit_code == CTL_NOT_FOUND;
     source->asked = true;
+    source->troubled = false;
     source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
     struct json_value options = answer_get(client->answer, "options");
     int64_t lease_s = answer_int(options, "leaseTime");

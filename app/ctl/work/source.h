@@ -14,8 +14,7 @@ struct source {
     struct arena arena;
     struct pace pace;
     struct outage outage, throttle;
-    size_t reserved;      /* slots, by its requests that are under way */
-    uint64_t returned_ms; /* when all jobs that were given back are ready again */
+    size_t requests, polls; /* under way with this queue in their list; a poll counts as both */
     int64_t priority, max_deliveries;
     int64_t lease_s;     /* a pop does not tell its lease's length, so the worker names it */
     int64_t delay_max_s; /* retryDelayMax */
@@ -24,13 +23,17 @@ struct source {
     bool paused;
     bool asked;           /* it has a group, and a read of its options has ended in any way */
     bool missing, known;  /* by the last answer, and by any */
-    uint64_t read_due_ms; /* when to read the options again; NEVER during the request */
-    uint64_t poll_due_ms; /* the earliest start of a long poll; NEVER during one */
+    uint64_t read_due_ms; /* the earliest time to read the options; NEVER during the request */
+    bool troubled;        /* a job has failed or returned since the last read */
+    uint64_t poll_due_ms; /* the earliest start of a long poll */
     uint64_t ordered_ms;  /* until when ordered messages are expected; NEVER before any message */
 };
 
 /* `group` may be NULL. `several`: the worker has other queues too. */
 void source_open(struct source *source, const char *name, const char *group, bool several);
+/* Warns if the name of a queue that does not exist looks like a list or another mistake. */
+void source_doubt_name(const struct source *source);
+
 void source_close(struct source *source);
 
 /* Says so if the queue has been slowed, or is no longer. */

@@ -1,14 +1,20 @@
 /* Keeps a job's failures that used no retry in its error, which the next pop returns. So they
- * outlast the worker: "HTTP 504 (failing since 2026-12-01T03:40:00Z, timeout 2): too slow". */
+ * outlast the runner: "HTTP 504 (failing since 2026-12-01T03:40:00Z, timeout 2): too slow".
+ * Runners of 0.6.0 share this format. pace.c decides what the values cost. */
 #ifndef CTL_WORK_STREAK_H
 #define CTL_WORK_STREAK_H
 
-#include "ctl/work/job.h"
+#include "base/buf.h"
 
-/* Sets job->failing_s and job->timeouts from the message's lastError. */
-void streak_read(struct job *job);
+struct streak {
+    uint64_t failing_s;   /* since the first of these failures */
+    unsigned timeouts;    /* the 504s among them */
+    bool charged_timeout; /* the error was a 504 without the note, so it has used a retry */
+};
 
-/* Writes the job's error with them, as a JSON string. */
-void streak_write(struct buf *body, const struct job *job);
+struct streak streak_read(const char *error);
+
+/* Writes the error with the note, as a JSON string. */
+void streak_write(struct buf *body, struct slice error, struct streak streak);
 
 #endif

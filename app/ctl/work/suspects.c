@@ -42,8 +42,10 @@ void suspects_add_evidence(struct suspects *suspects, uint64_t number)
 void suspects_excuse_outage(struct suspects *suspects)
 {
     for (size_t i = 0; i < suspects->count; i++)
-        if (suspects->all[i].only_in_outage)
-            suspects->all[i].number = suspects->all[i].shared_crashes = 0;
+        if (suspects->all[i].only_in_outage) {
+            suspects->all[i].number = 0;
+            suspects->all[i].shared_crashes = 0;
+        }
 }
 
 void suspects_free(struct suspects *suspects)

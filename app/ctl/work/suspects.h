@@ -14,6 +14,7 @@ struct suspect {
     uint64_t number;   /* of that run; 0 = none */
     uint64_t newest;   /* the number of the newest job at that failure */
     uint64_t evidence; /* answers to jobs after `newest`, less the retries that they have cost */
+    uint64_t extra_trial_ms; /* by which its trial has grown */
     unsigned timeouts, shared_crashes;
     bool only_in_outage; /* the handler already counted as down at each of its failures */
 };

@@ -3,7 +3,6 @@
 
 #include "ctl/work/deadline.h"
 #include "ctl/work/lease.h"
-#include "ctl/work/streak.h"
 #include "wire/json_write.h"
 
 #include <stdlib.h>
@@ -28,6 +27,9 @@ void task_read_pop(struct tasks *tasks, struct source *source, struct json_value
         struct slice id = answer_get(message, "id").raw;
         task->id = XXH3_64bits(id.p, id.n);
         task->expiries = answer_int(message, "leaseExpiries");
+        task->attempt = answer_int(message, "deliveryAttempt");
+        task->streak = streak_read(answer_text(&task->job.arena, message, "lastError"));
+        source->troubled |= task->attempt > 1;
         task->lease_id = answer_text(&task->job.arena, message, "leaseId");
         task->ordered = source_note_message(source, message, follows);
         task->cancellable = slice_is(answer_get(message, "partition").raw, "\"Default\"");
@@ -66,7 +68,7 @@ void task_write_ack(struct buf *body, const struct task *task)
     if (job->outcome == JOB_FAILED || job->outcome == JOB_DEAD || job->outcome == JOB_UNAVAILABLE) {
         BUF_PUT_LITERAL(body, ",\"error\":");
         if (job->outcome == JOB_UNAVAILABLE)
-            streak_write(body, job);
+            streak_write(body, buf_slice(&job->error), task->streak);
         else
             json_write_string(body, buf_slice(&job->error));
     }

@@ -4,15 +4,9 @@
 
 #include "ctl/work/job.h"
 #include "ctl/work/source.h"
+#include "ctl/work/streak.h"
 
 #include <sys/queue.h>
-
-/* Where no other job may run beside it. */
-enum isolation {
-    ISOLATION_NONE,
-    ISOLATION_QUEUE, /* so that an outage of one queue does not hold up the others */
-    ISOLATION_WORKER,
-};
 
 struct task {
     struct job job;        /* its arena and result belong to a slot while `running` */
@@ -21,9 +15,12 @@ struct task {
     bool ordered;          /* it holds up the later messages of its partition */
     bool cancellable;      /* it has no named partition; `ordered` may rest on stale options */
     uint64_t id;           /* a hash of the message's id */
+    int64_t attempt;       /* its deliveries, with this one */
     int64_t expiries;      /* of its earlier leases */
-    enum isolation isolation;
-    bool waiting; /* until it is alone */
+    struct streak streak;  /* from its last error; a failure of JOB_UNAVAILABLE updates it */
+    bool suspect;          /* it has started, and may have caused earlier crashes */
+    uint64_t trial_ms;     /* for how long other suspects wait for it; 0 = it has no trial */
+    bool waiting;          /* in its slot, until it may start */
     bool running;
     bool answered;                   /* the handler itself ended it, in time */
     bool shared_crash;               /* it crashed or hung up, and so did a job beside it */

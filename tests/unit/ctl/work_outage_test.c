@@ -1,6 +1,6 @@
 /* Long outages of a handler, on a simulated clock.
- * objects: ctl/work/pace ctl/work/suspects */
-#include "ctl/work/task.h"
+ * objects: ctl/work/policy ctl/work/pace ctl/work/suspects */
+#include "ctl/work/policy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,6 +13,7 @@ enum { JOBS_MAX = 100, RETRY_LIMIT = 3, TICK_MS = 10, MINUTE_S = 60, HOUR_S = 36
 
 /* One slot, and a queue in which new and returning jobs take turns. */
 struct model {
+    struct policy policy;
     struct source source;
     size_t count, bad; /* the first `bad` jobs always fail */
     int64_t retry_s;   /* the broker makes this pause up to a quarter longer */
@@ -36,11 +37,18 @@ static size_t model_pop(struct model *m)
     return has_new && (oldest == m->count || m->runs % 2 == 0) ? m->delivered++ : oldest;
 }
 
+static enum action model_decide(struct model *m, enum event_kind kind, struct task *task)
+{
+    struct event event = {
+        .kind = kind, .now_ms = m->now_ms, .source = &m->source, .task = task, .dead = true};
+    m->policy.slot_count = m->policy.source_count = 1;
+    return policy_decide(&m->policy, &event).action;
+}
+
 static void model_tick(struct model *m, bool up)
 {
-    struct pace *pace = &m->source.pace;
     m->now_ms += TICK_MS;
-    size_t job = m->now_ms < pace->due_ms ? m->count : model_pop(m);
+    size_t job = model_decide(m, EVENT_FETCH, NULL) == ACTION_GO ? model_pop(m) : m->count;
     if (job == m->count)
         return;
     up &= m->now_ms >= m->up_ms;
@@ -52,11 +60,11 @@ static void model_tick(struct model *m, bool up)
                         .answered = up && job >= m->bad};
     task.job.outcome = task.answered ? JOB_COMPLETED : JOB_UNAVAILABLE;
     task.job.fault = m->fault;
-    pace_start(pace, &task, m->now_ms);
-    pace_finish(pace, &task, m->now_ms);
+    assert_int_equal(model_decide(m, EVENT_START, &task), ACTION_GO);
+    model_decide(m, EVENT_END, &task);
     bool dies = task.job.outcome == JOB_FAILED && ++m->failures[job] > RETRY_LIMIT;
     if (dies)
-        pace_note_death(pace, &task);
+        model_decide(m, EVENT_RELEASE, &task);
     if (task.job.outcome == JOB_FAILED)
         task.job.delay_s = m->retry_s + m->retry_s * (int64_t)(m->runs * m->runs * 7 % 26) / 100;
     m->due_ms[job] =
@@ -149,32 +157,6 @@ static void each_job_has_three_free_timeouts(void **state)
     model_end(&m, 1, 10);
 }
 
-static void a_job_is_not_blamed_while_the_handler_restarts(void **state)
-{
-    (void)state;
-    static const struct {
-        uint64_t at_ms, id, duration_ms;
-        enum job_outcome outcome;
-    } runs[] = {
-        {12000, 1, 500, JOB_UNAVAILABLE}, {12000, 2, 2500, JOB_UNAVAILABLE},
-        {20000, 3, 500, JOB_COMPLETED},   {21000, 1, 500, JOB_FAILED},
-        {22000, 2, 1, JOB_UNAVAILABLE},   {31000, 2, 1, JOB_FAILED},
-    };
-    struct source source = {.delay_max_s = HOUR_S};
-    for (size_t i = 0; i < sizeof runs / sizeof *runs; i++) {
-        struct task task = {.source = &source,
-                            .id = runs[i].id,
-                            .duration_ms = runs[i].duration_ms,
-                            .shared_crash = i < 2,
-                            .answered = runs[i].outcome == JOB_COMPLETED};
-        task.job.outcome = task.answered ? JOB_COMPLETED : JOB_UNAVAILABLE;
-        pace_start(&source.pace, &task, runs[i].at_ms - task.duration_ms);
-        pace_finish(&source.pace, &task, runs[i].at_ms);
-        assert_int_equal(task.job.outcome, runs[i].outcome);
-    }
-    suspects_free(&source.pace.suspects);
-}
-
 static void a_job_gets_ahead_of_one_that_takes_the_handler_down(void **state)
 {
     (void)state;
@@ -205,7 +187,6 @@ int main(void)
         cmocka_unit_test(a_lone_job_uses_retries_after_the_longest_delay),
         cmocka_unit_test(several_bad_jobs_use_one_retry_in_each_period),
         cmocka_unit_test(each_job_has_three_free_timeouts),
-        cmocka_unit_test(a_job_is_not_blamed_while_the_handler_restarts),
         cmocka_unit_test(a_job_gets_ahead_of_one_that_takes_the_handler_down),
         cmocka_unit_test(a_full_list_of_suspects_takes_new_ones),
     };
