@@ -68,6 +68,10 @@ share_requests() {
     requests=$((class + 2 * spare))
 }
 
+is_on() {
+    [[ ${1,,} =~ ^(true|1|yes|on)$ ]]
+}
+
 # is_at_least VERSION HAS
 is_at_least() {
     printf '%s\n' "$1" "$2" | sort -CV
@@ -82,7 +86,7 @@ running_nginx() {
 
 # Sets features: the names of the template's optional lines that apply, and ssl: the parameters of listen for TLS.
 find_features() {
-    local built module access_log=${QUEEN_ACCESS_LOG:-}
+    local built module
     features=(NONE)
     built=$("$nginx" -V 2>&1)
     for module in proxy uwsgi scgi; do
@@ -97,7 +101,8 @@ find_features() {
     # The forks of nginx have other names, and lack keepalive_min_timeout.
     if [[ $built =~ 'version: nginx/'([0-9.]+) ]] && is_at_least 1.27.4 "${BASH_REMATCH[1]}"; then features+=(SPARE); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
-    if [[ ${access_log,,} =~ ^(true|1|yes|on)$ ]]; then features+=(ACCESSLOG); fi
+    if is_on "${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi
+    if is_on "${QUEEN_SQS:-}"; then features+=(SQS); fi
 }
 
 # render DIRECTORY PROGRAM: for the nginx that will read it.
@@ -119,7 +124,7 @@ render() {
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.
-    for file in queen-{http,server,dashboard}.conf; do
+    for file in "${includes[@]}"; do
         sed -e "s|67108864|$body|; s|keepalive 64;|keepalive $kept;|; s|read_timeout 330s|read_timeout ${timeout}s|" \
             -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
             -e "s|HTTP_QUEEN_LINE \"\"|HTTP_QUEEN_LINE \$queen_line|" "$templates/$file" >"$1/nginx/$file"
@@ -138,8 +143,8 @@ directives() {
 reload() {
     local file changed=$staging/changed warning=' (it closes idle keep-alive connections, so a few requests may fail)'
     if grep -qs '^ *keepalive_min_timeout ' "$run/nginx.conf"; then warning=''; fi
-    for file in nginx.conf nginx/queen-{http,server,dashboard}.conf; do
-        [ "$(directives "$staging/$file")" = "$(directives "$run/$file")" ] || [ -e "$changed" ] || echo "$warning" >"$changed"
+    for file in nginx.conf "${includes[@]/#/nginx/}"; do
+        [ "$(directives "$staging/$file")" = "$(directives "$run/$file" 2>/dev/null)" ] || [ -e "$changed" ] || echo "$warning" >"$changed"
         mv "$staging/$file" "$run/$file"
     done
     if [ -e "$changed" ] && [ -s "$run/nginx.pid" ]; then
@@ -148,6 +153,9 @@ reload() {
     fi
     rm -f "$changed"
 }
+
+includes=(queen-{http,server,dashboard}.conf)
+if is_on "${QUEEN_SQS:-}"; then includes+=(queen-sqs.conf); fi
 
 case ${1:-} in
 write)

@@ -58,6 +58,18 @@ test_packages=(
 )
 # Debian 13 has no such package; see tests/lint/jobs.mjs.
 grep -qs '^13\b' /etc/debian_version || test_packages+=(php-codesniffer)
+client_packages=(
+    awscli
+    iproute2
+    nodejs
+    npm
+    php-cli
+    php-symfony-amazon-sqs-messenger
+    php-symfony-console
+    php-symfony-framework-bundle
+    php-symfony-yaml
+    python3-venv
+)
 failover_packages=(
     etcd-server
     nodejs
@@ -77,7 +89,7 @@ case $purpose in
 run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
-clients) packages=("${build_packages[@]}" "${run_packages[@]}" nodejs npm python3-venv) ;;
+clients) packages=("${build_packages[@]}" "${run_packages[@]}" "${client_packages[@]}") ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
 container) packages=(buildah curl gcc libc6-dev mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
@@ -109,15 +121,18 @@ evidence_of() {
     libxxhash-dev) echo library xxhash.h xxhash ;;
     libzstd-dev) echo library zstd.h zstd ;;
     uuid-dev) echo library uuid/uuid.h uuid ;;
+    awscli) echo program aws ;;
     build-essential) echo program dpkg-buildpackage ;;
     debhelper) echo program dh ;;
     etcd-server) echo program etcd ;;
     gcc) echo program "${CC:-cc}" ;;
+    iproute2) echo program ip ;;
     libtap-*) echo program prove ;;
     nginx-light) echo program nginx ;;
     nodejs) echo program node ;;
     php-cli) echo program php ;;
     php-codesniffer) echo program phpcs ;;
+    php-symfony-*) echo program php ;;
     postgresql) echo program postgres ;;
     procps) echo program pgrep ;;
     python3-*) echo program python3 ;;

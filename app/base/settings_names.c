@@ -39,6 +39,9 @@ static const char *const injected[] = {"*_SERVICE_HOST",
                                        "*_PORT_[0-9]*_SCTP_*",
                                        NULL};
 
+/* Read by the programs in docs/examples, which may share a shell with the broker. */
+static const char *const of_clients[] = {"QUEEN_URL", "QUEEN_TOKEN", NULL};
+
 static const struct {
     const char *theirs, *ours;
 } equivalents[] = {
@@ -90,6 +93,8 @@ static bool name_is_unrelated(const char *name, struct err *advice)
     for (size_t i = 0; i < sizeof equivalents / sizeof *equivalents; i++)
         if (strcmp(name, equivalents[i].theirs) == 0)
             return err_set(advice, "%s is ignored: use %s", name, equivalents[i].ours);
+    if (matches_any(name, of_clients))
+        return err_set(advice, "%s is for client programs; the broker ignores it", name);
     const char *nearest = known[0];
     size_t fewest = SIZE_MAX;
     for (const char *const *setting = known; *setting != NULL; setting++) {

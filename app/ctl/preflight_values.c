@@ -55,6 +55,18 @@ static bool check_front(const struct settings *s, struct err *err)
            check_front_path("QUEEN_TLS_KEY", s->tls_key, err);
 }
 
+/* Queue URLs continue it with a path. */
+static bool check_sqs_url(const char *url, struct err *err)
+{
+    const char *host = strncmp(url, "http://", 7) == 0    ? url + 7
+                       : strncmp(url, "https://", 8) == 0 ? url + 8
+                                                          : "";
+    return *url == '\0' ||
+           (*host != '\0' && *host != '/' && consists_of(host, ALPHANUMERIC "/:[]._~%+-")) ||
+           err_set(err, "QUEEN_SQS_URL: a URL such as https://mq.example.com/mq is needed, without "
+                        "a user or a query");
+}
+
 /* The logger judges its own settings, but must not create a file, which could then be root's. */
 static bool check_log(const struct settings *s, struct err *err)
 {
@@ -111,5 +123,6 @@ bool preflight_values(const struct settings *s, struct err *err)
         return err_set(err,
                        "QUEEN_WORKERS=%s: a number from 1 to %d (QUEEN_WORKER_SLOTS) is needed",
                        s->workers, (int)s->worker_slots);
-    return (!s->nginx || check_front(s, err)) && check_log(s, err) && check_database_url(s, err);
+    return (!s->nginx || check_front(s, err)) && check_sqs_url(s->sqs_url, err) &&
+           check_log(s, err) && check_database_url(s, err);
 }

@@ -100,6 +100,18 @@ static void upkeep_add_history(struct upkeep *u, const struct settings *s)
                           .interval_ms = (uint64_t)s->retention_interval_ms});
 }
 
+static void upkeep_add_sqs(struct upkeep *u, const struct settings *s)
+{
+    if (s->sqs)
+        upkeep_add(u,
+                   (struct upkeep_task){.what = "expired keys of FIFO queues deleted",
+                                        .statement = {.name = "sqs_keys_purge",
+                                                      .sql = "select queen.sqs_keys_purge_v1($1)"},
+                                        .arguments = {2000},
+                                        .interval_ms = 10000,
+                                        .routine = true});
+}
+
 /* The work list is kept short, and changed groups and clears reach all partitions. */
 static void upkeep_add_work(struct upkeep *u)
 {
@@ -212,6 +224,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                           .arguments = {100, (int32_t)s->partition_cleanup_days},
                           .interval_ms = 60000});
     upkeep_add_history(u, s);
+    upkeep_add_sqs(u, s);
     upkeep_add_work(u);
     return u;
 }

@@ -34,6 +34,7 @@
 #include "worker/push/push.h"
 #include "worker/queue_file/queue_file.h"
 #include "worker/schedules/schedules.h"
+#include "worker/sqs/endpoint.h"
 #include "worker/status/dashboard.h"
 #include "worker/status/health.h"
 #include "worker/status/host.h"
@@ -455,12 +456,25 @@ static struct route_match route_find(const struct request_head *head)
     return match;
 }
 
+/* The row of an SQS request depends on its action. False: the request was refused. */
+static bool route_find_sqs(struct worker *w, struct request *r, struct route_match *match)
+{
+    struct route *route = arena_alloc(request_arena(r), sizeof *route);
+    *route = (struct route){.call = sqs_handle, .reach = BY_QUEUE, .flags = ROUTE_UNGUARDED};
+    route->method = "POST";
+    *match = (struct route_match){.route = route};
+    return sqs_screen(w, r, &route->access, &route->work);
+}
+
 void routes_screen(struct worker *w, struct request *r)
 {
     if (cors_screen(&w->settings, r))
         return;
     struct route_match *match = arena_alloc(request_arena(r), sizeof *match);
-    *match = route_find(request_head(r));
+    if (!sqs_takes(request_head(r)))
+        *match = route_find(request_head(r));
+    else if (!route_find_sqs(w, r, match))
+        return;
     match->w = w;
     request_set_state(r, match);
     const struct route *route = match->route;

@@ -10,7 +10,10 @@ fuzz:
 .PRECIOUS: $(BUILD)/fuzz/%
 $(BUILD)/fuzz/%: $(BUILD)/tests/fuzz/%.o $(BUILD)/libqueen.a
 	@mkdir -p $@.corpus
-	$(call show,linking)$(CC) $(ALL_CFLAGS) -fsanitize=fuzzer -o $@ $^ $(LDLIBS)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LDLIBS)
+
+$(BUILD)/fuzz/sqs_form: $(BUILD)/app/worker/sqs/form.o
+$(BUILD)/fuzz/sqs_handle: $(BUILD)/app/worker/sqs/handle.o
 
 fuzz-%: $(BUILD)/fuzz/%
 	@$(CONTAINED) sh -c '$< -max_total_time=$(FUZZ_SECONDS) -timeout=20 -dict=tests/fuzz/tokens.dict -artifact_prefix=$<. $<.corpus 2>$<.log || { tail -n 60 $<.log; exit 1; }'

@@ -1,0 +1,52 @@
+/* Keeps one libcrypto context for each digest, because fetching an algorithm costs more than
+ * hashing a small message. */
+#include "worker/sqs/digest.h"
+
+#include <openssl/evp.h>
+
+static const char *const names[SQS_DIGESTS] = {[SQS_MD5] = "MD5", [SQS_SHA256] = "SHA256"};
+static EVP_MD *algorithms[SQS_DIGESTS];
+static EVP_MD_CTX *contexts[SQS_DIGESTS];
+
+static void digest_check(enum sqs_digest kind, bool done)
+{
+    if (!done)
+        die("libcrypto cannot compute %s, which SQS needs", names[kind]);
+}
+
+void sqs_digest_begin(enum sqs_digest kind)
+{
+    if (contexts[kind] == NULL) {
+        /* These are checksums, so a host that prefers FIPS algorithms need not use one. */
+        algorithms[kind] = EVP_MD_fetch(NULL, names[kind], "-fips");
+        contexts[kind] = EVP_MD_CTX_new();
+        digest_check(kind, algorithms[kind] != NULL && contexts[kind] != NULL);
+    }
+    digest_check(kind, EVP_DigestInit_ex(contexts[kind], algorithms[kind], NULL) == 1);
+}
+
+void sqs_digest_add(enum sqs_digest kind, struct slice bytes)
+{
+    digest_check(kind, EVP_DigestUpdate(contexts[kind], bytes.p, bytes.n) == 1);
+}
+
+void sqs_digest_end(enum sqs_digest kind, struct buf *out)
+{
+    static const char digits[] = "0123456789abcdef";
+    unsigned char bytes[EVP_MAX_MD_SIZE];
+    unsigned count = 0;
+    digest_check(kind, EVP_DigestFinal_ex(contexts[kind], bytes, &count) == 1);
+    char text[2 * EVP_MAX_MD_SIZE];
+    for (size_t i = 0; i < count; i++) {
+        text[2 * i] = digits[bytes[i] >> 4];
+        text[2 * i + 1] = digits[bytes[i] & 15];
+    }
+    buf_put(out, text, 2 * (size_t)count);
+}
+
+void sqs_digest_write(enum sqs_digest kind, struct slice bytes, struct buf *out)
+{
+    sqs_digest_begin(kind);
+    sqs_digest_add(kind, bytes);
+    sqs_digest_end(kind, out);
+}
