@@ -84,6 +84,14 @@ groups:
           summary: "Group {{ $labels.group }} is more than ten minutes behind on {{ $labels.queue }}."
           runbook_url: docs/troubleshooting.md#queenconsumerlagging
 
+      - alert: QueenNoConsumer
+        expr: max by (job, tenant, queue) (queen_queue_no_consumer_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages wait in {{ $labels.queue }}, which has no consumer. Start one, or check the queue's name."
+          runbook_url: docs/troubleshooting.md#queennoconsumer
+
       - alert: QueenLeftPaused
         expr: >-
           max by (job, tenant, queue, group) (queen_group_pending_messages) > 0
@@ -158,6 +166,16 @@ groups:
         annotations:
           summary: "Timers are more than a minute overdue."
           runbook_url: docs/troubleshooting.md#queentimerslate
+
+      - alert: QueenScheduleBlocked
+        expr: max by (job, tenant, queue, group) (queen_schedule_blocked_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A schedule of {{ $labels.queue }} skips its ticks, because its last job waits for a consumer.
+            {{ if $labels.group }}Start one in group {{ $labels.group }}, or remove that group if it is not used.{{ else }}Start one.{{ end }}
+          runbook_url: docs/troubleshooting.md#queenscheduleblocked
 
       - alert: QueenBacklogUnmeasured
         expr: >-

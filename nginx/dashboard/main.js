@@ -7,6 +7,7 @@ import { accountControls, signInPage } from './pages/account.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
 import { groupsPage } from './pages/groups.js';
 import { jobPage } from './pages/job.js';
+import { jobOverviewPage } from './pages/job_overview.js';
 import { kvPage, namespacePage } from './pages/kv.js';
 import { messagePage } from './pages/message.js';
 import { messagesPage } from './pages/messages.js';
@@ -31,6 +32,7 @@ import { restoreTheme, themeButton } from './ui/theme.js';
 const SECTIONS = [
     { title: 'Overview', pages: { overview: overviewPage } },
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
+    { title: 'Jobs', pages: { jobs: jobOverviewPage } },
     { title: 'Consumer groups', pages: { groups: groupsPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
     { title: 'Search', pages: { search: searchPage } },

@@ -34,7 +34,7 @@ declare namespace Api {
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
-        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string }[];
+        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {
@@ -67,7 +67,15 @@ declare namespace Api {
         history?: Attempt[]; result?: unknown; resultDropped?: boolean; resultError?: string; progress?: unknown; progressError?: string;
     }
     interface Jobs {
-        consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number>; jobs: Job[]; nextAfter: string | null; hasPartitions?: boolean;
+        consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number | null>; atLeast?: string[]; jobs: Job[]; nextAfter: string | null; hasPartitions?: boolean;
+    }
+    interface JobPlace { queue: string; consumerGroup: string; partition: string; offset: number; transactionId: string | null }
+    interface RunningJob extends JobPlace { attempts: number; startedAt: string; progress: unknown; progressError?: string }
+    interface JobError extends JobPlace { cause: string; retrying: number; dead: number; dropped: number; atLeast: string[]; lastError: string | null; lastFailedAt: string }
+    interface JobOverview {
+        sampleSize: number; minutes: { minute: string; completed: number; failed: number }[];
+        running: RunningJob[]; runningTotal: number; runningSampled: boolean; errors: JobError[]; errorsTotal: number; errorsSampled: boolean;
+        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null }[]; queuesTotal: number;
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
     interface Hit {
@@ -81,7 +89,7 @@ declare namespace Api {
     }
     interface Schedule {
         queue: string; key: string; cron: string | null; timezone: string | null; everySeconds: number | null;
-        overlap?: 'skip'; skipped?: number; lastSkipReason?: string | null;
+        overlap?: 'skip'; skipped?: number; lastSkipReason?: string | null; blockedBy?: { explanation: string; remedy: string };
         partition: string; payload: unknown; headers: object | null; next: string[]; lastFiredAt: string | null;
         paused?: boolean; overdueSince: string | null; lastError: string | null; decryptionError?: string;
     }

@@ -38,7 +38,7 @@ describe('dashboard access', () => {
     /* The actions of all pages. No page may show an error. */
     async function offered() {
         const queue = 'north.orders', names = [];
-        for (const [name, query] of [['overview'], ['queue', { queue, tab: 'diagnosis' }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
+        for (const [name, query] of [['overview'], ['jobs'], ['queue', { queue, tab: 'diagnosis' }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
             ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }]]) {
             await ui.visit(name, query);
             assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
@@ -100,7 +100,7 @@ describe('dashboard access', () => {
     it('confines a token to its queues', async () => {
         await signIn({ role: 'admin', tenant: NORTH, queues: ['north.mail'] });
         assert.deepEqual(await queues(), ['north.mail']);
-        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
+        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Jobs', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
         await ui.visit('queue', { queue: 'north.mail', tab: 'options' });
         await ui.press('Edit options');
         await ui.type('retryLimit', '9');

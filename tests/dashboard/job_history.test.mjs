@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { runTime } from '../../nginx/dashboard/core/format.js';
 import { startInstance } from '../lib/instance.mjs';
+import { passHours } from '../lib/internals/clock.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes } from '../lib/jobs.mjs';
-import { Queen } from '../lib/queen.mjs';
+import { Queen, until } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 const MARKUP = '<img src=x><b>bold</b>';
@@ -228,6 +229,15 @@ describe('dashboard on what jobs have done', () => {
             assert.ok(y + height <= screen.height, `the first job's state ends at ${y + height}`);
             assert.equal(await ui.page.evaluate(() => document.documentElement.scrollWidth), screen.width);
         }
+    });
+
+    it('shows the outcome of a job whose message is deleted', async () => {
+        const queue = await jobQueue(queen, ['x'], { completedRetentionSeconds: HOUR, leaseTime: 3 * HOUR }), message = await take(queue);
+        await passHours(instance, 2);
+        await queen.ack(ackOf(message, 'completed', { result: 7 }));
+        await until(() => passHours(instance, 0).then(async () => (await stored(queue)).data === null), 'the message is deleted');
+        await open(queue);
+        assert.deepEqual([await texts('.timeline .badge'), await card('Result'), await card('Payload')], [['completed'], '7', 'Retention has deleted the payload.']);
     });
 
     it('says that a host without the key cannot decrypt a result or progress', async () => {

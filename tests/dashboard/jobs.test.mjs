@@ -4,6 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { startInstance } from '../lib/instance.mjs';
 import { HOUR, jobQueue, spreadAsReleased, wide } from '../lib/jobs.mjs';
 import { Queen } from '../lib/queen.mjs';
+import { Sqs } from '../lib/sqs.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 describe('dashboard on a job queue', () => {
@@ -12,7 +13,7 @@ describe('dashboard on a job queue', () => {
     const report = (text) => ui.page.locator('article.cursor', { has: ui.page.getByRole('link', { name: text, exact: true }) });
 
     before(async () => {
-        instance = await startInstance({ workers: 1 });
+        instance = await startInstance({ workers: 1, env: { QUEEN_SQS: 'true' } });
         queen = new Queen(instance);
         browser = await launch();
         ui = await Dashboard.open(browser, instance.url);
@@ -22,6 +23,64 @@ describe('dashboard on a job queue', () => {
         await browser?.close();
         queen?.close();
         await instance?.stop();
+    });
+
+    it('replays dead letters as the same jobs, unless the user wants every group', async () => {
+        const ids = ['one', 'two', 'three', 'four'], queue = await jobQueue(queen, ids);
+        await (await queen.take(queue, ids, wide(4))).ack(ids.map((id) => [id, 'dlq', id === 'four' ? 'other' : 'broke']));
+        await ui.visit('reason', { queue, reason: 'broke' });
+        await ui.press('Replay', ui.page.locator('tr', { has: ui.page.getByRole('link', { name: 'one', exact: true }) }));
+        await ui.confirm('under its own id', 'Replay', 'Replayed 1 dead letter');
+        await (await queen.take(queue, ['one'], wide(4))).complete();
+        assert.equal((await api(`jobs/${queue}/one`)).state, 'completed');
+        await ui.press('Replay all');
+        await ui.confirm('under its own id', 'Replay', 'Replayed 2 dead letters');
+        await queen.take(queue, ['two', 'three'], { ...wide(4), batchRetries: true });
+
+        await ui.visit('reason', { queue, reason: 'other' });
+        await ui.press('Replay all');
+        await ui.page.getByLabel('To every group, under a new id').check();
+        await ui.confirm('Every group of the queue', 'Replay', 'Replayed 1 dead letter');
+        assert.equal((await api(`jobs/${queue}/four`)).reason, 'replayed');
+    });
+
+    it('replays only to the failed group on a host that does not know keepId', async () => {
+        const ids = ['one', 'two'], queue = await jobQueue(queen, ids), replays = /\/dlq\/.*replay$/, served = [];
+        await (await queen.take(queue, ids, wide(2))).ack(ids.map((id) => [id, 'dlq', 'broke']));
+        await ui.page.route(replays, (route) => {
+            const { keepId, ...body } = route.request().postDataJSON();
+            if (keepId && body.queue) return route.fulfill({ status: 400, json: { error: 'unknown field "keepId"' } });
+            if (!body.dryRun) served.push(body.onlyFailedGroup);
+            return route.continue({ postData: body });
+        });
+        await ui.visit('reason', { queue, reason: 'broke' });
+        await ui.press('Replay', ui.page.locator('tr', { has: ui.page.getByRole('link', { name: 'one', exact: true }) }));
+        await ui.confirm('under its own id', 'Replay', 'Replayed 1 dead letter');
+        assert.deepEqual(served, [true]);
+        await ui.press('Replay all');
+        await ui.confirm('under its own id', 'Replay', 'An older host');
+        await ui.page.unroute(replays);
+        assert.deepEqual(served, [true, true]);
+    });
+
+    it('shows a count that was cut short with a plus sign', async () => {
+        const queue = await jobQueue(queen, ['x']);
+        await (await queen.take(queue, ['x'])).ack([['x', 'failed']], { delaySeconds: HOUR });
+        await ui.page.route(/countLimit=10000/, (route) => route.continue({ url: route.request().url().replace('countLimit=10000', 'countLimit=1') }));
+        await ui.visit('queue', { queue, tab: 'jobs' });
+        await ui.sees('Retrying 1+');
+        await ui.page.unrouteAll();
+    });
+
+    it('shows a job that delayedProcessing holds as scheduled, and cancels it for one group', async () => {
+        const queue = await jobQueue(queen, ['held'], { delayedProcessing: HOUR });
+        for (const consumerGroup of ['a', 'b']) await queen.nothing(queue, { consumerGroup, subscriptionMode: 'all' });
+        await ui.visit('job', { queue, transactionId: 'held', consumerGroup: 'a' });
+        await ui.sees('scheduled');
+        assert.doesNotMatch(await ui.page.locator('main').innerText(), /Run now/);
+        await ui.press('Cancel', ui.page.getByRole('row', { name: /^a scheduled/ }));
+        await ui.confirm('the group a', 'Cancel 1 job', 'Cancelled 1 job');
+        assert.deepEqual((await api(`jobs/${queue}/held?consumerGroup=a`)).groups.map((group) => group.state), ['cancelled', 'scheduled']);
     });
 
     it('shows a waiting retry, and its remedies act on one job', async () => {
@@ -135,6 +194,23 @@ describe('dashboard on a job queue', () => {
         await ui.press('Run now');
         await ui.confirm('the group audit', 'Run 1 job', 'Released 1 job');
         assert.deepEqual(await states(), ['ready', 'ready']);
+    });
+
+    it('shows the messages of an SQS queue as jobs, and runs a delayed one', async () => {
+        const sqs = new Sqs(queen), { name, QueueUrl } = await sqs.create({ VisibilityTimeout: String(HOUR) });
+        const send = async (MessageBody, DelaySeconds) => (await sqs.ok('SendMessage', { QueueUrl, MessageBody, DelaySeconds })).MessageId;
+        const receive = async () => (await sqs.ok('ReceiveMessage', { QueueUrl, WaitTimeSeconds: 20 })).Messages[0];
+        await send('done');
+        await sqs.ok('DeleteMessage', { QueueUrl, ReceiptHandle: (await receive()).ReceiptHandle });
+        const running = await send('<b>text</b>'), delayed = await send('{"n":1}', 900);
+        await receive();
+        await ui.visit('queue', { queue: name, state: 'running' });
+        for (const count of ['Scheduled 1', 'Ready 0', 'Running 1', 'Completed 1']) await ui.sees(count);
+        assert.equal(await ui.row(running).locator('.preview').innerText(), '"<b>text</b>"');
+        await ui.visit('job', { queue: name, transactionId: delayed });
+        await ui.press('Run now');
+        await ui.confirm('for all groups', 'Run 1 job', 'Released 1 job');
+        assert.equal((await receive()).Body, '{"n":1}');
     });
 
     it('cancels a scheduled job', async () => {

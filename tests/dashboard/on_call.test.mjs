@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { ageGroup } from '../lib/internals/groups.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen, until } from '../lib/queen.mjs';
-import { makeDue, NEVER, put } from '../lib/schedules.mjs';
+import { makeDue, NEVER, put, untilSchedule } from '../lib/schedules.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
 const BILLING = { consumerGroup: 'billing', subscriptionMode: 'all', batch: 1, leaseSeconds: 900 };
@@ -400,6 +400,24 @@ describe('dashboard on call', () => {
         await ui.confirm('Schedule last', 'Save', 'Saved the schedule');
         const { text } = await queen.get('/api/v1/schedules/many/last');
         assert.ok(text.includes(`"everySeconds":86400,${message}`), text);
+    });
+
+    it('shows the group that blocks a schedule, and removes it', async () => {
+        await queen.configure('nightly', { profile: 'jobs' });
+        await queen.nothing('nightly');
+        await put(queen, 'nightly', MARKUP, { everySeconds: NEVER, payload: 1, overlap: 'skip' });
+        for (const tick of [0, 1]) {
+            await makeDue(instance, 'nightly', tick);
+            await untilSchedule(queen, 'nightly', MARKUP, ({ lastFiredAt, skipped }) => lastFiredAt && skipped === tick);
+        }
+        await ui.visit('overview');
+        await ui.sees('for a consumer that pops without a group. Start one, or remove the group');
+        await ui.visit('schedules', { queue: 'nightly' });
+        await ui.sees(/blocked The schedule .* group "__QUEUE_MODE__".* remove it/);
+        await ui.visit('queue', { queue: 'nightly', tab: 'diagnosis' });
+        await ui.sees('schedules blocked');
+        await ui.press('Remove group');
+        await ui.confirm('Remove (no group) from nightly?', 'Remove anyway', 'Removed the group');
     });
 
     describe('on a host that lacks a key', () => {

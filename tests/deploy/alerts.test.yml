@@ -347,3 +347,47 @@ tests:
               summary: Most recent jobs of q have failed in group g.
               runbook_url: docs/troubleshooting.md#queenjobsfailing
       - {alertname: QueenJobsFailing, eval_time: 43m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: queen_schedule_blocked_seconds{instance="a", job="queen", queue="q", group="__QUEUE_MODE__"}
+        values: 60+60x20 stale
+      - series: queen_schedule_blocked_seconds{instance="a", job="queen", queue="unread"}
+        values: 60+60x20 stale
+      - series: queen_schedule_blocked_seconds{instance="a", job="queen", queue="busy", group="g"}
+        values: 120x30
+    alert_rule_test:
+      - {alertname: QueenScheduleBlocked, eval_time: 12m, exp_alerts: []}
+      - alertname: QueenScheduleBlocked
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: q, group: __QUEUE_MODE__, severity: warning}
+            exp_annotations:
+              summary: >-
+                A schedule of q skips its ticks, because its last job waits for a consumer.
+                Start one in group __QUEUE_MODE__, or remove that group if it is not used.
+              runbook_url: docs/troubleshooting.md#queenscheduleblocked
+          - exp_labels: {job: queen, queue: unread, severity: warning}
+            exp_annotations:
+              summary: A schedule of unread skips its ticks, because its last job waits for a consumer. Start one.
+              runbook_url: docs/troubleshooting.md#queenscheduleblocked
+      - {alertname: QueenScheduleBlocked, eval_time: 25m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: queen_queue_no_consumer_seconds{instance="a", job="queen", queue="mial", tenant="t"}
+        values: 0+60x20 stale
+      - series: queen_queue_no_consumer_seconds{instance="b", job="queen", queue="mial", tenant="t"}
+        values: 0+60x20 stale
+      - series: queen_queue_no_consumer_seconds{instance="a", job="queen", queue="starting"}
+        values: 0+60x8 stale
+    alert_rule_test:
+      - {alertname: QueenNoConsumer, eval_time: 10m, exp_alerts: []}
+      - alertname: QueenNoConsumer
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: mial, tenant: t, severity: warning}
+            exp_annotations:
+              summary: Messages wait in mial, which has no consumer. Start one, or check the queue's name.
+              runbook_url: docs/troubleshooting.md#queennoconsumer
+      - {alertname: QueenNoConsumer, eval_time: 22m, exp_alerts: []}

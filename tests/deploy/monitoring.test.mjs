@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { hold } from '../lib/hold.mjs';
 import { checkout, freePort, run, signal } from '../lib/instance.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
+import { fired, makeDue, NEVER, put, untilSchedule } from '../lib/schedules.mjs';
 
 const read = (file) => fs.readFileSync(`${checkout}/${file}`, 'utf8');
 const rules = read('deploy/monitoring/alerts.yml');
@@ -36,6 +37,7 @@ describe('monitoring', () => {
         prometheus = spawn('prometheus', [`--config.file=${dir}/prometheus.yml`, `--storage.tsdb.path=${dir}/tsdb`, `--web.listen-address=127.0.0.1:${port}`], { stdio: 'ignore' });
         await c.queen.configure('mail', { profile: 'jobs' });
         await c.queen.push('orders', ['a', 'b', 'c']);
+        await c.queen.push('odrers', ['a']);
         await (await c.queen.take('orders', ['a'], { consumerGroup: 'bill"ing', batch: 1 })).ack([['a', 'dlq']]);
         await c.instance.psql("update queen.log_segments set created_at = created_at - interval '1 hour'");
         await until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.queuesUpdated > 0, 'a measurement');
@@ -95,6 +97,12 @@ describe('monitoring', () => {
     it('has a test, real metrics and a troubleshooting entry for every alert', async () => {
         await run('promtool', ['test', 'rules', `${checkout}/tests/deploy/alerts.test.yml`]);
         await c.queen.configure('orders', { paused: true });
+        await c.queen.nothing('mail');
+        await put(c.queen, 'mail', 'blocked', { everySeconds: NEVER, payload: 1, overlap: 'skip' });
+        await makeDue(c.instance, 'mail', 0);
+        await fired(c.queen, 'mail', 'blocked', 0);
+        await makeDue(c.instance, 'mail', 1);
+        await untilSchedule(c.queen, 'mail', 'blocked', ({ skipped }) => skipped === 1);
         const text = await scrape();
         for (const name of rules.match(/queen_\w+/g)) assert.match(text, new RegExp(`^${name}[ {]`, 'm'));
         for (const name of rules.match(/(?<=alert: )\w+/g)) {

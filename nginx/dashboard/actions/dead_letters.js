@@ -1,19 +1,34 @@
 // Replay and purge. Both leave alone the dead letters that arrive after the count was shown.
-import { get, path, post, remove } from '../core/api.js';
+import { ApiError, get, path, post, remove } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
+import { leasesEachJob } from '../core/jobs.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { facts, notice } from '../ui/parts.js';
+import { loadQueue } from './queue.js';
 
 /** @typedef {{queue: string, reason?: string, cause?: string, consumerGroup?: string, partition?: string}} Filter */
 
 const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it. '
     + 'One copy replaces the dead letters of all these groups.';
 
-/** A choice that hides what holds only for a replay to all groups. @param {HTMLElement[]} forAll */
-function receivers(...forAll) {
-    const box = el('input', { type: 'checkbox', onchange: () => forAll.forEach((part) => (part.hidden = box.checked)) });
-    return { element: el('div', 'stack', forAll, el('label', 'tick', box, 'Only to the group that failed')), choice: () => box.checked && { onlyFailedGroup: true } };
+const JOB_EFFECT = 'A job runs again under its own id, with all its retries, and only in the group in which it died.';
+
+/** Asks who receives the replay. A job queue starts with the other answer.
+ * @param {string} queue @param {HTMLElement} forAll what holds only for a replay to all groups */
+async function receivers(queue, forAll) {
+    const hasJobs = leasesEachJob((await loadQueue(queue)).options);
+    const forOne = el('p', '', JOB_EFFECT), box = el('input', { type: 'checkbox', onchange: update });
+    function update() {
+        forAll.hidden = box.checked !== hasJobs;
+        forOne.hidden = !hasJobs || box.checked;
+    }
+    update();
+    return {
+        element: el('div', 'stack', forOne, forAll, el('label', 'tick', box, hasJobs ? 'To every group, under a new id' : 'Only to the group that failed')),
+        // A host of 0.6.0 knows only onlyFailedGroup.
+        choice: () => (hasJobs ? !box.checked && { keepId: true, onlyFailedGroup: true } : box.checked && { onlyFailedGroup: true }),
+    };
 }
 
 /** @param {Filter} filter */
@@ -23,19 +38,26 @@ const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason
 export async function replayAll(filter) {
     /** @type {Api.Replay} */
     const plan = await post('dlq/replay', { ...filter, dryRun: true });
-    const { element, choice } = receivers(el('div', '', facts({ 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)));
+    const { element, choice } = await receivers(filter.queue, el('div', '', facts({ 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)));
     let replayed = 0;
     ask({
         title: `Replay ${count(plan.remaining, 'dead letter')}?`,
         body: [facts(describe(filter)), element],
         confirm: 'Replay',
         async run(_, progress) {
-            let step = plan;
+            let step = plan, newIds = false;
             do {
-                step = await post('dlq/replay', { ...filter, ...choice(), to: plan.to, startAt: step.next });
+                /** @type {object} */
+                const request = { ...filter, ...choice(), to: plan.to, startAt: step.next };
+                step = await post('dlq/replay', request).catch((error) => {
+                    if (!(error instanceof ApiError && error.status === 400 && error.message.includes('unknown field "keepId"'))) throw error;
+                    newIds = true;
+                    return post('dlq/replay', { ...request, keepId: undefined });
+                });
                 replayed += step.replayed;
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
+                + (newIds ? ' An older host has given jobs new ids.' : '')
                 + (step.remaining > 0 ? ` Left: ${number(Math.max(step.remaining, plan.remaining - replayed))}.` : '')
                 + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '');
         },
@@ -43,8 +65,8 @@ export async function replayAll(filter) {
 }
 
 /** @param {Api.DeadLetter} letter */
-export function replayOne({ id, queue, transactionId }) {
-    const { element, choice } = receivers(el('div', '', notice('warn', REPLAY_WARNING)));
+export async function replayOne({ id, queue, transactionId }) {
+    const { element, choice } = await receivers(queue, el('div', '', notice('warn', REPLAY_WARNING)));
     ask({
         title: 'Replay 1 dead letter?',
         body: [facts({ Queue: queue, Message: transactionId }), element],

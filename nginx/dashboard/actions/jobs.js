@@ -1,7 +1,7 @@
 // Runs, replays and cancels jobs: one, a selection, or all in a state.
 import { ApiError, path, post } from '../core/api.js';
 import { count, errorText, groupName, number } from '../core/format.js';
-import { placeOf } from '../core/jobs.js';
+import { isTimer, placeOf } from '../core/jobs.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -20,8 +20,10 @@ const CHANGES = [
 ];
 const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its consumer may go on until it notices.';
 
-/** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'>} job */
-export function changesFor({ state, canCancel }) {
+/** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'> & Partial<Api.Job>} job */
+export function changesFor(job) {
+    const { state, canCancel } = job;
+    if (state === 'scheduled' && !isTimer(job)) return CHANGES.filter(({ route }) => mayWrite() && route === 'cancel' && canCancel);
     return CHANGES.filter(({ route, states }) => mayWrite() && (route === 'cancel' && canCancel !== undefined ? canCancel : states.includes(state)));
 }
 
@@ -36,7 +38,7 @@ function question({ verb, route, effect }, { consumerGroup }, amount, states) {
 
 /** @param {Change} change @param {Scope} scope @param {Api.Job[]} jobs @param {(job: Api.Job) => unknown} [changed] */
 function changeEach(change, scope, jobs, changed) {
-    const { queue, consumerGroup } = scope, asked = question(change, scope, jobs.length, jobs.map(({ state }) => state));
+    const { queue, consumerGroup } = scope, asked = question(change, scope, jobs.length, jobs.map((job) => (job.state === 'scheduled' && !isTimer(job) ? 'ready' : job.state)));
     ask({
         ...asked,
         body: [el('pre', '', jobs.map(({ transactionId, state }) => (state === 'running' ? `${transactionId} (running)` : transactionId)).join('\n')), asked.body],
@@ -48,14 +50,14 @@ function changeEach(change, scope, jobs, changed) {
                 if (!progress(`${number(done)} of ${number(jobs.length)} done…`)) break;
                 try {
                     // Without a group, the broker refuses a job that has become due for several of them meanwhile.
-                    const group = job.state === 'scheduled' ? {} : { consumerGroup };
+                    const group = isTimer(job) ? {} : { consumerGroup };
                     // A job that has started since the user saw it is refused too.
                     const running = job.state === 'running' ? { running: true } : {};
                     await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...group, ...running, ...placeOf(job) });
                     changed?.(job);
                     done++;
                 } catch (error) {
-                    const due = job.state === 'scheduled' && error instanceof ApiError && error.answer.code === 'group_required';
+                    const due = isTimer(job) && error instanceof ApiError && error.answer.code === 'group_required';
                     failures.push({ job, reason: due ? 'It is no longer scheduled. Change it in each group.' : errorText(error) });
                     if (error instanceof ApiError && error.status === 0) break; // each further job would wait for the timeout
                 }
@@ -75,7 +77,8 @@ async function changeAll(change, scope, state) {
     const target = path`jobs/${scope.queue}`, request = { action: change.route, state, consumerGroup: scope.consumerGroup };
     const plan = await post(target, { ...request, dryRun: true });
     const asked = question(change, scope, plan.count, [state]);
-    const obstacle = state === 'dead' ? 'a dead letter without a payload cannot be replayed' : 'a message that waits in an ordered partition cannot be cancelled';
+    const obstacle = state === 'dead' ? 'a dead letter without a payload cannot be replayed'
+        : change.route === 'run' ? 'a job that delayedProcessing holds cannot run early' : 'a message that waits in an ordered partition cannot be cancelled';
     ask({
         ...asked,
         body: [asked.body, plan.skipped > 0 && notice('warn', `This leaves out ${count(plan.skipped, 'job')}, because ${obstacle}.`)],

@@ -33,16 +33,19 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
         push_maintenance: ['bad', 'New messages wait in the spool.', 'End maintenance', 'system'],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
-        jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors'],
+        jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors', 'jobs'],
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
+        no_consumer: ['bad', `Nobody reads this queue, where ${messages} ${amount === 1 ? 'has' : 'have'} waited up to ${age}. Start a consumer, or check the queue's name.`, 'See the remedy'],
+        schedules_blocked: ['warn', `Ticks of ${count(amount ?? 0, 'schedule')} are skipped, because the last job has waited ${age} for a consumer`
+            + `${consumerGroup === '__QUEUE_MODE__' ? ' that pops without a group' : ''}. Start one${consumerGroup ? ', or remove the group if it is not used' : ''}.`, 'See the remedy'],
         defaults_differ: ['warn', `The hosts differ in ${count(amount ?? 0, 'QUEEN_DEFAULT_* setting')}, so they treat queues differently. queenctl doctor names them.`, 'Show this host', 'system'],
         slow_consumer: ['warn', 'Acks arrive after the lease has ended, so work is done twice.', 'See the remedy'],
         lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],
         paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],
         group_paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the group'],
-        retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the errors'],
+        retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the retries'],
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
     const [tone, text, remedy, page = 'queue'] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states

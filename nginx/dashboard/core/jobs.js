@@ -22,7 +22,10 @@ export async function getInGroup(target, query) {
 /** @param {Api.Job} job */
 export const isInPartition = ({ partition }) => partition !== 'Default';
 
-/** Tells a job from others with the same id. @param {Api.Job} job */
+/** Such a job is scheduled for all groups. One with an offset is held by delayedProcessing. @param {Partial<Api.Job>} job */
+export const isTimer = ({ state, offset }) => state === 'scheduled' && typeof offset !== 'number';
+
+/** Tells a job from others with the same id. @param {Pick<Api.Job, 'partition' | 'offset'>} job */
 export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?? undefined });
 
 /** A job's partitionId is a version 8 UUID that ends in its offset plus one. @param {string} partitionId

@@ -17,12 +17,11 @@ function remedyLink({ page, query, remedy }, text = remedy) {
     return page === 'system' && !session.caller?.operator ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
 }
 
-/** A job queue's first tab shows errors. The other remedies are in its diagnosis. @param {Api.Finding} found */
+/** A queue's remedies are in its diagnosis. Unlike the list of one state, that keeps a retry when its pause ends. @param {Api.Finding} found */
 function adviceWithTab(found) {
     const advice = queueAdvice(found);
     if (advice.page !== 'queue') return advice;
-    const place = ['retries_waiting', 'jobs_failing'].includes(found.state) ? { state: 'retrying' } : { tab: 'diagnosis' };
-    return { ...advice, query: { ...advice.query, ...place } };
+    return { ...advice, query: { ...advice.query, tab: 'diagnosis' } };
 }
 
 /** The host answers without the database, so it has a panel of its own. */

@@ -7,10 +7,10 @@ import { count, duration, groupName, number } from '../core/format.js';
 import { jobOffset } from '../core/jobs.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
-import { el } from '../ui/dom.js';
+import { el, fill } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing } from '../ui/listing.js';
-import { badge, buttons, facts, time } from '../ui/parts.js';
+import { badge, buttons, empty, facts, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { queueNotices } from './queue_notices.js';
 
@@ -68,12 +68,14 @@ function cursorReport(context, cursor) {
 
 /** @param {Record<string, string>} query @param {() => Promise<Api.Queue>} latest the page's last look at the queue */
 export function diagnosis({ queue, ...query }, latest, ordered = true) {
+    const nothing = empty('');
     return listing({
         filters: [exactFilter('Group', 'consumerGroup', query), (ordered || query.partition) && exactFilter('Partition', 'partition', query)],
         async load(filters, page) {
             /** @type {Api.Why} */
             const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page });
             const configurable = mayConfigure((await latest()).options);
+            fill(nothing, why.groups.length > 0 ? 'No group has pending messages here.' : 'This queue has no group.');
             return {
                 rows: why.partitions.map((cursor) => cursorReport({ queue, why, configurable }, cursor)),
                 total: why.total,
@@ -81,7 +83,7 @@ export function diagnosis({ queue, ...query }, latest, ordered = true) {
             };
         },
         render: (reports) => reports,
-        nothing: 'No group has pending messages here.',
+        nothing,
         limit: 10,
         live: true,
     });

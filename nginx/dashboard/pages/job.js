@@ -20,6 +20,12 @@ function errorCard({ consumerGroup, lastError }) {
     return card(`Last error in ${groupName(consumerGroup ?? null)}`, el('div', 'stack', el('p', 'alarming', cause), cause !== lastError && codeBlock(lastError)));
 }
 
+/** An ended job is shown for longer than its message is kept. @param {Api.Job} job */
+function payloadCard(job) {
+    const deleted = job.id === null && job.state !== 'dead';
+    return card('Payload', deleted ? el('p', 'muted', 'Retention has deleted the payload.') : payload(job, 'data'));
+}
+
 /** The broker sends the history, result and progress of one group at a time. @param {string} queue @param {Api.Job} job */
 function groupTabs(queue, job) {
     const { groups = [], transactionId } = job;
@@ -42,7 +48,7 @@ function details(queue, job, { options }) {
         progressCard(job),
         resultCard(job),
         historyCard(queue, job, options.jobHistory === true),
-        el('div', 'columns', card('Payload', payload(job, 'data')), card('Details', facts({
+        el('div', 'columns', payloadCard(job), card('Details', facts({
             'Pushed': time(job.createdAt),
             'Partition': isInPartition(job) && link(job.partition, 'queue', { queue, tab: 'jobs', consumerGroup: job.consumerGroup, partition: job.partition }),
             'Message id': job.id && job.partitionId ? link(job.id, 'message', { partitionId: job.partitionId, transactionId: job.transactionId }) : job.id,

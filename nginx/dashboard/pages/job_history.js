@@ -1,9 +1,9 @@
 // What a job has done in one group: its progress, its result and a timeline of its attempts.
-import { percent, runTime } from '../core/format.js';
+import { runTime } from '../core/format.js';
 import { errorCause, isInPartition } from '../core/jobs.js';
 import { show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { jobBadge } from '../ui/job_parts.js';
+import { jobBadge, progressBar } from '../ui/job_parts.js';
 import { button, card, link, notice, time } from '../ui/parts.js';
 import { codeBlock, payload } from '../ui/payload.js';
 
@@ -17,9 +17,7 @@ export function progressCard(job) {
     const { progress, progressError } = job;
     if (progressError) return sealedCard('Progress', progressError);
     if (progress == null) return false;
-    return card('Progress', typeof progress === 'number' && progress >= 0 && progress <= 100
-        ? el('div', 'job-progress', el('progress', { max: 100, value: progress, ariaLabel: 'Progress' }), percent(progress))
-        : payload(job, 'progress'));
+    return card('Progress', progressBar(progress) || payload(job, 'progress'));
 }
 
 /** @param {Api.Job} job */
@@ -49,7 +47,7 @@ function attemptItem({ startedAt, endedAt, outcome, error }) {
 function historyNote(queue, job, enabled) {
     if (isInPartition(job)) return 'Only jobs without a partition have a history.';
     if (!enabled) return ['History is off for this queue. To record attempts, turn on jobHistory in its ', link('options', 'queue', { queue, tab: 'options' }), '.'];
-    if (job.history?.length) return job.history.length >= KEPT_ATTEMPTS && `Only the last ${KEPT_ATTEMPTS} attempts are kept.`;
+    if (job.history?.length) return job.history.length >= KEPT_ATTEMPTS && `Only the last ${KEPT_ATTEMPTS} attempts are kept. An earlier one stays if it has the last error.`;
     return job.state !== 'running' && (job.attempts === 0 ? 'This job has not run.' : 'No attempt was recorded.');
 }
 

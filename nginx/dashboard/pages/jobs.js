@@ -14,15 +14,18 @@ import { jobSelection } from './job_selection.js';
 
 /** @typedef {import('../actions/jobs.js').Scope & {partition?: string}} Scope */
 
+const COUNT_LIMIT = 10000;
 const STATES = { '': 'All', scheduled: 'Scheduled', ready: 'Ready', running: 'Running', retrying: 'Retrying', dead: 'Dead', cancelled: 'Cancelled', completed: 'Completed' };
 
 /** The counts are those of the whole queue, so a partition's list shows none.
- * @param {Scope} scope @param {string} current @param {Api.Jobs['counts']} counts */
-function stateLinks(scope, current, counts) {
-    const total = Object.values(counts).reduce((sum, amount) => sum + amount);
+ * @param {Scope} scope @param {string} current @param {Api.Jobs} page */
+function stateLinks(scope, current, { counts, atLeast = [] }) {
+    const total = Object.keys(counts).reduce((sum, state) => sum + (counts[state] ?? 0), 0);
+    /** @param {string} state */
+    const amount = (state) => number(state ? counts[state] : total) + ((state ? atLeast.includes(state) : atLeast.length > 0) ? '+' : '');
     return el('nav', { className: 'job-states', ariaLabel: 'States' }, Object.entries(STATES).map(([state, title]) =>
         el('a', { href: address('queue', { ...scope, tab: 'jobs', state }), ariaCurrent: state === current ? 'page' : null },
-            title, !scope.partition && [' ', el('strong', state === 'dead' && counts.dead > 0 ? 'alarming' : '', number(counts[state] ?? total))])));
+            title, !scope.partition && counts[state] !== null && [' ', el('strong', state === 'dead' && counts.dead ? 'alarming' : '', amount(state))])));
 }
 
 /** The form stays outside the list, so that an update does not disturb typing. @param {Scope} scope @param {string} state */
@@ -87,7 +90,7 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '' })
         async load(filters, { limit }, after) {
             scope.partition = filters.partition;
             /** @type {Api.Jobs | undefined} */
-            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, ...filters, state, limit, after }).catch(explainSpread);
+            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, ...filters, state, limit, after, countLimit: COUNT_LIMIT }).catch(explainSpread);
             if (!page) return { rows: [] };
             scope.consumerGroup = page.consumerGroup ?? undefined;
             form.hidden = false;
@@ -97,8 +100,8 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '' })
             if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
             else fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
             const unread = page.consumerGroups.length === 0 && notice('info', 'No consumer has read this queue yet. Start one with queenctl work.');
-            const total = scope.partition ? undefined : page.counts[state];
-            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page.counts)] };
+            const total = scope.partition || page.atLeast?.includes(state) ? undefined : page.counts[state] ?? undefined;
+            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page)] };
         },
         render: (rows) => jobTable(scope, state, rows, selected, !filter.hidden),
         nothing,

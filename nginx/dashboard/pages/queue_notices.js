@@ -6,7 +6,7 @@ import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { badge, link, notice } from '../ui/parts.js';
 
-/** Removal is offered only for an idle group: the consumers of any other would create it again.
+/** Removal is offered here only for an idle group: the consumers of any other would create it again.
  * @param {string} queue @param {Api.WhyGroup} group */
 function holdBackNotice(queue, { name, queueMode, idle, holdsBack, holdsRetention, lastActiveAt }) {
     const text = `${queueMode ? 'Popping without a group' : `The group ${name}`} holds back ${count(holdsBack, 'message')} `
@@ -30,22 +30,25 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 }
 
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
-function findingNotice(queue, { state, explanation, remedy }, configurable) {
+function findingNotice(queue, { state, explanation, remedy, consumerGroup }, configurable) {
     if (state === 'paused') return false; // the page says so above its tabs
     return notice('warn', [badge(state), ` ${explanation} ${remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
-        state === 'schedules_overdue' && link('Show', 'schedules', { queue }),
+        consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
+        state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
+        state.startsWith('schedules_') && link('Show', 'schedules', { queue }),
     ]);
 }
 
 /** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
 export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
     const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
+    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => state === 'no_consumer');
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
         ...findings.map((finding) => findingNotice(queue, finding, configurable)),
-        groups.length === 0 && pending > 0 && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
+        unread && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
         ...slow.map((group) => holdBackNotice(queue, group)),
         schedules.count > 0 && schedules.overdue === 0 && scheduleNotice(queue, schedules),

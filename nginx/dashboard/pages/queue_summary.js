@@ -28,7 +28,8 @@ function restrictions(queue, options) {
 /** @param {string} queue @param {Api.Queue} found @param {Api.Activity} activity @param {Api.Leases | false} running
  * @param {import('../core/flow.js').Flow} flow */
 function tiles(queue, { totals, retainedBytes, options }, activity, running, flow) {
-    const leases = leasesEachJob(options) ? { queue, state: 'running' } : { queue, tab: 'leases' };
+    const consumerGroup = running ? running.leases[0]?.consumerGroup : undefined; // the list of jobs shows one group
+    const leases = leasesEachJob(options) ? { queue, consumerGroup, state: 'running' } : { queue, tab: 'leases' };
     return facts({
         'In / s': number(flow.inRate),
         'Out / s': number(flow.outRate),

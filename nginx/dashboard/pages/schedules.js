@@ -17,11 +17,12 @@ function timing({ cron, timezone, everySeconds }) {
 }
 
 /** @param {Api.Schedule} schedule */
-function nextTimes({ paused, overdueSince, lastError, skipped, lastSkipReason, next }) {
+function nextTimes({ paused, overdueSince, lastError, skipped, lastSkipReason, blockedBy, next }) {
     return [
         paused && badge('paused'),
         overdueSince && el('div', 'alarming', badge('overdue'), ' since ', time(overdueSince)),
         lastError && el('div', 'alarming', lastError),
+        blockedBy && el('div', 'alarming', badge('blocked'), ` ${blockedBy.explanation} ${blockedBy.remedy}`),
         lastSkipReason && el('div', '', `Skipped ${count(skipped ?? 0, 'time')}. Last reason: ${lastSkipReason}`),
         ...next.map((moment, i) => el('div', i > 0 ? 'muted' : '', time(moment))),
     ];

@@ -7,7 +7,8 @@ export const HISTORY_MINUTES = 60;
 const WINDOW_MS = HISTORY_MINUTES * 60_000;
 const MIN_WINDOW_MS = 30_000;
 // These are legible in both themes.
-const LINE_COLORS = ['#7c6cf0', '#14a88a'];
+export const GOOD_COLOR = '#14a88a', BAD_COLOR = '#e0485c';
+const LINE_COLORS = ['#7c6cf0', GOOD_COLOR];
 const TEXT_COLOR = '#7f8699';
 const GRID_COLOR = '#7f869926';
 
@@ -36,13 +37,14 @@ const chartOptions = () => ({
 });
 
 /** @param {string[]} labels one for each line
- * @returns {{element: HTMLElement, add: (points: number[][]) => void}} a point is a time and a value for each line; NaN leaves a gap */
-export function timeChart(labels) {
+ * @returns {{element: HTMLElement, add: (points: number[][]) => void}} a point is a time and a value for each line; NaN leaves a gap.
+ * New points replace those from the same time on. */
+export function timeChart(labels, colors = LINE_COLORS) {
     if (!window.Chart) return { element: empty('Charts need the package libjs-chart.js on the server.'), add() {} };
     const canvas = el('canvas', { role: 'img', ariaLabel: `${labels.join(' and ')} over time` });
     const element = el('div', 'chart', canvas);
     const datasets = labels.map((label, i) => ({
-        label, borderColor: LINE_COLORS[i], backgroundColor: `${LINE_COLORS[i]}1f`, clip: 5,
+        label, borderColor: colors[i], backgroundColor: `${colors[i]}1f`, clip: 5,
         data: /** @type {{x: number, y: number}[]} */ ([]),
     }));
     const chart = new window.Chart(canvas, { type: 'line', data: { datasets }, options: chartOptions() });
@@ -52,9 +54,9 @@ export function timeChart(labels) {
         element,
         add(points) {
             if (!chart.canvas || points.length === 0) return; // a destroyed chart has no canvas
-            const [[now]] = points.slice(-1);
+            const [[first]] = points, [[now]] = points.slice(-1);
             datasets.forEach((line, i) => {
-                line.data = [...line.data, ...points.map(([x, ...values]) => ({ x, y: values[i] }))].filter(({ x }) => x > now - WINDOW_MS);
+                line.data = [...line.data.filter(({ x }) => x < first), ...points.map(([x, ...values]) => ({ x, y: values[i] }))].filter(({ x }) => x > now - WINDOW_MS);
             });
             Object.assign(chart.options.scales?.x ?? {}, { min: Math.min(datasets[0].data[0].x, now - MIN_WINDOW_MS), max: now });
             chart.update();

@@ -1,6 +1,6 @@
 // The cells that show a job in a table.
 import { address } from '../core/address.js';
-import { duration, localTime, runTime } from '../core/format.js';
+import { duration, localTime, percent, runTime } from '../core/format.js';
 import { errorCause, jobOffset } from '../core/jobs.js';
 import { show } from './dialog.js';
 import { el } from './dom.js';
@@ -38,6 +38,12 @@ export function jobBadge({ state, reason }) {
 
 /** @param {Api.JobStatus} job */
 export const errorPreview = ({ lastError }) => lastError && button(errorCause(lastError), () => show('Last error', codeBlock(lastError)), 'preview');
+
+/** A bar, if the progress is a percentage. @param {unknown} progress */
+export function progressBar(progress) {
+    return typeof progress === 'number' && progress >= 0 && progress <= 100
+        && el('div', 'job-progress', el('progress', { max: 100, value: progress, ariaLabel: 'Progress' }), percent(progress));
+}
 
 /** The time that matters in the job's state, and how long an ended job ran. @param {Api.Job} job */
 export function jobTiming({ state, runAt, startedAt, failedAt, cancelledAt, endedAt, createdAt, durationMs }) {

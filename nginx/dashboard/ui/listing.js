@@ -10,6 +10,19 @@ import { buttons, choice, empty, field, formValues } from './parts.js';
 
 const TYPING_PAUSE_MS = 250;
 
+/** Fields whose values are kept in the address. @param {Content} filters @param {() => void} changed called when typing pauses */
+export function filterForm(filters, changed) {
+    const form = el('form', { className: 'filters', role: 'search' }, filters);
+    let typing = 0;
+    form.onsubmit = (event) => event.preventDefault();
+    form.oninput = () => {
+        updateAddress(formValues(form));
+        clearTimeout(typing);
+        typing = setTimeout(changed, TYPING_PAUSE_MS);
+    };
+    return form;
+}
+
 /** Without a total or a nextAfter, a full page is taken to have a successor.
  * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, above?: Content}} Page */
 
@@ -23,10 +36,9 @@ const TYPING_PAUSE_MS = 250;
  * @param {boolean} [options.live]
  * @param {number} [options.firstPauseMs] */
 export function listing({ filters, load, render, nothing, limit = 25, live, firstPauseMs }) {
-    const form = el('form', { className: 'filters', role: 'search' }, filters);
+    const form = filterForm(filters, () => turnTo([{ offset: 0 }]));
     /** @type {{offset: number, after?: string}[]} Where this page and the earlier ones start, last first. */
     let starts = [{ offset: 0 }];
-    let typing = 0;
 
     /** @param {typeof starts} target */
     function turnTo(target) {
@@ -51,12 +63,6 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
         return typeof nothing === 'string' ? empty(nothing) : nothing;
     }
 
-    form.onsubmit = (event) => event.preventDefault();
-    form.oninput = () => {
-        updateAddress(formValues(form));
-        clearTimeout(typing);
-        typing = setTimeout(() => turnTo([{ offset: 0 }]), TYPING_PAUSE_MS);
-    };
     const element = el('div', 'card', filters && form, panel(
         () => load(formValues(form), { limit, offset: starts[0].offset }, starts[0].after),
         (page) => el('div', '', page.above,

@@ -13,6 +13,19 @@ const PAUSE_PER_BUSY_MS = 50;
 /** A slow answer lengthens the pause, so that watching a large broker stays cheap. @param {number} busyMs */
 const pollPause = (busyMs) => Math.min(Math.max(MIN_PAUSE_MS, busyMs * PAUSE_PER_BUSY_MS), MAX_PAUSE_MS);
 
+/** When each panel with a long pause will update. @type {WeakMap<Element, number>} */
+const lateUpdates = new WeakMap();
+const slowNotice = el('div', '');
+
+/** A slow broker slows all panels, so the page has one notice for them. */
+function announceLateUpdates() {
+    const late = [...document.querySelectorAll('.panel')].filter((element) => lateUpdates.has(element));
+    if (late.length === 0) return slowNotice.remove();
+    const last = Math.max(...late.map((element) => lateUpdates.get(element) ?? 0));
+    fill(slowNotice, notice('warn', `This was slow to load, so parts of the page are not updated until ${localTime(last)}.`, button('Update now', () => refresh())));
+    document.querySelector('main > .heading')?.after(slowNotice);
+}
+
 /** Reloads the panels of the page, or those inside an element. @param {ParentNode} within */
 export function refresh(within = document) {
     for (const element of within.querySelectorAll('.panel')) element.dispatchEvent(new Event('refresh'));
@@ -43,8 +56,7 @@ function shouldWait(element) {
 export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     const problem = el('div', '');
     const body = el('div', { tabIndex: -1 });
-    const schedule = el('div', '');
-    const element = el('div', 'panel', problem, body, schedule);
+    const element = el('div', 'panel', problem, body);
     let timer = 0, latest = 0;
 
     async function update() {
@@ -68,8 +80,9 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     /** @param {number} pauseMs */
     function pollAfter(pauseMs) {
         timer = setTimeout(poll, pauseMs);
-        fill(schedule, pauseMs > UNANNOUNCED_PAUSE_MS
-            && notice('warn', `This was slow to load, so the next update is at ${localTime(Date.now() + pauseMs)}.`, button('Update now', update)));
+        if (pauseMs > UNANNOUNCED_PAUSE_MS) lateUpdates.set(element, Date.now() + pauseMs);
+        else if (!lateUpdates.delete(element)) return;
+        announceLateUpdates();
     }
 
     function poll() {

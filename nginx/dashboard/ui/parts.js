@@ -50,7 +50,8 @@ export function notice(tone, text, action) {
 const TONES = {
     completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn', retries_waiting: 'warn',
     retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
-    paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info',
+    paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info', blocked: 'warn', schedules_blocked: 'warn',
+    no_consumer: 'bad',
 };
 
 /** @param {string} state */
