@@ -27,6 +27,10 @@ const unmatched = (pattern, text) => `The input did not match the regular expres
 const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
+    {
+        releases: SIXTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
+        error: 'seed […] dead letters -> […] the model expects […]', corrects: 'A job that had succeeded after a seek back, or by a late ack, kept its dead letter.',
+    },
     ...[
         ['jobs/routes', 'counts the deliveries of a job that crashed its consumers, or was set aside before its turn', "[ + 'aside' - 'crash' ]"],
         ['jobs/rows', 'drains the job partition after leaseScope has changed', "[ [ 'j0' ], [ + 'o0', + 'o1' + ], + [ + 'j1' - 'j1' - ], - [ - 'o0', - 'o1' ] ]"],
@@ -203,6 +207,13 @@ const WRONG_RESULTS = [
     },
 ];
 
+const RUNNER = [
+    {
+        test: 'serves other jobs while a long one keeps a suspect from running alone', error: 'did not happen within 60000 ms: /will run alone/ […]',
+        corrects: 'A suspect waited for all other jobs, and all queues stopped while it ran.',
+    },
+].map((exception) => ({ releases: SIXTH, file: 'ctl/work_faults', ...exception }));
+
 const WRONG_REFUSALS = [
     {
         releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing',
@@ -242,6 +253,12 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...[
+        ['has no empty claim in a job queue with rateLimit', '{ acks: 1, pushes: 1, - searches: 1 }',
+            'A push could not hand its job to a poll under a limit, so the job cost a search.'],
+        ['has one empty claim after the delivery in a pop by namespace', '{ pushes: 1, + searches: 1 - searches: 2 }',
+            'A poll by namespace did not use the ready board, so a message cost a second search.'],
+    ].map(([test, error, corrects]) => ({ releases: SIXTH, file: 'pop/everyday', test, error, corrects })),
     ...[
         ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
         ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... }, paused: { - type: 'boolean' - }, - postponeByPush: { type: 'boolean' ... type: 'integer' } }"],
@@ -384,4 +401,4 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...OLDER_HOSTS];
+export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...OLDER_HOSTS];

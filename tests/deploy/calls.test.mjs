@@ -1,15 +1,15 @@
 // In the folders listed here, no file uses, directly or not, a function or variable of a file that uses it.
-// The object files show that; includes do not, because one header may serve several files.
+// The typed calls use nothing of HTTP. The object files show both; includes do not, because one header may serve several files.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push'];
+const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
@@ -37,3 +37,22 @@ for (const folder of ONE_WAY_FOLDERS) {
     assertNoCycle(graph);
   });
 }
+
+const OF_HTTP = /^(request_(answer|refuse|body$|head$|header$|add_header)|json_write_|admission_(refuse|poll)$|key_guard_(refuses|answer)|storage_(refuses|failed|answer_full))/;
+const FOR_HTTP = /_(route|params|render)\.c$|^pop_next\.c$/;
+
+for (const folder of ['worker/push', 'worker/pop', 'worker/ack']) {
+  test(`only the routes of ${folder} read a request or write an answer`, () => {
+    const sources = readdirSync(join(checkout, 'app', folder)).filter((name) => name.endsWith('.c'));
+    const uses = symbols(folder, sources, '--undefined-only').filter(([name]) => OF_HTTP.test(name));
+    assert.ok(uses.length > 0, 'nm shows no answer');
+    assert.deepEqual(uses.filter(([, file]) => !FOR_HTTP.test(file)), []);
+  });
+}
+
+test('outside worker/sqs, only the router uses that folder, and only through endpoint.h', () => {
+  const app = join(checkout, 'app');
+  const files = readdirSync(app, { recursive: true }).filter((file) => /\.[ch]$/.test(file) && !file.startsWith('worker/sqs/'));
+  const uses = files.flatMap((file) => [...new Set(readFileSync(join(app, file), 'utf8').match(/worker\/sqs\/\w+\.h|(?<![\w.])sqs_\w+(?=\()/g))].map((use) => `${file}: ${use}`));
+  assert.deepEqual(uses, ['worker/sqs/endpoint.h', 'sqs_screen', 'sqs_takes'].map((use) => `worker/routes.c: ${use}`));
+});

@@ -188,9 +188,13 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip }, () => {
             for (const role of ['by_hand', 'writer']) {
                 assert.deepEqual(await db.callable(role), ['safe_time_mark_raise_v1', 'sequences_repair_v1']);
                 await db.sql(`select queen.configure_v2('${role}', '{"queue": "${role}", "options": {"profile": "jobs"}}', false);
-                    select queen.queue_changes_confirm_v1(queen.queue_changes_pending_v1('{${role}}'))`, role);
+                    select queen.queue_changes_confirm_v1(queen.queue_changes_pending_v1('{${role}}'));
+                    select queen.queue_delete_v2('${role}', null, null, null)`, role);
             }
-            assert.equal(await db.sql("select has_table_privilege('reader', 'queen.queue_changes', 'select, insert, update, delete')"), 'f\n');
+            const tables = (condition) => db.sql(`select distinct relname from pg_class, unnest('{select,insert,update,delete}'::text[]) as privilege
+                where relnamespace = 'queen'::regnamespace and relkind = 'r' and ${condition}`);
+            assert.equal(await tables("not has_table_privilege('by_hand', oid, privilege)"), '');
+            assert.equal(await tables("has_table_privilege('reader', oid, privilege)"), '');
         });
     }
 

@@ -43,6 +43,13 @@ describe('settings', () => {
         ]);
     });
 
+    it('the variables of the example programs are not taken for misspelled settings', () => {
+        const { status, stderr } = queenctl(['check'], '', { QUEEN_URL: 'http://127.0.0.1:1', QUEEN_TOKEN: 'a', QUEEN_BIND: '127.0.0.1' });
+        assert.equal(status, 0);
+        assert.deepEqual(stderr.trim().split('\n').sort(),
+            ['QUEEN_TOKEN', 'QUEEN_URL'].map((name) => `warning: ${name} is for client programs; the broker ignores it`));
+    });
+
     it('the database is named without its password', () => {
         assert.equal(queenctl(['check'], 'QUEEN_DATABASE_URL=postgresql://app:hunter2@127.0.0.1:1/mq').stdout, 'database: host=127.0.0.1 port=1 dbname=mq user=app\n');
     });

@@ -61,6 +61,6 @@ test('a function that reads job rows in the order of an index turns off sorts', 
 });
 
 test('queen.push changes no planner setting in the session of its user', () => {
-    const inPush = (f) => !/_v\d+$/.test(f.name) || f.callers.some(inPush);
+    const inPush = (f, seen = new Set()) => !seen.has(f) && (!/_v\d+$/.test(f.name) || f.callers.some((caller) => inPush(caller, seen.add(f))));
     assert.deepEqual(names((f) => f.settings.length > 0 && inPush(f)), []);
 });

@@ -68,6 +68,7 @@ export const byQueue = {
     'POST api/v1/push': (w) => [[`${V1}/push`, `"${w.queue}"`, { items: [item(w, 'more')] }]],
     'GET api/v1/pop/queue/:/partition/:': (w) => [[`${V1}/pop/queue/${w.queue}/partition/${w.mark}?${NEW_GROUP}`, w.mark]],
     'GET api/v1/pop/queue/:': (w) => [[`${V1}/pop/queue/${w.queue}?${NEW_GROUP}&batch=50&partitions=50`, w.mark]],
+    'POST api/v1/pop/queues': (w) => [[`${V1}/pop/queues?${NEW_GROUP}&batch=50&partitions=50`, w.mark, { queues: [{ queue: w.queue }] }]],
     'GET api/v1/pop': (w) => [[`${V1}/pop?task=orders&${NEW_GROUP}&batch=50&partitions=50`, w.mark]],
     'POST api/v1/ack': (w) => [[`${V1}/ack`, ([r]) => r.leaseReleased, ack(w)]],
     'POST api/v1/ack/batch': (w) => [
@@ -96,6 +97,8 @@ export const byQueue = {
     'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
     'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
         .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),
+    'GET api/v1/resources/jobs': (w) => ['', `?queue=${w.queue}`].map((filter) => [`${V1}/resources/jobs${filter}`,
+        (r) => r.queues.every(({ queue }) => queue === w.queue) && r.errors.length === 1 && r.errors[0].dead === 1]),
     'GET api/v1/resources/attention': (w) => [[`${V1}/resources/attention`, (r) => r.total === 1 && r.findings[0].queue === w.queue]],
     'GET api/v1/resources/timers': (w) => ['', `?queue=${w.queue}`, `?queue=${w.queue}&afterQueue=${w.queue}&afterKey=a`]
         .map((query) => [`${V1}/resources/timers${query}`, (r) => r.timers.length === 1 && r.timers[0].queue === w.queue]),

@@ -12,7 +12,7 @@ const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url),
 /** @type {(job: Job) => number} */
 const expectedSeconds = (job) => known.get(job.name) ?? SHORT_SECONDS;
 /** @type {(job: Job) => number} */
-const stage = (job) => (job.needsCore ? 0 : job.instance === 'shared' ? 2 : 1);
+const stage = (job) => (job.needsCore ? 0 : job.instance && job.instance !== 'own' ? 2 : 1);
 
 /**
  * Longest first, with two exceptions. Those that need a core come first, so that none waits for other tests to end.

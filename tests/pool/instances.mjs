@@ -10,27 +10,27 @@ export class Instances {
     #bareCluster;
     /** @type {Promise<string> | undefined} */
     #sqlCluster;
-    /** @type {import('../lib/instance.mjs').Instance[]} */
-    #idle = [];
+    /** @type {Record<'shared' | 'sqs', import('../lib/instance.mjs').Instance[]>} */
+    #idle = { shared: [], sqs: [] };
 
     /**
      * Calls `action` with the environment for a test file. A shared instance serves one file at a time,
      * and none after a file that failed, which may have left it damaged.
      * @template {{code: number | null}} T
-     * @param {boolean} shared whether the file asks for a shared instance
+     * @param {'shared' | 'sqs' | 'own'} kind of the instance that the file asks for
      * @param {(env: NodeJS.ProcessEnv) => Promise<T>} action
      * @returns {Promise<T>}
      */
-    async lend(shared, action) {
+    async lend(kind, action) {
         const env = { QUEEN_TEST_EMPTY_CLUSTER: await (this.#emptyCluster ??= makeEmptyCluster()) };
-        if (!shared) return action(env);
-        const instance = this.#idle.pop() ?? await startInstance({ env });
+        if (kind === 'own') return action(env);
+        const instance = this.#idle[kind].pop() ?? await startInstance({ env: kind === 'sqs' ? { ...env, QUEEN_SQS: 'true' } : env });
         let outcome;
         try {
-            outcome = await action({ ...env, QUEEN_TEST_URL: instance.url, QUEEN_TEST_RUN_DIR: instance.runDir });
+            outcome = await action({ ...env, QUEEN_TEST_URL: instance.url, QUEEN_TEST_RUN_DIR: instance.runDir, QUEEN_TEST_LENT: kind });
             return outcome;
         } finally {
-            if (outcome?.code === 0) this.#idle.push(instance);
+            if (outcome?.code === 0) this.#idle[kind].push(instance);
             else await instance.stop();
         }
     }
@@ -54,7 +54,7 @@ export class Instances {
     }
 
     async close() {
-        await Promise.all(this.#idle.map((instance) => instance.stop()));
+        await Promise.all(Object.values(this.#idle).flat().map((instance) => instance.stop()));
         for (const cluster of [this.#emptyCluster, this.#bareCluster, this.#sqlCluster]) {
             await cluster?.then((directory) => fs.rmSync(directory, { recursive: true }), () => {});
         }

@@ -16,7 +16,7 @@ import { useScratch } from './scratch.mjs';
  * @property {NodeJS.ProcessEnv} [env]
  * @property {boolean} [background] it only computes, and no timeout can fail it
  * @property {Job} [needs] a job that must have passed; the pool adds it
- * @property {'shared' | 'own'} [instance] which kind of instance it uses
+ * @property {'shared' | 'sqs' | 'own'} [instance] which kind of instance it uses; 'sqs' is a shared one with that endpoint
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
  * @property {boolean} [needsCore] it kills, freezes or waits for a deadline, so a busy core could fail it
@@ -88,7 +88,7 @@ class Pool {
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
         });
-        return job.instance ? this.#instances.lend(job.instance === 'shared', run) : run();
+        return job.instance ? this.#instances.lend(job.instance, run) : run();
     }
 
     /** @param {Job} job */

@@ -5,10 +5,11 @@
 const WHOLE_SUITES = ['unit', 'test-sql'];
 const SAMPLES = ['tests/e2e/system/queue_model.test.mjs', 'tests/chaos/kill.test.mjs', 'tests/dashboard/jobs.test.mjs'];
 /** The folders and files of tests/e2e that take longest, by how their names start. */
-const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/old_backlog', 'control/large_queue', 'core/auth_keys', 'core/encryption', 'core/identity',
-    'core/openapi', 'core/tenant', 'jobs/history', 'jobs/retry_later', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
+const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/floods', 'ack/old_backlog', 'control/large_queue', 'core/auth_keys', 'core/encryption', 'core/identity',
+    'core/openapi', 'core/tenant', 'jobs/history', 'jobs/records', 'jobs/retry_later', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
     'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options',
-    'push/binary', 'push/push_failures', 'status/parked_replicas', 'transaction/transaction_locks'];
+    'sqs/audit', 'sqs/encryption', 'sqs/roles', 'sqs/tenant',
+    'push/binary', 'push/push_failures', 'sqs/redrive', 'sqs/receive_failures', 'status/parked_replicas', 'transaction/transaction_locks'];
 
 export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the tests of deployment, upgrades, queenctl, the manual and the benchmark, '
     + 'the HTTP tests that kill, freeze, wait for a deadline or take long, and all but one crash test and one browser test; '

@@ -5,7 +5,17 @@ import { runJobs } from './pool.mjs';
 const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|process\.kill\(|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
 
 /**
- * A file that is not seen to ask for the shared instance starts one of its own.
+ * A file that is not seen to ask for a shared instance starts one of its own.
+ * @param {string} source
+ * @returns {import('./pool.mjs').Job['instance']}
+ */
+function instanceKind(source) {
+    if (/useQueen\(\)|shared: true/.test(source)) return 'shared';
+    if (source.includes('useSqs()')) return 'sqs';
+    return /useQueen|useSqs|startInstance/.test(source) ? 'own' : undefined;
+}
+
+/**
  * @param {string} file
  * @param {string[]} options for Node.js
  * @param {string} suite
@@ -17,7 +27,7 @@ export function testFileJob(file, options, suite) {
         name: file.replace(/^.*\/tests\//, 'tests/'),
         suite,
         command: [process.execPath, ...options, file],
-        instance: /useQueen\(\)|shared: true/.test(source) ? 'shared' : /useQueen|startInstance/.test(source) ? 'own' : undefined,
+        instance: instanceKind(source),
         needsCore: KILLS_OR_WAITS.test(source),
         startsPostgres: source.includes('startPostgres('),
     };

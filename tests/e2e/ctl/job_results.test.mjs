@@ -53,6 +53,16 @@ describe('queenctl', { concurrency: 3 }, () => {
         assert.doesNotMatch(worker.err, /may run again/);
     });
 
+    it('push --wait stays with its group when the queue gets a second one', async () => {
+        const queue = await jobQueue(c.queen, []), input = `${X}\n${X.replace('x', 'y')}\n`;
+        const pushed = ctl(['push', queue, '--items', '--wait'], { input });
+        const x = await take(queue);
+        await take(queue, 'a-second');
+        await c.queen.ack(ackOf(x, 'completed', { result: 1 }));
+        await c.queen.ack(ackOf(await take(queue, 'g', 'y'), 'completed', { result: 2 }));
+        assert.equal((await pushed).out, '1\n2\n');
+    });
+
     it('jobs show prints the history and result of each group as text', async () => {
         const queue = await jobQueue(c.queen, ['x']);
         await end(queue, 'g', 'failed', { error: 'first\nline \x1b[2J' });

@@ -42,6 +42,17 @@ describe('queenctl jobs', () => {
         assert.match((await ctl(['jobs', queue, '--after', after])).out, /^ID .*\ncompleted .*\n$/);
     });
 
+    it('stops counting retries at 10,000, except with --json', async () => {
+        const queue = await slowQueue(jobIds(10001));
+        for (let left = 10001; left > 0;) {
+            const { messages } = (await c.queen.pop(queue, { ...group('g'), ...wide(1000) })).json;
+            await c.queen.post('/api/v1/ack/batch', { consumerGroup: 'g', acknowledgments: messages.map((message) => ackOf(message, 'failed')) });
+            left -= messages.length;
+        }
+        assert.match((await ctl(['jobs', queue])).err, /^Jobs: 0 scheduled, 0 ready, 0 running, 10000\+ retrying, 0 dead, 0 cancelled\./);
+        assert.equal((await json('jobs', queue))[0].counts.retrying, 10001);
+    });
+
     it('lists a job with a large payload and a long error', async () => {
         const queue = await slowQueue(['failed']);
         await c.queen.pushItems([{ queue, transactionId: 'large', payload: 'p'.repeat(3000) }]);

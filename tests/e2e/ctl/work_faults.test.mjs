@@ -1,8 +1,9 @@
 // queenctl work with jobs that time out, crash their handler, kill the worker or lose their lease.
-// tests/unit/ctl/work_pace_test.c has the cases that take minutes or hours.
+// tests/unit/ctl/work_policy_test.c and work_outage_test.c have the cases that take minutes or hours.
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ackOf, hastenJobs, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
 import { hangUp, startRelay } from '../docs/relay.mjs';
@@ -76,19 +77,93 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
         assert.deepEqual([state, lastError], ['dead', 'HTTP 502: gone']);
     });
 
-    it('serves other jobs while a long one keeps a suspect from running alone', async (t) => {
+    it('notes the 504s of a job in its error as 0.6.0 does, and does not count its postponements', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0, jobHistory: false });
+        for (let i = 0; i < 4; i++) await c.queen.ack(ackOf((await c.queen.take(queue, ['x'], { consumerGroup: 'g', subscriptionMode: 'all' })).messages[0], 'retry'));
+        const handler = await startHandler(t, () => {});
+        for (const count of [1, 2]) {
+            const worker = work(t, queue, handler), { response } = (await handler.called(count))[count - 1];
+            worker.child.kill();
+            await worker.says(/stopping|finish/);
+            response.writeHead(504).end('too slow');
+            await worker.ended;
+            const { lastError } = (await jobRoutes(c.queen, queue).get('x')).json;
+            assert.deepEqual(await worker.outcomes(1), ['x returned']);
+            assert.match(lastError, new RegExp(`^HTTP 504 \\(failing since [-\\d]{10}T[:\\d]{8}Z, timeout ${count}\\): too slow$`));
+        }
+    });
+
+    it('goes on counting the 504s that a runner of 0.6.0 has noted in the error', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0 });
+        for (const count of [1, 2]) {
+            const [message] = (await c.queen.take(queue, ['x'], { consumerGroup: 'g', subscriptionMode: 'all' })).messages;
+            await c.queen.ack(ackOf(message, 'retry', { error: `HTTP 504 (failing since 2026-12-01T03:40:00Z, timeout ${count}): too slow` }));
+        }
+        const worker = work(t, queue, await startHandler(t, (_, response) => response.writeHead(504).end()));
+        assert.deepEqual(await worker.outcomes(2), ['x returned', 'x dead']);
+    });
+
+    it('runs a suspect beside a long job, and other jobs beside both', async (t) => {
         const a = await jobQueue(c.queen, ['x'], { maxDeliveries: 2 }), b = await jobQueue(c.queen, ['long']);
         await c.queen.take(a, ['x'], { consumerGroup: 'g', subscriptionMode: 'all' });
-        const handler = await startHandler(t, ({ id }, response) => id === 'long' || response.end());
-        const worker = work(t, a, handler, b, '--concurrency', '4'), [long] = await handler.called(1);
+        const handler = await startHandler(t, ({ id }, response) => ['long', 'x'].includes(id) || response.end());
+        const worker = work(t, a, handler, b, '--concurrency', '4');
+        await handler.called(1);
         await hastenJobs(c.queen, a, 'running');
-        await worker.says(/will run alone/);
+        await worker.says(/the job x .* may have caused a crash/);
         await c.queen.push(b, jobIds(5));
         await settles(worker, 5);
-        assert.deepEqual(ended(worker, 'completed'), jobIds(5));
-        await worker.says(/will run alone[^]*will run alone/);
-        long.response.end();
-        assert.deepEqual((await worker.outcomes(7)).slice(5), ['long completed', 'x completed']);
+        assert.deepEqual([ended(worker, 'completed'), handler.calls.length], [jobIds(5), 7]);
+    });
+
+    for (const what of ['handler', 'runner']) {
+        it(`runs other jobs while long ones return from two restarts of the ${what}`, async (t) => {
+            const long = await jobQueue(c.queen, jobIds(4), { maxDeliveries: 9 }), urgent = await jobQueue(c.queen, []);
+            const handler = await startHandler(t, ({ id }, response) => id.startsWith('j') || response.end());
+            const begin = () => work(t, urgent, handler, long, '--concurrency', '10');
+            let worker = begin();
+            for (const calls of [4, 8]) {
+                const running = (await handler.called(calls)).slice(-4);
+                if (what === 'handler') {
+                    for (const { response } of running) hangUp(response);
+                } else {
+                    worker.child.kill('SIGKILL');
+                    await worker.ended;
+                    await hastenJobs(c.queen, long, 'running');
+                    worker = begin();
+                }
+            }
+            await handler.called(9);
+            await c.queen.push(urgent, ['u']);
+            await c.queen.push(long, ['v']);
+            await settles(worker, 2);
+            assert.deepEqual([ended(worker, 'completed'), ended(worker, 'dead'), ended(worker, 'failed')], [['u', 'v'], [], []]);
+            for (let i = 8; ended(worker, 'completed').length < 6; i++) {
+                await until(() => handler.calls[i] || ended(worker, 'completed').length === 6, 'the next long job', 60000);
+                handler.calls[i]?.response.end();
+            }
+        });
+    }
+
+    it('lets only the job die that crashes the handler while other jobs keep flowing', async (t) => {
+        const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0 }), flow = await jobQueue(c.queen, [], { retryLimit: 0 });
+        let beside = 0;
+        /** @type {import('node:http').ServerResponse | undefined} */
+        let killer;
+        const handler = await startHandler(t, async ({ id, headers }, response) => {
+            if (id === 'x') {
+                killer = response;
+                await c.queen.push(flow, [`beside${beside++}`]);
+            } else if (id.startsWith('beside') && headers['queen-job-attempt'] === '1') {
+                [killer, response].forEach(hangUp);
+                await c.queen.push(queue, [`after-${id}`]);
+            } else {
+                response.end();
+            }
+        });
+        const worker = work(t, queue, handler, flow, '--concurrency', '4');
+        await settles(worker, 11);
+        assert.deepEqual([ended(worker, 'dead'), beside], [['x'], 5]);
     });
 
     for (const concurrency of ['1', '5']) {
@@ -112,6 +187,21 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
             });
         }
     }
+
+    it('leaves a slot to an idle queue while the probes of two others hang', async (t) => {
+        const a = await jobQueue(c.queen, ['a']), b = await jobQueue(c.queen, ['b']), healthy = await jobQueue(c.queen, []);
+        const handler = await startHandler(t, ({ id, headers }, response) => {
+            if (id.startsWith('good')) response.end();
+            else if (id.length === 1 && headers['queen-job-attempt'] === '1') response.writeHead(503).end();
+        });
+        const worker = work(t, a, handler, b, healthy, '--concurrency', '3');
+        await handler.called(4);
+        for (const queue of [a, b]) await c.queen.push(queue, jobIds(3));
+        await sleep(1500); // a further probe would start in this time
+        await c.queen.push(healthy, ['good']);
+        await settles(worker, 1);
+        assert.equal(handler.calls.length, 5);
+    });
 
     it('leaves slots to the second queue while the probes of the first hang', async (t) => {
         const a = await jobQueue(c.queen, jobIds(50, 'a')), b = await jobQueue(c.queen, []);

@@ -24,12 +24,12 @@ const PAGES = {
     'README.md': { sh: 3, text: 1, console: 1 },
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
-    'docs/recipes/applications.md': { console: 4, sql: 2 },
+    'docs/recipes/applications.md': { console: 5 },
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },
     'docs/recipes/job-patterns.md': { sh: 4, text: 4 },
-    'docs/recipes/jobs.md': { sh: 3, text: 3, php: 1, ini: 1 },
+    'docs/recipes/jobs.md': { sh: 3, text: 3, log: 1, php: 1, ini: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
@@ -199,16 +199,15 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     });
 
     it('the recipe sql-outbox, under a role with only the listed grants', async () => {
-        const [push, grants] = blocksOf('docs/recipes/sql-outbox.md');
-        await instance.psql('create role shop; create table public.orders (id int, customer text); grant insert on public.orders to shop');
-        await instance.psql(grants.text);
+        const [setUp, push] = blocksOf('docs/recipes/sql-outbox.md');
+        await instance.psql(setUp.text);
         const [, configure] = /`queenctl (configure .+?)`/.exec(proseOf('docs/recipes/sql-outbox.md'));
         await run(`${PROGRAMS}/queenctl`, configure.split(' '), { env: { QUEENCTL_URL: instance.url } });
         await instance.psql(`set role shop; set search_path = public; ${push.text}`);
         const { json } = await queen.pop('confirmations', { consumerGroup: 'test', wait: true });
-        assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-42', { id: 42 }]]);
-        await queen.post('/api/v1/jobs/confirmations/order-42/cancel', { running: true });
-        const { state, history } = (await queen.get('/api/v1/jobs/confirmations/order-42')).json;
+        assert.deepEqual(json.messages.map((m) => [m.transactionId, m.data]), [['order-1', { id: 1 }]]);
+        await queen.post('/api/v1/jobs/confirmations/order-1/cancel', { running: true });
+        const { state, history } = (await queen.get('/api/v1/jobs/confirmations/order-1')).json;
         assert.deepEqual([state, history.map((attempt) => attempt.outcome)], ['cancelled', ['cancelled']]);
     });
 

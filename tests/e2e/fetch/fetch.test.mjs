@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
+import { STOP_FETCH_RECORD_READS, STOP_FETCH_RECORD_WRITES } from '../../lib/internals/fetches.mjs';
 import { lockCursorsSql } from '../../lib/internals/log_locks.mjs';
 import { damageSegments } from '../../lib/internals/segments.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
@@ -30,6 +31,14 @@ describe('fetch', () => {
             queue, partition: 'Default', highWatermark: 5, logStartOffset: 0,
             records: [{ offset: 4, transactionId: 'e', payload: { t: 'e' }, ts: messages[4].createdAt }],
         });
+    });
+
+    it('does not depend on recording that the queue has a reader', async () => {
+        const queue = await filled();
+        for (const lock of [STOP_FETCH_RECORD_WRITES, STOP_FETCH_RECORD_READS]) {
+            const release = await hold(c.instance, lock);
+            assert.deepEqual((await read([{ queue, offset: 0 }]).finally(release)).map(ids), ['abcde']);
+        }
     });
 
     it('returns headers and the exact payload, and takes a number as the partition', async () => {

@@ -51,6 +51,18 @@ describe('history', { concurrency: 4 }, () => {
         assert.ok(!(await storedJobNotes(c.instance)).includes(errors[0]));
     });
 
+    for (const error of [undefined, 'busy']) {
+        it(`keeps the last error through postponements ${error ? 'with' : 'without'} a text`, async () => {
+            const queue = await jobQueue(c.queen, ['x']), postponed = error ? `postponed: ${error}` : 'postponed';
+            for (const text of ['first', 'last']) await ack(await take(queue), 'failed', { error: text });
+            for (let i = 0; i < 38; i++) await ack(await take(queue), 'retry', { error });
+            assert.deepEqual(outcomes(await show(queue)), ['failed: last', ...Array(19).fill(postponed)]);
+            await take(queue);
+            await hastenJobs(c.queen, queue, 'running');
+            assert.deepEqual(outcomes(await show(queue)), ['failed: last', ...Array(18).fill(postponed), 'expired']);
+        });
+    }
+
     it('can be off, and warns in an ordered queue', async () => {
         const queue = await jobQueue(c.queen, ['x'], { jobHistory: false });
         for (const status of ['failed', 'completed']) await ack(await take(queue), status);
@@ -114,6 +126,37 @@ describe('a wait', () => {
             if (old) await purgeHashes(c.instance, queue);
             assertError(await jobs(queue).get('x', { wait: true, timeout: 30 }), 404);
             assert.equal((await waitAround(queue, () => c.queen.push(queue, ['x']).then(() => complete(queue)))).result, 7);
+        });
+    }
+
+    for (const when of ['before', 'during']) {
+        it(`keeps the first group, which came ${when} it, when a second appears`, async () => {
+            const queue = await jobQueue(c.queen, ['x']), takeAs = (consumerGroup) => take(queue, 'x', { consumerGroup, subscriptionMode: 'all' });
+            let message = when === 'before' ? await takeAs('first') : null;
+            const job = await waitAround(queue, async () => {
+                message ??= await takeAs('first');
+                await ack(await takeAs('a-second'), 'dlq');
+                await ack(message, 'completed', { result: 7 });
+            });
+            assert.deepEqual([job.consumerGroup, job.state, job.result], ['first', 'completed', 7]);
+            assertError(await jobs(queue).get('x', { wait: true }), 400, /consumerGroup is required/);
+        });
+    }
+
+    const arrivals = {
+        'queen.push puts into a named partition': (queue) => c.instance.psql(`select queen.push('${queue}', 'named', '1', 'x')`).then(() => complete(queue)),
+        'is pushed to a named partition': (queue) => c.queen.push(queue, ['x'], 'named').then(() => complete(queue)),
+        'is scheduled and cancelled at once': (queue) =>
+            c.queen.pushItems([{ queue, transactionId: 'x', payload: 1, delaySeconds: HOUR }]).then(() => jobs(queue).cancel('x')),
+    };
+    for (const [how, arrive] of Object.entries(arrivals)) {
+        it(`ends with a job that ${how}`, async () => {
+            const queue = await jobQueue(c.queen, []);
+            const job = await waitAround(queue, async () => {
+                await arrive(queue);
+                await until(async () => (await c.queen.counters()).pop_parked === 0, 'the wait ends before its timeout');
+            });
+            assert.equal(job.state, how.includes('cancelled') ? 'cancelled' : 'completed');
         });
     }
 

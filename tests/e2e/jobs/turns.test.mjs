@@ -63,6 +63,25 @@ describe('jobs and ordered messages take turns', { concurrency: 4 }, () => {
         assert.doesNotMatch(await kinds(45, () => c.queen.pop(queue, { ...A, batch: 1 })), /jjj|o{21}/);
     });
 
+    for (const [name, parameters, options] of [
+        ['one to a pop', { batch: 1 }],
+        ['in wide pops', wide(2)],
+        ['under autopilot', { batch: 2, autopilot: true, wait: true }],
+        ['without the ready board', { batch: 2, autopilot: true }],
+        ['under a limit', { batch: 1 }, { maxConcurrency: 2 }],
+        ['by namespace', { batch: 1, wait: true, namespace: true }],
+    ]) {
+        it(`with half of the pops for jobs beside 50 busy partitions, ${name}`, async () => {
+            const queue = await jobQueue(c.queen, [], options), namespace = parameters.namespace && queue;
+            if (namespace) await c.queen.configure(queue, { namespace });
+            await c.queen.pushItems(jobIds(200, 'o').map((transactionId, i) => ({ queue, partition: `p${i % 50}`, transactionId, payload: 1 })));
+            await c.queen.push(queue, jobIds(100));
+            const order = await kinds(24, () => (namespace ? c.queen.popDiscover({ ...A, ...parameters, namespace }) : c.queen.pop(queue, { ...A, ...parameters })));
+            const jobs = order.replaceAll('o', '').length;
+            assert.ok(jobs >= 9 && jobs <= 15, order);
+        });
+    }
+
     it('but jobs do not wait for a partition that a frozen process holds', async () => {
         const queue = await jobQueue(c.queen, []);
         await c.queen.push(queue, jobIds(2, 'o'), 'named');
@@ -89,6 +108,40 @@ describe('jobs that come back', { concurrency: 4 }, () => {
             assert.equal(await kinds(8, () => c.queen.pop(queue, parameters)), 'rjrjrjrj');
         });
     }
+
+    for (const [name, partition] of [['of jobs'], ['of a named partition', 'named']]) {
+        it(`get a fifth of the deliveries beside batches ${name}`, async () => {
+            const queue = await withRetries(12, {}, partition);
+            await c.queen.push(queue, jobIds(100), partition);
+            assert.equal(await kinds(17, () => c.queen.pop(queue, wide(20))), 'rjrrrrrjrrrrrjrjj');
+        });
+    }
+
+    it('save up no turns while none is due', async () => {
+        const queue = await withRetries(1);
+        await c.queen.push(queue, jobIds(100));
+        assert.equal(await kinds(3, () => c.queen.pop(queue, wide(40))), 'rjj');
+        const failing = await c.queen.take(queue, jobIds(100).slice(80, 90), wide(10));
+        await nackAll(failing);
+        for (const id of ['j80', 'j90', 'j81', 'j91']) await c.queen.take(queue, [id], wide(1));
+    });
+
+    it('save up no turns in a named partition either', async () => {
+        const queue = await withRetries(2, {}, 'named');
+        await c.queen.push(queue, jobIds(100), 'named');
+        assert.equal(await kinds(4, () => c.queen.pop(queue, { batch: 40 })), 'rjrj');
+        await nackAll(await c.queen.take(queue, jobIds(100).slice(80, 90), { batch: 10 }));
+        assert.equal(await kinds(1, () => c.queen.pop(queue, { batch: 1 })), 'j');
+        await c.queen.take(queue, ['j90'], { batch: 1 });
+    });
+
+    it('take the turn of new jobs that were cancelled', async () => {
+        const queue = await withRetries(3);
+        await c.queen.push(queue, jobIds(2));
+        await c.queen.take(queue, ['r0'], wide(1));
+        for (const id of jobIds(2)) assert.equal((await c.queen.post(`/api/v1/jobs/${queue}/${id}/cancel`, {})).status, 200);
+        await c.queen.take(queue, ['r1'], { ...wide(5), wait: true, timeout: 0 });
+    });
 
     it('come many to a pop with batchRetries, each with its own error and outcome', async () => {
         const queue = await jobQueue(c.queen, jobIds(5)), many = { ...wide(3), batchRetries: true };

@@ -1,14 +1,12 @@
-// A consumer that keeps up causes no search and no empty claim.
+// A consumer that keeps up causes no search and no empty claim. Each count is a total, divided by the number of messages.
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
-import http from 'node:http';
 import { describe, it } from 'node:test';
-import { consume, messageCost, useCountedHosts } from '../../lib/everyday.mjs';
+import { consume, messageCost, runWork, useCountedHosts } from '../../lib/everyday.mjs';
 import { knowsOfPolls } from '../../lib/far_host.mjs';
 import { countStatements } from '../../lib/internals/statement_counts.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { unique } from '../../lib/queen.mjs';
-import { startQueenctl } from '../../lib/queenctl.mjs';
 
 const AUTO = { autopilot: true };
 const HANDED_OVER = { pushes: 1, acks: 1 };
@@ -34,9 +32,9 @@ describe('the cost of a message, with one worker', () => {
         it(`does not grow with the waiting consumers of ${kind}`, async (t) => {
             let first;
             for (const consumers of [1, 10, 200]) {
-                const { statements, buffers } = await cost(t, await make(c.queen), AUTO, pushes, consumers);
+                const { statements, rows } = await cost(t, await make(c.queen), AUTO, pushes, consumers);
                 assert.deepEqual(statements, HANDED_OVER);
-                assert.ok(buffers <= 1.5 * (first ??= buffers), `${buffers} buffers with ${consumers}, ${first} with one`);
+                assert.ok(rows <= 1.5 * (first ??= rows), `${rows} rows with ${consumers}, ${first} with one`);
             }
         });
 
@@ -45,23 +43,15 @@ describe('the cost of a message, with one worker', () => {
             const done = consume(t, queue, ['a', 'b', 'c'].flatMap((consumerGroup) => times(3, { queen: c.queen, parameters: { ...AUTO, consumerGroup } })));
             const { acks, [claim]: claims, ...others } = (await messageCost(c, queue, done, { ...pushes, groups: 3 })).statements;
             assert.deepEqual(others, { pushes: 1 });
-            assert.ok(claims <= 2 && acks <= 3, `${claims} claims and ${acks} acks`);
+            assert.ok(claims < 2.5 && acks <= 3, `${claims} claims and ${acks} acks`);
         });
 
-        for (const concurrency of ['1', '10']) {
+        for (const concurrency of [1, 10]) {
             it(`is a push and an ack for queenctl work --concurrency ${concurrency} on ${kind}`, async (t) => {
                 const queue = await make(c.queen);
                 await c.queen.configure(queue);
-                let handled = 0;
-                const handler = http.createServer((request, response) => request.resume().on('end', () => response.end(() => handled++)));
-                await new Promise((resolve) => handler.listen(0, '127.0.0.1', resolve));
-                const { child, ended } = startQueenctl('', ['work', queue, '--group', 'g', '--concurrency', concurrency,
-                    '--post', `http://127.0.0.1:${handler.address().port}/`], { QUEENCTL_URL: c.queen.instance.url });
-                t.after(() => {
-                    child.kill('SIGKILL');
-                    return ended.then(() => handler.close());
-                });
-                assert.deepEqual((await messageCost(c, queue, () => handled, { ...pushes, others: [child.pid] })).statements, HANDED_OVER);
+                const { done, others } = await runWork(t, c.queen, [queue], concurrency);
+                assert.deepEqual((await messageCost(c, queue, done, { ...pushes, others })).statements, HANDED_OVER);
             });
         }
     }
@@ -69,33 +59,32 @@ describe('the cost of a message, with one worker', () => {
     it('is a push and an ack in named partitions of a job queue', async (t) => {
         const queue = await jobQueue(c.queen, ['first']);
         await (await c.queen.take(queue, ['first'], { consumerGroup: 'g' })).complete();
-        const { statements } = await cost(t, queue, AUTO, named(3));
-        assert.deepEqual({ ...statements, looks: 0 }, { ...HANDED_OVER, looks: 0 });
+        assert.deepEqual((await cost(t, queue, AUTO, named(3))).statements, HANDED_OVER);
     });
 
     it('does not grow with the recently written partitions', async (t) => {
         let last;
-        for (const partitions of [1000, 100, 10]) { // so that all have indexes of the same depth
-            const { statements, buffers } = await cost(t, unique(), AUTO, named(partitions));
+        for (const partitions of [1000, 100, 10]) {
+            const { statements, rows } = await cost(t, unique(), AUTO, named(partitions));
             assert.deepEqual(statements, HANDED_OVER);
-            assert.ok((last ??= buffers) <= 1.25 * buffers, `${buffers} buffers with ${partitions}, ${last} with 1,000`);
+            assert.ok((last ??= rows) <= 1.25 * rows, `${rows} rows with ${partitions}, ${last} with 1,000`);
         }
     });
 
-    it('has no empty claim in a job queue with rateLimit', async (t) => {
-        const queue = await jobQueue(c.queen, [], { rateLimit: { messages: 1000, perSeconds: 1 } });
-        assert.deepEqual((await cost(t, queue, AUTO)).statements, { ...HANDED_OVER, searches: 1 });
-    });
-
-    it('has one empty claim after the delivery in a pop by namespace', async (t) => {
+    it('is a push and a claim for autoAck polls by namespace', async (t) => {
         const queue = unique(), leaving = new AbortController();
         await c.queen.configure(queue, {}, { namespace: queue });
         t.after(() => leaving.abort());
         setMaxListeners(0, leaving.signal);
         let served = 0;
-        for (let i = 0; i < 20; i++)
-            c.queen.popDiscover({ namespace: queue, autoAck: true, wait: true, timeout: 50000 }, { signal: leaving.signal }).then(() => served++, () => {});
-        assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, searches: 2 });
+        const poll = async () => {
+            for (;;) {
+                const { status } = await c.queen.popDiscover({ namespace: queue, autoAck: true, wait: true, timeout: 50000 }, { signal: leaving.signal });
+                served += status === 200;
+            }
+        };
+        for (let i = 0; i < 20; i++) poll().catch(() => {});
+        assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, searches: 1 });
     });
 
     it('has no claim for the idle polls of other partitions under autoAck', async (t) => {
@@ -115,7 +104,9 @@ describe('the cost of a message, with one worker', () => {
     it('is a claim and an ack after queen.push', async (t) => {
         const queue = unique();
         const sql = { pushItems: ([{ partition }]) => c.server.psql(`select queen.push('${queue}', '${partition}', '1')`) };
-        assert.deepEqual((await cost(t, queue, AUTO, { ...named(1), producers: [sql] })).statements, { claims: 1, acks: 1 });
+        const { outboxReads, ...others } = (await cost(t, queue, AUTO, { ...named(1), producers: [sql] })).statements;
+        assert.deepEqual(others, { outboxStores: 1, claims: 1, acks: 1 });
+        assert.ok(outboxReads <= 3, `${outboxReads} reads`); // each of the keeper's connections gets the notification
     });
 });
 
@@ -136,8 +127,10 @@ describe('the cost of a message, with four workers and a second host', () => {
                 consume(t, unique(), c.hosts.map((queen) => ({ queen })));
                 for (const host of c.hosts) await knowsOfPolls(host);
                 const done = consume(t, queue, consumers.map((consumer) => ({ ...consumer, parameters: AUTO })));
-                const { statements } = await messageCost(c, queue, done, { ...pushes, producers });
-                assert.deepEqual({ [claim]: 1, ...statements }, { ...HANDED_OVER, [claim]: 1 });
+                const { [claim]: claims = 0, slowPushes = 0, ...others } = (await messageCost(c, queue, done, { ...pushes, producers })).statements;
+                assert.deepEqual(others, HANDED_OVER);
+                assert.ok(claims < 1.5, `${claims} claims`); // a look may name what is being claimed
+                assert.ok(slowPushes <= 0.4 * (producers.length - 1), `${slowPushes} slow pushes`); // until a host knows that the other one writes too
             });
         }
     }

@@ -91,6 +91,15 @@ describe('dedup index', { concurrency: 1 }, () => {
             assert.match(host.log('worker'), /forgotten inside their dedup window/);
         }));
 
+    it('more partitions than the memory holds: a partition that loses its place during a push is searched', { timeout: 120000 }, () =>
+        withHosts(c, 1, { QUEEN_DEDUP_CACHE_MB: '1' }, async (hosts, [queen]) => {
+            const queue = unique(), partitions = range(0, 1500);
+            for (const [transactionId, status] of [['a', 'queued'], ['b', 'queued'], ['a', 'duplicate']]) {
+                const { json } = await queen.pushItems(partitions.map((partition) => ({ queue, partition, transactionId, payload: 1 })));
+                assert.equal(json.filter((r) => r.status === status).length, partitions.length, `${transactionId}: ${status}`);
+            }
+        }));
+
     it('without the cache every push searches, and finds', { timeout: 120000 }, () =>
         withHosts(c, 1, { QUEEN_DEDUP_CACHE: '0' }, async (_, [queen]) => {
             const model = new Model(unique());

@@ -59,6 +59,20 @@ describe('delayed pushes', () => {
         await takeFired(queue, 'a');
     });
 
+    it('without an id creates its partition, and the id that it gets is a duplicate from then on', async () => {
+        const queue = unique(), unnamed = { queue, partition: 'p', payload: 1 };
+        const [{ transaction_id: id, status }] = await push({ ...unnamed, ...HOUR });
+        assert.equal(status, 'queued');
+        assert.deepEqual((await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.partitions.map(({ name }) => name), ['p']);
+        const repeats = async () => statuses([...await push({ ...unnamed, transactionId: id }), ...await push({ ...unnamed, transactionId: id, ...HOUR })]);
+        assert.deepEqual(await repeats(), ['duplicate', 'duplicate']);
+        await makeTimersDue(c.instance, queue);
+        await fireTimers(c.instance);
+        assert.deepEqual(await repeats(), ['duplicate', 'duplicate']);
+        await push({ ...unnamed, transactionId: 'logged' });
+        assert.deepEqual(statuses(await push({ ...unnamed, ...HOUR }, { ...unnamed, transactionId: 'logged', ...HOUR })), ['queued', 'duplicate']);
+    });
+
     it('arrives whole, and is a duplicate for the dedup window from then on', async () => {
         const queue = unique();
         await c.queen.configure(queue, { encryptionEnabled: true, spread: 4 });

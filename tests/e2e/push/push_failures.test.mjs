@@ -12,7 +12,7 @@ describe('pushes over connections that break', () => {
     const far = useFarHost(near, { workers: 1 });
 
     // push_known stores into partitions that the host knows, push into all others.
-    for (const [statement, dedupWindowSeconds] of [['push_known', 3600], ['push', 3600], ['push', 0]])
+    for (const [statement, dedupWindowSeconds] of [['push_known', 3600], ['push', 3600], ['push', 0], ['push_known', 0]])
         for (const when of ['before', 'after'])
             it(`${statement}, cut ${when} the commit, window ${dedupWindowSeconds}`, async () => {
                 const queue = unique();

@@ -1,4 +1,4 @@
-// Random walks against a model of a queue (lib/model/), on two hosts and over weeks, with the fast paths on and off.
+// Random walks against models of a queue, a job queue and lists of queues (lib/model/), on two hosts, with the fast paths on and off.
 // QUEEN_TEST_SEED is the first seed, QUEEN_TEST_WALKS the number of seeds, QUEEN_TEST_STEPS the length of a walk.
 // QUEEN_TEST_SEED=n QUEEN_TEST_WALKS=1 repeats one walk, and QUEEN_TEST_HISTORY is the number of lines that a failure shows.
 // QUEEN_TEST_WITHOUT=seek,clear leaves out kinds of steps, to narrow down a fault or to look past it.
@@ -6,8 +6,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { CLOCK_SETTINGS } from '../../lib/internals/clock.mjs';
-import { REQUIRED_CASES, REQUIRED_JOB_CASES } from '../../lib/model/coverage.mjs';
+import { REQUIRED_CASES, REQUIRED_JOB_CASES, REQUIRED_LIST_CASES } from '../../lib/model/coverage.mjs';
 import { runJobWalks } from '../../lib/model/jobs/walk.mjs';
+import { runListWalks } from '../../lib/model/lists/walk.mjs';
+import { FALLBACK_POLL_MS } from '../../lib/model/options.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { SOAK } from '../../lib/soak.mjs';
@@ -20,6 +22,7 @@ const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
 const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
 const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEPS));
 const JOB_STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 180 : FULL_STEPS));
+const LIST_STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 15 : 200));
 const QUICK_WALKS = [2, 0, 1]; // for each of SETTINGS
 const WALKS_PER_DATABASE = 10;
 // The first twelve seeds meet every case. Other seeds need more walks to be sure of the rare ones.
@@ -27,7 +30,7 @@ const IS_FULL = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FUL
 
 // Shared memory does not see the hours pass, so a waiting pop learns of an expired lease by the fallback poll.
 // That is rare, and a shorter interval would keep all keepers busy.
-const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '500' };
+const COMMON_SETTINGS = { ...CLOCK_SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: String(FALLBACK_POLL_MS) };
 
 // A seed's remainder selects its settings.
 const SETTINGS = Object.entries({
@@ -35,6 +38,13 @@ const SETTINGS = Object.entries({
     'fusion off, and leases not durable at once': { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0', QUEEN_CONSUME_FAST: '1' },
     'registry, fusion, ready board and dedup index off':
         { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0', QUEEN_DEDUP_CACHE: '0' },
+});
+
+// The same for the walks over several queues. In the first, no fallback poll hides a lost wake-up.
+const LIST_SETTINGS = Object.entries({
+    'without the fallback poll': { QUEEN_FALLBACK_POLL_MS: '60000' },
+    'with the fallback poll': { QUEEN_FALLBACK_POLL_MS: '500' },
+    'without the ready board': { QUEEN_FALLBACK_POLL_MS: '60000', QUEEN_READY_BOARD: '0' },
 });
 
 async function withTwoHosts(env, action) {
@@ -105,4 +115,22 @@ describe('the model of a job queue', () => {
     }));
 
     itMetEveryCase(counts, REQUIRED_JOB_CASES);
+});
+
+describe('the model of lists and namespaces', () => {
+    const counts = {};
+
+    (IS_QUICK ? LIST_SETTINGS.slice(0, 1) : LIST_SETTINGS).forEach(([name, env], index) => it(`agrees with the server: ${name}`, async () => {
+        const seeds = seedsOf(index);
+        while (seeds.length > 0) {
+            await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
+                count(counts, await runListWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), LIST_STEPS, Number(env.QUEEN_FALLBACK_POLL_MS)));
+                if (!IS_FULL || env.QUEEN_READY_BOARD === '0') return;
+                const counters = await Promise.all(hosts.map((host) => host.servedCounters()));
+                assert.ok(counters.some((host) => host.pop_handovers > 0), 'a push has served a poll');
+            });
+        }
+    }));
+
+    itMetEveryCase(counts, REQUIRED_LIST_CASES);
 });

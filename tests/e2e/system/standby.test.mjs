@@ -10,6 +10,7 @@ import { stopSweeps } from '../../lib/internals/switches.mjs';
 import { ackOf, jobRoutes } from '../../lib/jobs.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, QUEUE_MODE, until } from '../../lib/queen.mjs';
+import { Sqs } from '../../lib/sqs.mjs';
 
 const TENANT = '11111111-1111-4111-8111-111111111111';
 let queen;
@@ -131,6 +132,12 @@ const CALLS = {
         prepare: (queue) => queen.push(queue, ['a']),
         send: (queue) => queen.post('/api/v1/configure', { queue, options: { paused: true } }),
         check: (queue) => queen.nothing(queue),
+    },
+    'sqs-queue-create': {
+        statement: /sqs_queue_create/,
+        prepare: () => {},
+        send: (QueueName) => new Sqs(queen).call('CreateQueue', { QueueName }),
+        check: async (queue) => assert.equal((await read(`resources/queues/${queue}`)).options.profile, 'jobs'),
     },
     'group-pause': {
         statement: /group_pause/,
@@ -277,7 +284,7 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_ADMIN_CONNECTIONS: '15', QUEEN_REPORT_CONNECTIONS: '10', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_SQS: 'true', QUEEN_ADMIN_CONNECTIONS: '16', QUEEN_REPORT_CONNECTIONS: '10', QUEEN_KV_CONNECTIONS: '3',
                 QUEEN_ACK_CONNECTIONS: '5', // the worker may take over the flusher's acks, and polls the queue options there
             },
         }));

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { Instance, run } from '../../lib/instance.mjs';
+import { countFifoKeys } from '../../lib/internals/fifo_keys.mjs';
 import { ackOf, HOUR, jobRoutes, workOff } from '../../lib/jobs.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, Queen, query, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, ROLLING_RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
+import { Sqs } from '../../lib/sqs.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
 const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
@@ -561,6 +563,22 @@ async function workTogether(first, second, queue) {
     assert.equal((await lock({ op: 'release', name: queue, token }, first)).released, true);
 }
 
+/* A host that knows nothing of SQS keeps a queue's attributes, tags and deduplication ids, until it deletes the queue. */
+async function shareSqsQueue(old, hasQueueFiles) {
+    const sqs = new Sqs(queen), queue = 'shared.fifo', tags = { team: 'a' };
+    const Attributes = { ContentBasedDeduplication: 'true', FifoQueue: 'true', ReceiveMessageWaitTimeSeconds: '7' };
+    const { QueueUrl } = await sqs.ok('CreateQueue', { QueueName: queue, Attributes, tags });
+    const send = async () => (await sqs.ok('SendMessage', { QueueUrl, MessageBody: '{}', MessageGroupId: 'g' })).MessageId;
+    const id = await send();
+    succeeded(await old.post('/api/v1/configure', { queue, mode: 'replace', options: { leaseTime: 9 } }));
+    if (hasQueueFiles) succeeded(await old.post('/api/v1/apply', { queues: { [queue]: succeeded(await old.get('/api/v1/export')).queues[queue] } }));
+    assertKept(await sqs.ok('GetQueueAttributes', { QueueUrl, AttributeNames: ['All'] }), { Attributes: { ...Attributes, VisibilityTimeout: '9' } });
+    assert.deepEqual([await sqs.ok('ListQueueTags', { QueueUrl }), await send()], [{ Tags: tags }, id]);
+    await (await old.take(queue, [id], {}, WAIT)).complete();
+    succeeded(await old.delete(queue));
+    assert.equal(await countFifoKeys(queen.instance, [id]), 0);
+}
+
 /* Runs the current migrate as the hosts' role, and as a role that cannot read their statements. */
 async function migrateWhileRunning() {
     const sql = (text) => queen.instance.psql(text);
@@ -600,7 +618,7 @@ for (const commit of RELEASES) {
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
             if (mustStop) refusals = await migrateWhileRunning();
 
-            queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
+            queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_SQS: 'true', QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
             assert.match(await queen.instance.up(), /already up/);
             await queen.instance.down();
             await queen.instance.up();
@@ -659,6 +677,7 @@ for (const commit of RELEASES) {
             assert.match((await queenctl(url('queen'), ['migrate'])).output, /1 function files applied/, 'hosts of both releases let migrate work');
             await workTogether(old, queen, 'old-first');
             await workTogether(queen, old, 'new-first');
+            await shareSqsQueue(old, RELEASES.indexOf(commit) >= RELEASES.indexOf('b02cbabf'));
             for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(old.instance.log(program), /does not exist|is not unique/);
         });
     });

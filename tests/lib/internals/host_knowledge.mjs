@@ -2,7 +2,7 @@
 import { literal } from './sql.mjs';
 import { WRITES, beforeWrites } from './write_hooks.mjs';
 
-const COLUMNS = { paused: 'paused', maxWaitTimeSeconds: 'max_wait_time_seconds' };
+const COLUMNS = { namespace: 'namespace', paused: 'paused', maxWaitTimeSeconds: 'max_wait_time_seconds' };
 const PREFIXES = { readyPartitions: 'log_pop_ready_v', queueLoad: 'queue_load', limitedQueues: 'queues_limited', push: 'log_push_multi_v' };
 
 /* Changes options of COLUMNS, and tells no host. */

@@ -1,16 +1,27 @@
 // What the data plane asks of PostgreSQL, from pg_stat_statements.
 
-const KINDS = {
+export const KINDS = {
     pushes: /log_(allocate|push_lease)_v/,
     slowPushes: /log_push_multi_v/,
     claims: /log_pop_(one|batch)_v/, // of partitions that the ready board names
-    searches: /log_pop_(multi|discover|serve)_v/, // a claim of jobs is one of these
+    searches: /log_pop_(multi|list|discover|serve)_v/, // a claim of jobs is one of these
+    labels: /pop_labelled_queues_v/,
     looks: /log_pop_ready_v/,
     acks: /log_ack_|job_(complete|ack)_v|log_transaction_/,
 };
 
 /* For startPostgres(). */
-export const COUNTING = { shared_preload_libraries: 'pg_stat_statements', autovacuum: 'off', max_connections: 200 };
+export const COUNTING = {
+    shared_preload_libraries: 'pg_stat_statements,auto_explain',
+    autovacuum: 'off',
+    max_connections: 200,
+    // For load_counts.mjs, which turns the logging on.
+    log_line_prefix: '<%Q %a> ',
+    'auto_explain.log_analyze': 'on',
+    'auto_explain.log_timing': 'off',
+    'auto_explain.log_nested_statements': 'on',
+    'auto_explain.log_format': 'json',
+};
 
 export const startCounting = (server) => server.psql('create extension pg_stat_statements');
 
@@ -29,4 +40,12 @@ export async function countStatements(server, work) {
         }
     }
     return counts;
+}
+
+/* Resolves to the statements of one kind, or 'sweeps', in the next `ms`. The server times them, so a slow client does not widen the window. */
+export async function countWithin(server, kind, ms) {
+    const { source } = { ...KINDS, sweeps: /log_sweep_v/ }[kind];
+    const output = await server.psql(`select pg_stat_statements_reset(); select pg_sleep(${ms / 1000});
+        select coalesce(sum(calls), 0) from pg_stat_statements where query ~ '${source}'`);
+    return Number(output.split('\n').at(-1));
 }

@@ -1,4 +1,5 @@
-// Statements that measure and reclaim disk space.
+// Statements that measure and reclaim disk space, and a search of all tables.
+import { literal } from './sql.mjs';
 
 /* Rewrites a sparse table whose copy fits into this many bytes, and gives its name. */
 export const rewriteTableSql = (bytes) => `select name from queen.storage_rewrite_v1(${bytes})`;
@@ -11,3 +12,9 @@ export const sparseSegmentsSql = (count, bytes) => `
     delete from queen.log_segments where base_offset % 2 = 1`;
 
 export const VACUUM_SEGMENTS = 'vacuum queen.log_segments';
+
+/* The tables that hold this text, also in a column of bytes. It does not see into compressed segments. */
+export const tablesWithText = async (instance, text) => JSON.parse(await instance.psql(`
+    select coalesce(json_agg(tablename), '[]') from pg_tables
+    where schemaname = 'queen' and query_to_xml(format('select 1 as found from %I.%I t where strpos(t::text, %L) + strpos(t::text, %L) > 0', schemaname, tablename,
+        ${literal(text)}, ${literal(Buffer.from(text).toString('hex'))}), false, true, '')::text like '%<found>%'`));

@@ -13,3 +13,5 @@ export const storedQueueNames = async (instance, prefix) => JSON.parse(await ins
 
 /* As another host would. */
 export const protectQueue = (instance, queue) => instance.psql(`select queen.configure_v2(${literal(queue)}, '{"protected":true}', false)`);
+
+export const storedName = (instance, tenant, queue) => instance.psql(`select queen.name_stored_v1(${literal(tenant)}, ${literal(queue)})`);

@@ -1,5 +1,8 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
+import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
 import { JOB_WEIGHTS } from './jobs/walk.mjs';
+import { KINDS } from './lists/queues.mjs';
+import { LIST_WEIGHTS } from './lists/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
 const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
@@ -57,14 +60,35 @@ const JOB_CASES = {
     extend: ['renewed', 'too late'],
     cancel: ['a new job', 'a job that comes back', 'a retry'],
     run: ['a retry'],
+    'look-up': ['scheduled', 'ready', 'running', 'retrying', 'completed', 'dead', 'cancelled', 'gone', 'the latest job of an id', 'an earlier job of an id'],
+    unique: ['merged', 'stored'].flatMap((result) => ['by a push', 'in a transaction', 'from SQL'].map((way) => `${result} ${way}`)),
+    'poll waits for': ['a job', ...HOLDS],
+    record: ['kept', 'gone'],
     kill: ['during an ack'],
-    seek: ['rows deleted', 'rows kept'],
+    seek: ['rows deleted', 'rows kept', 'dead job ended'],
     position: ['completes under a named lease', 'completes under an unnamed lease', 'seek without a lease', 'seek after an expired lease'],
     clear: ['rows deleted'],
     'remove group': ['rows deleted'],
     retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'row deleted', 'copy deleted'],
 };
 
+const WAKING_CHANGES = ['push', 'pushSeveral', 'complete', 'nack', 'endLease', 'expiry', 'seek', 'resume', 'raiseLimit'];
+const onEitherHost = (changes) => changes.flatMap((name) => [`${name} on its host`, `${name} on the other host`]);
+const OF_EVERY_WAY = ['the first of several entries with work', 'reached max_concurrency', 'reached rate_limit'];
+
+const LIST_CASES = {
+    step: Object.keys(LIST_WEIGHTS),
+    pop: [...OF_EVERY_WAY, 'empty'],
+    poll: OF_EVERY_WAY,
+    next: [...OF_EVERY_WAY, 'empty'],
+    ...Object.fromEntries(['pop of a list', 'poll of a list', 'next of a list', 'pop of a namespace', 'poll of a namespace'].map((way) => [way, Object.keys(KINDS)])),
+    'passed over': HOLDS,
+    namespace: ['several queues in one answer'],
+    'list woken': onEitherHost(WAKING_CHANGES),
+    'namespace woken': onEitherHost([...WAKING_CHANGES, 'relabel']),
+};
+
 const named = (cases) => Object.entries(cases).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
 export const REQUIRED_CASES = named(CASES);
-export const REQUIRED_JOB_CASES = named(JOB_CASES);
+export const REQUIRED_JOB_CASES = [...named(JOB_CASES), ...REQUIRED_PAIRS];
+export const REQUIRED_LIST_CASES = named(LIST_CASES);

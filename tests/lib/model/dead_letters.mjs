@@ -3,17 +3,19 @@
 const originalOf = ({ message }) => message.original ?? message;
 
 export class DeadLetters {
-    letters = []; // {cursor, message, body}; replaced and never changed in place, like a cursor's members
+    letters = []; // {cursor, message, body, nackedBy, rewound}; replaced and never changed in place, like a cursor's members
 
     constructor(queue) {
         this.queue = queue;
     }
 
     /* The payload of a deleted message is gone, and its dead letter cannot be replayed, unless it was a copy of its own. */
-    add(cursor, offset, isCopy = false) {
+    add(cursor, offset, isCopy = false, nackedBy = null) {
         const { log } = cursor;
         const message = log.messages[offset];
-        this.letters = [...this.letters, { cursor, message, body: offset < log.start && !isCopy ? null : message.body }];
+        const body = offset < log.start && !isCopy ? null : message.body;
+        const isReplaced = (letter) => body && letter.rewound && letter.cursor === cursor && letter.message.offset === offset;
+        this.letters = [...this.letters.filter((letter) => !isReplaced(letter)), { cursor, message, body, nackedBy }];
     }
 
     /* Replays those of the chosen dead letters that belong to this log, as one copy of each original.

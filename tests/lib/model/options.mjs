@@ -1,6 +1,7 @@
 // The queue options of a walk. Every duration is a multiple of half an hour, so the real time that a walk takes decides nothing.
 
 export const HOUR = 3600;
+export const FALLBACK_POLL_MS = 500;
 
 const RETENTION = [
     {},

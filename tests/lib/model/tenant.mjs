@@ -45,8 +45,12 @@ export class Tenant {
         this.sent.push(send);
     }
 
+    note(line) {
+        this.history.push(`${this.walk.steps} (hour ${this.walk.hours}, host ${this.walk.host}) ${line}`);
+    }
+
     expect(what, actual, expected) {
-        this.history.push(`${this.walk.steps} (hour ${this.walk.hours}, host ${this.walk.host}) ${what} -> ${JSON.stringify(actual)}`);
+        this.note(`${what} -> ${JSON.stringify(actual)}`);
         if (isDeepStrictEqual(actual, expected)) return;
         assert.fail([`tenant ${this.name}, ${JSON.stringify(this.model.options)}`, ...this.history.slice(-REPORTED_LINES),
             `the model expects ${JSON.stringify(expected)}`].join('\n'));

@@ -21,13 +21,22 @@ export class JobCursor {
         return this.rows.inState('running').length;
     }
 
+    /* The new jobs that delayedProcessing does not hold. */
+    get released() {
+        return this.fresh.filter(({ offset }) => !this.queue.isDelayed(this.log, offset));
+    }
+
+    get hasWork() {
+        return this.released.length + this.rows.inState('ready').length > 0;
+    }
+
     get isClaimable() {
-        return !this.flow.hold && this.fresh.length + this.rows.inState('ready').length > 0;
+        return !this.flow.hold && this.hasWork;
     }
 
     /* What a pop may deliver that began with `offset` and had `count` messages. */
     deliver(lease, offset, count) {
-        const { rows, flow, fresh, queue } = this;
+        const { rows, flow, released: fresh, queue } = this;
         const due = rows.mayGoFirst(fresh.length > 0, offset), row = rows.due(offset, due) ?? due[0];
         if (row) {
             queue.saw(`job delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);

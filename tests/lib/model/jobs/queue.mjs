@@ -2,12 +2,15 @@
 import { Unspecified } from '../ack.mjs';
 import { QueueModel } from '../queue.mjs';
 import { JobCursor } from './job_cursor.mjs';
+import { Ledger } from './ledger.mjs';
 import { RetryCursor } from './retry_cursor.mjs';
 
 export class JobQueueModel extends QueueModel {
     scheduled = null; // the one delayed message: {log, id, body}
     keyed = null; // the newest job with the uniqueKey
     ticked = null; // that of the schedule
+    firstJob = 0; // the first offset of the job partition
+    ledger = new Ledger(this);
 
     constructor(groups, options) {
         super(['Default', 'Default', 'named'], groups, options);
@@ -21,15 +24,41 @@ export class JobQueueModel extends QueueModel {
         return this.options.leaseScope === 'message' ? this.jobs : this.ordered;
     }
 
+    get ageLimit() {
+        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds } = this.options;
+        return Math.min(maxWaitTimeSeconds || Infinity, (retentionEnabled && retentionSeconds) || Infinity);
+    }
+
+    /* Whether delayedProcessing holds this message. */
+    isDelayed(log, offset) {
+        return log.age(offset) < (this.options.delayedProcessing ?? 0);
+    }
+
+    /* What maxSize counts lies between the open messages of the slowest group, and those of the slowest on each partition with all rows. */
+    get size() {
+        const sum = (list, count) => list.reduce((total, one) => total + count(one), 0);
+        const rowsOf = ({ rows }) => rows.inState('ready', 'running', 'retrying').length, ahead = ({ log, head }) => log.end - head;
+        return {
+            least: Math.max(...this.flows.map(({ group }) => sum(this.cursorsOf(group), (cursor) => rowsOf(cursor) + (cursor.fresh?.length ?? ahead(cursor))))),
+            most: sum(this.logs, (log) => Math.max(...this.cursorsOn(log).map(ahead))) + sum(this.cursors, rowsOf),
+        };
+    }
+
+    push(items) {
+        const statuses = super.push(items);
+        for (const { log, id } of items.filter((_, i) => statuses[i] === 'queued')) this.ledger.accept(log, log.copies(id).at(-1), id);
+        return statuses;
+    }
+
     /* The job partition continues the offsets of the ordered Default. */
     beginJobs() {
         this.jobs.messages.push(...this.ordered.messages);
-        this.jobs.start = this.jobs.end;
+        this.firstJob = this.jobs.start = this.jobs.end;
     }
 
     fire() {
         const { log, id, body } = this.scheduled;
-        this.target(log).appendSegment([{ id, body }]);
+        this.push([{ log: this.target(log), id, body }]);
         this.scheduled = null;
     }
 
@@ -39,12 +68,39 @@ export class JobQueueModel extends QueueModel {
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
             const returns = ({ offset, dueAt }) => offset >= next && offset < cursor.next && !(dueAt === Infinity && cursor instanceof JobCursor);
+            this.#rewindLetters(cursor, next, !targetOf);
             if (cursor.rows.remove(targetOf ? returns : ({ dueAt }) => dueAt !== Infinity) > 0) this.saw('seek: rows deleted');
             if (cursor.rows.all.size > 0) this.saw('seek: rows kept');
+            for (const offset of cursor.rows.dropped.keys()) if (offset >= next) cursor.rows.dropped.delete(offset);
             cursor.moveTo(next);
-            cursor.rows.lastTurn = null;
+            Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
             cursor.overtaken = 0;
         }
+    }
+
+    /* The dead letters that a move to `next` will deliver again become rewound, and those that it skips count again. */
+    #rewindLetters(cursor, next, dropsRows) {
+        for (const { message } of this.deadLetters.letters) this.settleLetters({ cursor, offset: message.offset, bySeek: true });
+        const hasJobs = cursor instanceof JobCursor || this.options.leaseScope === 'message';
+        this.deadLetters.letters = this.deadLetters.letters.map((letter) => {
+            const { offset } = letter.message;
+            if (letter.cursor !== cursor) return letter;
+            if (offset < next) return { ...letter, rewound: letter.rewound && !dropsRows && cursor.rows.all.has(offset) };
+            return { ...letter, rewound: letter.rewound || (hasJobs && offset >= cursor.log.start && offset < cursor.next) };
+        });
+    }
+
+    /* A rewound dead letter goes once its job has ended, and counts again if its message was deleted first.
+     * acked: the one job that an ack or cancel has ended, or that a seek examines; without it, all that the keeper finds. */
+    settleLetters(acked) {
+        this.deadLetters.letters = this.deadLetters.letters.flatMap((letter) => {
+            const { cursor, message: { offset }, rewound } = letter, row = cursor.rows.all.get(offset);
+            if (!rewound || (acked && (acked.cursor !== cursor || acked.offset !== offset))) return [letter];
+            if (row ? row.dueAt !== Infinity : offset >= cursor.head) return [letter];
+            if ((!acked || acked.bySeek) && !row && offset < cursor.log.start) return [{ ...letter, rewound: false }];
+            this.saw('seek: dead job ended');
+            return [];
+        });
     }
 
     /* named: the transaction's lease, or null. A position that follows a consumer's own job completes its jobs up to there. Any other is a seek. */
@@ -64,16 +120,23 @@ export class JobQueueModel extends QueueModel {
         if (cursors.some(({ log, batch }) => batch && log.start === log.end)) throw new Unspecified('a clear of an empty partition with a lease');
         if (cursors.some(({ rows }) => rows.all.size > 0)) this.saw('clear: rows deleted');
         for (const log of logs) log.start = log.end;
-        for (const { rows } of cursors) rows.remove(() => true);
+        for (const { rows } of cursors) {
+            rows.remove(() => true);
+            rows.dropped.clear();
+        }
+        for (const entry of cursors.flatMap(({ rows }) => rows.history)) entry.cleared = true;
         this.seek(cursors, null);
     }
 
     removeGroup(flow) {
         for (const cursor of this.cursorsOf(flow.group)) {
             if (cursor.rows.remove(() => true) > 0) this.saw('remove group: rows deleted');
+            this.deadLetters.letters = this.deadLetters.letters.map((letter) => (letter.cursor !== cursor ? letter
+                : { ...letter, rewound: cursor instanceof JobCursor && letter.message.offset >= cursor.log.start }));
             cursor.startAnew();
             cursor.rows.history = [];
-            cursor.rows.lastTurn = null;
+            cursor.rows.dropped.clear();
+            Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
         }
         flow.spent = [];
     }
@@ -82,9 +145,16 @@ export class JobQueueModel extends QueueModel {
     replay(letters) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
         for (const { cursor: { rows }, message: { offset } } of letters) {
+            rows.renamed.add(offset);
             if ((rows.all.get(offset)?.dueAt ?? Infinity) === Infinity) rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
         }
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => !letters.includes(letter));
+    }
+
+    /* The dead job keeps its id. */
+    runDead({ cursor, message: { offset } }) {
+        cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
+        this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }
 
     pass(seconds) {
@@ -97,5 +167,6 @@ export class JobQueueModel extends QueueModel {
                 cursor.forgetDeletedFailure?.();
             }
         }
+        this.settleLetters();
     }
 }

@@ -16,8 +16,17 @@ export class RetryCursor extends Cursor {
         return this.head < this.log.end && (this.batch !== null || this.lastBatch?.from >= this.next);
     }
 
+    /* How many messages from the head on delayedProcessing does not hold. */
+    get releasedCount() {
+        return this.log.messages.slice(this.head).filter(({ offset }) => !this.queue.isDelayed(this.log, offset)).length;
+    }
+
+    get hasWork() {
+        return ['ready', 'drained'].includes(this.state) && this.releasedCount + this.rows.inState('ready').length > 0;
+    }
+
     get isClaimable() {
-        return !this.flow.hold && (this.state === 'ready' || (this.state === 'drained' && this.rows.inState('ready').length > 0));
+        return !this.flow.hold && this.hasWork;
     }
 
     /* As of JobCursor. The other model knows the sizes of batches. */
@@ -25,14 +34,14 @@ export class RetryCursor extends Cursor {
         const { rows, queue } = this;
         // The server may have moved the cursor past a delivery whose messages are all deleted.
         const isForgotten = this.lastBatch?.end <= this.log.start && offset < this.head;
-        const due = this.liveLease || (this.isUnderWay && !isForgotten) || this.state === 'retry_pause' ? [] : rows.mayGoFirst(this.head < this.log.end, offset);
+        const due = this.liveLease || (this.isUnderWay && !isForgotten) || this.state === 'retry_pause' ? [] : rows.mayGoFirst(this.releasedCount > 0, offset);
         if (due.length > 0) {
             const row = rows.due(offset, due) ?? due[0];
             queue.saw(`retry delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
             if (!lease.autoAck) Object.assign(this, { retry: { lease, expiresAt: queue.now + lease.seconds }, batch: null, lastBatch: null });
             return [rows.deliver(row, lease)];
         }
-        const { messages = [] } = this.pop(lease, { batch: Math.min(count, lease.size), autoAck: lease.autoAck, leaseSeconds: lease.seconds }) ?? {};
+        const { messages = [] } = this.pop(lease, { batch: Math.min(count, lease.size, this.releasedCount), autoAck: lease.autoAck, leaseSeconds: lease.seconds }) ?? {};
         this.retry = null;
         return messages;
     }

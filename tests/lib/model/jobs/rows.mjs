@@ -1,13 +1,18 @@
 // The model of the messages that one group has open outside a batch: jobs, retries and replays.
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../../queen.mjs';
+import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
 
+const MESSAGES_FOR_A_ROW = 4; // new messages that earn a due row its delivery
 const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0, failures: 0, expiries: 0, error: undefined, copiedAt: null };
 
 export class Rows {
     all = new Map(); // by offset: NEW_ROW's members, with offset, id and body. The id of a replayed copy is known once it is delivered.
 
-    history = []; // {offset, outcome, error, result} of each ended attempt. Only a job partition shows them.
+    dropped = new Map(); // by offset, the time at which a job used up its retries while dead letters were off
+    renamed = new Set(); // the offsets that were replayed under a new id
+    history = []; // {offset, id, outcome, error, result, agedFrom, endedAt} of each ended attempt. Only a job partition shows them.
+    paidUpTo = 0; // the new messages below this offset have been made up for by rows, at the least
     lastTurn = null; // {isRow, head} of the last delivery, if both a row and a new message waited
 
     constructor(cursor) {
@@ -18,12 +23,14 @@ export class Rows {
         const { id, body } = this.cursor.log.messages[offset];
         const row = { ...NEW_ROW, offset, id, body, ...members };
         this.all.set(offset, row);
+        this.dropped.delete(offset);
         return row;
     }
 
     /* Before the row changes. Without an outcome, its lease has expired if it has one. */
-    record({ offset, leased }, outcome = 'expired', { error, result } = {}) {
-        if ((leased && this.queue.options.jobHistory) || result) this.history.push({ offset, outcome, error, result });
+    record({ offset, id, leased, copiedAt }, outcome = 'expired', { error, result } = {}) {
+        const agedFrom = copiedAt ?? this.cursor.log.messages[offset].pushedAt;
+        if ((leased && this.queue.options.jobHistory) || result) this.history.push({ offset, id, outcome, error, result, agedFrom, endedAt: this.queue.now });
     }
 
     remove(isGone) {
@@ -52,12 +59,15 @@ export class Rows {
         return this.inState('ready').filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
     }
 
-    /* The due rows, unless it is the turn of a new message. While both kinds wait, neither is delivered twice in a row.
+    /* The due rows, unless it is the turn of a new message. While both kinds wait, a row follows each pop of new messages,
+     * and further rows only as far as those have earned them.
      * After anything else has happened to the cursor, `offset`, which the server has chosen, decides. */
     mayGoFirst(newWaits, offset) {
         const due = this.inState('ready'), { head, log } = this.cursor, { lastTurn } = this;
         const contested = newWaits && due.length > 0, isRow = due.some((row) => row.offset === offset);
-        const known = lastTurn && this.exhausted.length === 0 && (!lastTurn.isRow || (lastTurn.head === head && !this.all.has(head) && head > log.start));
+        const rowsHadShare = lastTurn?.head === head && this.paidUpTo >= head && !this.all.has(head) && head > log.start;
+        const known = lastTurn && this.exhausted.length === 0 && (!lastTurn.isRow || rowsHadShare);
+        if (contested && isRow) this.paidUpTo = Math.min(this.paidUpTo + MESSAGES_FOR_A_ROW, head);
         this.lastTurn = contested ? { isRow, head } : null;
         if (contested && known) this.queue.saw('turns: both kinds wait');
         return !contested || (known && (lastTurn.isRow || head > lastTurn.head) ? !lastTurn.isRow : isRow) ? due : [];
@@ -94,23 +104,28 @@ export class Rows {
         return rows.length;
     }
 
-    bury(row) {
+    bury(row, nackedBy = '') {
         if (this.exhausted.includes(row)) this.lastTurn = null;
-        this.queue.deadLetters.add(this.cursor, row.offset, row.copiedAt !== null);
+        this.queue.deadLetters.add(this.cursor, row.offset, row.copiedAt !== null, nackedBy === '' || row.expiries > 0 ? nackedBy : null);
         this.all.delete(row.offset);
     }
 
     /* Applies a mark to its row, and returns whether that became a dead letter. */
     settle(row, { status, error, delaySeconds, result }) {
         this.record(row, { retry: 'postponed', dlq: 'failed' }[status] ?? status, { error, result });
+        this.queue.saw(`settled: ${status}`);
         const { retryLimit, deadLetterQueue } = this.queue.options;
         const usedUp = status === 'failed' && row.failures >= retryLimit;
         if (usedUp) this.queue.saw(`retries used up: ${deadLetterQueue ? 'dead' : 'dropped'}`);
         if (status === 'dlq' || (usedUp && deadLetterQueue)) {
-            this.bury(row);
+            this.bury(row, row.lease);
             return true;
         }
-        if (status === 'completed' || usedUp) this.all.delete(row.offset);
+        if (usedUp) this.dropped.set(row.offset, this.queue.now);
+        if (status === 'completed' || usedUp) {
+            this.all.delete(row.offset);
+            this.queue.settleLetters({ cursor: this.cursor, offset: row.offset });
+        }
         const pause = delaySeconds ?? (status === 'failed' ? this.#pause(row.failures) : 0);
         if (status === 'failed') row.failures++;
         Object.assign(row, { dueAt: this.queue.now + pause, leased: false, error: error ?? row.error });
@@ -131,7 +146,7 @@ export class Rows {
     /* lease: the one that the ack names, or null. Returns the ack's result. */
     ack(lease, mark) {
         const row = this.all.get(mark.offset);
-        if (!row) return this.#ackWithoutRow(mark);
+        if (!row) return this.#ackWithoutRow(lease, mark);
         if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
         if (row.stopped) return { error: ERROR_LEASE };
         if (!lease && !row.leased && (mark.status !== 'completed' || row.dueAt === Infinity)) return { success: true };
@@ -144,9 +159,27 @@ export class Rows {
         return { success: true, dlq: this.settle(row, mark) };
     }
 
-    #ackWithoutRow({ offset, status }) {
+    /* A completion undoes the death of a job that had an expired lease, unless its own lease has nacked the job. */
+    #completeLate(lease, { offset, id, result }) {
+        const { deadLetters, options } = this.queue;
+        const own = deadLetters.letters.filter(({ cursor, message, rewound }) => cursor === this.cursor && message.offset === offset && !rewound);
+        const last = own.at(-1);
+        if (!last || !lease || last.nackedBy === null || lease === last.nackedBy) return;
+        if (id !== last.message.id && this.cursor.log.isOld(offset)) throw new Unspecified('a late ack of another id, whose hash may be purged');
+        if (id !== last.message.id) return;
+        deadLetters.letters = deadLetters.letters.filter((letter) => !own.includes(letter));
+        if (result || (options.jobHistory && this.history.some((entry) => entry.offset === offset))) {
+            this.history.push({ offset, outcome: 'completed', result, agedFrom: last.message.pushedAt, endedAt: this.queue.now });
+        }
+    }
+
+    #ackWithoutRow(lease, mark) {
+        const { offset, status } = mark;
         if (offset >= this.cursor.next) return { error: ERROR_LEASE };
-        if (status === 'completed') return { success: true, noop: true };
+        if (status === 'completed') {
+            this.#completeLate(lease, mark);
+            return { success: true, noop: true };
+        }
         const isDead = this.queue.deadLetters.letters.some(({ cursor, message }) => cursor === this.cursor && message.offset === offset);
         return isDead && status !== 'retry' ? { success: true, dlq: true } : { error: ERROR_COMMITTED };
     }
@@ -156,11 +189,22 @@ export class Rows {
         return Math.min(...this.inState('ready', 'running', 'retrying').filter(({ copiedAt }) => copiedAt === null).map(({ offset }) => offset));
     }
 
+    /* Whether an entry still tells the end of a job whose message is gone. */
+    keeps({ agedFrom, endedAt, cleared }) {
+        const { now, options: { retentionEnabled, completedRetentionSeconds } } = this.queue;
+        return !cleared && now - agedFrom < this.queue.ageLimit && now - endedAt < ((retentionEnabled && completedRetentionSeconds) || Infinity);
+    }
+
     /* A copy outlasts its original, and has an age of its own. */
     applyRetention(formerStart) {
-        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds } = this.queue.options;
-        const limit = Math.min(maxWaitTimeSeconds || Infinity, (retentionEnabled && retentionSeconds) || Infinity);
+        const limit = this.queue.ageLimit;
         const isCut = ({ offset, copiedAt, dueAt }) => offset < this.cursor.log.start && (copiedAt === null || (dueAt === Infinity && offset >= formerStart));
+        const dropped = [...this.dropped].map(([offset, endedAt]) => ({ offset, endedAt, copiedAt: null }));
+        for (const { offset, endedAt, copiedAt } of [...this.inState('cancelled'), ...dropped].filter(isCut)) {
+            const agedFrom = copiedAt ?? this.cursor.log.messages[offset].pushedAt;
+            this.history.push({ offset, outcome: 'ended', agedFrom, endedAt, cleared: !this.queue.options.jobHistory });
+            this.dropped.delete(offset);
+        }
         if (this.remove(isCut) > 0) this.queue.saw('retention: row deleted');
         if (this.remove(({ copiedAt }) => copiedAt !== null && this.queue.now - copiedAt >= limit) > 0) this.queue.saw('retention: copy deleted');
     }

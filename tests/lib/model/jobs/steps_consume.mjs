@@ -1,46 +1,21 @@
 // The steps of producers and consumers. Each takes a Tenant, and returns false if it had nothing to do.
-import { until } from '../../wait.mjs';
+import { sleep, until } from '../../wait.mjs';
 import { Unspecified } from '../ack.mjs';
-import { HOUR } from '../options.mjs';
+import { FALLBACK_POLL_MS, HOUR } from '../options.mjs';
 import { popTarget, pushItem, queuePath, receive } from '../steps_deliver.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { JobCursor } from './job_cursor.mjs';
+import { someMessage } from './steps_produce.mjs';
 
 const STATUSES = ['completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
 const MOST_OVERTAKEN = 6; // pops before a ready partition is served: each of the two others, in the order of each host and of the database
+const POLL = { wait: true, timeout: 20000 };
 const RECENT = 10; // deliveries that a slow client may come back to
 
-const isJobId = (partitionId) => partitionId[14] === '8';
+export const isJobId = (partitionId) => partitionId[14] === '8';
 const messageText = ({ offset, id, body, attempt, error }) => `@${offset} ${id} ${body} #${attempt} ${error ?? ''}`;
 const resultText = (result) => [result.error?.split(':')[0], ...['success', 'dlq', 'noop'].filter((flag) => result[flag])].filter(Boolean).join(' ');
 const ackText = ({ cursor, lease }, marks) => `${cursor.name} L${lease?.grantedAt} [${marks.map((m) => `${m.id}:${m.status}${m.delaySeconds ? ' later' : ''}`)}]`;
-
-export function someMessage(t, log = t.random.chance(0.3) ? t.model.named : t.model.jobs) {
-    return { log: t.model.target(log), id: `m${++t.lastBody}`, body: `b${t.lastBody}` };
-}
-
-export async function push(t, messages = Array.from({ length: 1 + t.random.below(6) }, () => someMessage(t))) {
-    const results = await t.call('POST', '/push', { items: messages.map((message) => pushItem(t, message)) });
-    t.expect(`push [${messages.map(({ log, id }) => `${t.model.logs.indexOf(log)}:${id}`)}]`, results.map(({ status }) => status), t.model.push(messages));
-}
-
-export function pushAgain(t) {
-    const log = t.model.target(t.model.jobs), message = log.messages.at(-1);
-    return log.isDuplicate(message.id) && push(t, [{ ...message, log }]);
-}
-
-export async function pushDelayed(t) {
-    if (t.model.scheduled) return false;
-    const message = t.model.scheduled = someMessage(t);
-    const [{ status }] = await t.call('POST', '/push', { items: [{ ...pushItem(t, message), delaySeconds: HOUR / 2 }] });
-    t.expect(`delayed push ${message.id}`, status, 'queued');
-}
-
-export async function awaitDelayed(t) {
-    if (!t.model.scheduled) return;
-    await until(async () => (await t.call('GET', `/timers/${t.queue}`)).rows.every(({ txn }) => txn !== t.model.scheduled.id), 'the delayed push is stored');
-    t.model.fire();
-}
 
 export const listLetters = async (t) => (await t.call('GET', `/dlq?queue=${t.queue}&limit=1000`)).messages;
 
@@ -51,7 +26,10 @@ async function followFilings(t, cursors) {
     for (const cursor of cursors) {
         for (const row of cursor.rows.exhausted) {
             const known = t.model.deadLetters.letters.filter((letter) => letter.cursor === cursor && letter.body === row.body);
-            if (listed.filter(({ consumerGroup, data }) => consumerGroup === cursor.group && data === row.body).length === known.length) continue;
+            const standing = known.filter(({ rewound }) => !rewound); // a rewound letter is replaced, and only the list of dead jobs omits it
+            const found = standing.length === known.length ? listed.filter(({ consumerGroup }) => consumerGroup === cursor.group)
+                : (await t.call('GET', `/jobs/${t.queue}?state=dead&consumerGroup=${cursor.group}&limit=1000`)).jobs;
+            if (found.filter(({ data }) => data === row.body).length === standing.length) continue;
             cursor.rows.record(row);
             cursor.rows.bury(row);
             t.model.saw('maxDeliveries: row given up');
@@ -59,25 +37,30 @@ async function followFilings(t, cursors) {
     }
 }
 
-/* The server chooses among the partitions, and among rows that fell due together. The model says what that choice must deliver. */
-export async function pop(t, group = t.random.pick(GROUPS), partition = t.random.pick([undefined, undefined, 'Default', 'named'])) {
+/* The server chooses among the partitions, and among rows that fell due together. The model says what that choice must deliver.
+ * wake: makes the pop a poll, and runs while that waits. */
+export async function pop(t, group = t.random.pick(GROUPS), partition = t.random.pick([undefined, undefined, 'Default', 'named']), wake = null) {
     const { model, random } = t;
     const cursors = model.cursorsOf(group).filter(({ log }) => log.name === (partition ?? log.name));
-    const autopilot = cursors.every((cursor) => cursor instanceof JobCursor || !cursor.isClaimable) && random.chance(0.2);
+    const autopilot = !wake && cursors.every((cursor) => cursor instanceof JobCursor || !cursor.isClaimable) && random.chance(0.2);
     const size = autopilot ? undefined : random.pick([1, 1, 3, 8]), autoAck = random.chance(0.05) || undefined;
     const path = queuePath(t) + (partition ? `/partition/${partition}` : '');
-    const target = popTarget(path, group, { subscriptionMode: 'all', batch: size, partitions: size, autopilot: autopilot || undefined, autoAck });
-    const received = await receive(t, target);
+    const target = popTarget(path, group, { subscriptionMode: 'all', batch: size, partitions: size, autopilot: autopilot || undefined, autoAck, ...(wake && POLL) });
+    const [received] = await Promise.all([receive(t, target), wake?.()]);
     await followFilings(t, cursors);
     const claimable = cursors.filter((cursor) => cursor.isClaimable);
     t.expect(`${target} with ${claimable.map(({ name }) => name)} claimable`, received.length > 0, claimable.length > 0);
+    if (cursors[0].flow.hold && cursors.some(({ hasWork }) => hasWork)) model.saw(`pop held: ${cursors[0].flow.hold}`);
+    if (cursors.some(({ log }) => model.isDelayed(log, log.end - 1))) model.saw('pop: a job is delayed');
 
     const lease = { ...model.newLease(), id: received[0]?.leaseId, size, autoAck, seconds: model.options.leaseTime };
     for (const cursor of cursors) {
         const own = received.filter((m) => m.partition === cursor.log.name && isJobId(m.partitionId) === cursor instanceof JobCursor);
         if (own.length > 0) expectDelivery(t, cursor, lease, own);
         cursor.overtaken = own.length === 0 && claimable.includes(cursor) ? (cursor.overtaken ?? 0) + 1 : 0;
-        if (cursor.overtaken > MOST_OVERTAKEN) t.expect(`pops that ${cursor.name} has waited for`, cursor.overtaken, MOST_OVERTAKEN);
+        // A ready board learns of the model's hours, and of another host's changes, only after its fallback interval.
+        if (cursor.overtaken === MOST_OVERTAKEN) await sleep(2 * FALLBACK_POLL_MS); // that interval
+        if (cursor.overtaken > 2 * MOST_OVERTAKEN) t.expect(`pops that ${cursor.name} has waited for`, cursor.overtaken, 2 * MOST_OVERTAKEN);
     }
     return received.length > 0;
 }
@@ -90,7 +73,10 @@ function expectDelivery(t, cursor, lease, received) {
     t.expect(`${cursor.name}=L${lease.grantedAt}`,
         received.map((m) => messageText({ offset: m.offset, id: m.transactionId, body: m.data, attempt: m.deliveryAttempt, error: isBatch ? '' : m.lastError })),
         messages.map(messageText));
-    for (const [i, { partitionId }] of received.entries()) {
+    if (cursor.group !== GROUPS[0]) t.model.saw('delivered: to the second group');
+    if (cursor.log === t.model.named) t.model.saw('delivered: from a named partition');
+    for (const [i, { partitionId, offset }] of received.entries()) {
+        t.model.ledger.deliver(cursor, offset);
         const key = `${t.model.logs.indexOf(cursor.log)} ${cursor instanceof JobCursor ? messages[i].offset : ''}`;
         if (partitionId !== (t.partitionIds.get(key) ?? partitionId)) t.expect(`partitionId of ${key}`, partitionId, t.partitionIds.get(key));
         t.partitionIds.set(key, messages[i].partitionId = partitionId);
@@ -171,6 +157,7 @@ export async function ackUntilAnswered(t) {
 
 /* The lease is named on the acks, or in requiredLeases. */
 async function sendTransaction(t, delivery, marks, commits) {
+    if (marks.length === 0 && t.model.options.maxSize) return false; // only an ack exempts it from the limit
     const step = someMessage(t), required = marks.length === 0 || t.random.chance(0.5);
     const acks = ackItems({ ...delivery, lease: required ? null : delivery.lease }, marks).map((item) => ({ type: 'ack', ...item }));
     const { success, reason } = await t.call('POST', '/transaction',

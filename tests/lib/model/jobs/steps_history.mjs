@@ -27,3 +27,17 @@ export async function showHistory(t) {
     t.expect(`history, result and progress of ${id} in ${cursor.name}`, [job.history.map(text), job.result, row && job.progress],
         [entries.slice(-20).map(text), (job.state === 'completed' && entries.at(-1)?.result) || null, row && (row.progress ?? null)]);
 }
+
+/* A job that was completed, and whose message is gone. */
+export async function showRecord(t) {
+    const cursor = t.random.pick(t.model.cursorsOn(t.model.jobs)), { rows, group, log } = cursor;
+    const isDead = (offset) => t.model.deadLetters.letters.some((letter) => letter.cursor === cursor && letter.message.offset === offset);
+    const ends = [...new Map(rows.history.map((entry) => [entry.offset, entry])).values()]
+        .filter(({ offset, outcome }) => outcome === 'completed' && offset < log.start && !rows.all.has(offset) && !isDead(offset));
+    const kept = ends.filter((entry) => rows.keeps(entry)), entry = t.random.pick(kept.length > 0 && t.random.chance(0.7) ? kept : ends.slice(-10));
+    if (!entry?.id) return false;
+    const { status, json } = await t.request('GET', `/jobs/${t.queue}/${entry.id}${query({ consumerGroup: group, offset: entry.offset })}`);
+    t.model.saw(`record: ${rows.keeps(entry) ? 'kept' : 'gone'}`);
+    t.expect(`record of ${entry.id} in ${cursor.name}`, status === 200 ? [json.state, json.result, json.data] : status,
+        rows.keeps(entry) ? ['completed', entry.result ?? null, null] : 404);
+}

@@ -1,7 +1,7 @@
 // The steps of an operator, and the reads that compare the stored state with the model.
 import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
-import { HOUR, someLimits } from '../options.mjs';
+import { HOUR } from '../options.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { listLetters, pop } from './steps_consume.mjs';
 
@@ -22,7 +22,13 @@ export async function configure(t, options) {
 
 export const changeLeaseScope = (t) => configure(t, { leaseScope: t.random.pick(['message', 'message', 'partition']) });
 export const changeRetryMode = (t) => configure(t, { retryMode: t.random.pick(['later', 'later', 'inOrder']) });
-export const limit = (t) => configure(t, t.random.chance(0.6) ? { maxConcurrency: null, rateLimit: null } : someLimits(t.random));
+
+/* Low limits, because a round has few deliveries. */
+export function limit(t) {
+    const maxConcurrency = t.random.pick([1, 1, 2]), rateLimit = { messages: t.random.pick([1, 2, 5]), perSeconds: t.random.pick([0.5, 1.5]) * HOUR };
+    const lifted = { maxConcurrency: null, rateLimit: null };
+    return configure(t, { ...lifted, ...t.random.pick([{}, {}, {}, { maxConcurrency }, { rateLimit }, { maxConcurrency, rateLimit }]) });
+}
 
 export async function seek(t) {
     const { path, cursors } = someCursors(t, [undefined, 'Default', 'named']), hours = t.random.pick([0, 1, 1, 3]);
@@ -52,8 +58,15 @@ export async function endLease(t) {
     t.expect(`end-lease ${path}`, (await t.call('POST', `${path}/end-lease`, {})).ended, cursors.filter((cursor) => cursor.endLease()).length > 0);
 }
 
+/* The plan of a replay does at once what the keeper would do later. */
+export async function settleLetters(t) {
+    await t.call('POST', '/dlq/replay', { queue: t.queue, dryRun: true });
+    t.model.settleLetters();
+}
+
 /* A listing has no offsets, so a replay by id skips dead letters that look alike. */
 export async function replay(t) {
+    await settleLetters(t);
     const letters = t.model.deadLetters.letters.filter(({ body }) => body), letter = t.random.pick(letters);
     if (!letter) return false;
     const { group } = letter.cursor, listed = (await listLetters(t)).filter((one) => listedText(one) === letterText(letter));
@@ -65,5 +78,6 @@ export async function replay(t) {
 }
 
 export async function inspect(t) {
+    await settleLetters(t);
     t.expect('dead letters', (await listLetters(t)).map(listedText).sort(), t.model.deadLetters.letters.map(letterText).sort());
 }

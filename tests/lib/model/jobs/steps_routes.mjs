@@ -3,20 +3,22 @@ import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { JobCursor } from './job_cursor.mjs';
+import { jobOfId, mayBeHidden, OPEN_STATES, stateOf } from './states.mjs';
 
 const jobsPath = (t) => `/jobs/${t.queue}`;
 
 /* The rows of a cursor and its new messages, with their states. */
 function openJobs(cursor) {
     const rows = [...cursor.rows.all.values()].map((row) => ({ cursor, row, offset: row.offset, id: row.id, state: cursor.rows.stateOf(row) }));
-    return [...rows, ...(cursor.fresh ?? []).map(({ offset, id }) => ({ cursor, offset, id, state: 'ready' }))];
+    return [...rows, ...(cursor.fresh ?? []).map(({ offset, id }) => ({ cursor, offset, id, state: stateOf(cursor, offset) }))];
 }
 
 function cancelInModel({ model }, jobs) {
     if (model.options.completedRetentionSeconds > 0 && jobs.some(({ row }) => !row)) throw new Unspecified('a row that an empty pop may pass');
     for (const { cursor, row, offset, state } of jobs) {
         if (row) cursor.rows.record(row, state === 'running' ? 'cancelled' : undefined);
-        Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, leased: false, stopped: state === 'running' });
+        Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, endedAt: model.now, leased: false, stopped: state === 'running' });
+        model.settleLetters({ cursor, offset });
         if (row?.lease && cursor.retry?.lease === row.lease) cursor.release(cursor.next);
         model.saw(`cancel: ${!row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
     }
@@ -33,24 +35,37 @@ function someJob(t, states) {
     return t.random.pick(t.model.cursorsOf(group).flatMap(openJobs).filter(({ row, state }) => states.includes(state) && (row?.copiedAt ?? null) === null));
 }
 
-async function act(t, action, { cursor, id, state }, status, running) {
-    const answer = await t.request('POST', `${jobsPath(t)}/${id}/${action}`, { consumerGroup: cursor.group, running });
-    t.expect(`${action} ${state} ${id} of ${cursor.name}`, answer.status, status);
+/* The job's offset, unless its id leads to it and to no other open job. */
+function offsetToSend({ cursor, id, offset }) {
+    if (!(cursor instanceof JobCursor)) return undefined;
+    const hasRival = cursor.log.copies(id).some((other) => other !== offset && OPEN_STATES.includes(stateOf(cursor, other)));
+    return hasRival || mayBeHidden(cursor, id, offset) || jobOfId(cursor, id) !== offset ? offset : undefined;
+}
+
+/* change: what the call does to the model. */
+async function act(t, action, job, change, { status = 200, running } = {}) {
+    const { cursor, id, state } = job, offset = offsetToSend(job);
+    if (status === 200) change(t, [job]);
+    const answer = await t.request('POST', `${jobsPath(t)}/${id}/${action}`, { consumerGroup: cursor.group, running, offset });
+    t.expect(`${action} ${state} ${id}@${offset ?? ''} of ${cursor.name}`, answer.status, status);
 }
 
 export function cancel(t) {
-    const job = someJob(t, [t.random.pick(['ready', 'retrying', 'running'])]);
+    const job = someJob(t, t.random.pick([['scheduled', 'ready'], ['retrying'], ['running']]));
     if (!job) return false;
     const running = job.cursor instanceof JobCursor && t.random.chance(0.5), cancels = running || job.state !== 'running';
-    if (cancels) cancelInModel(t, [job]);
-    return act(t, 'cancel', job, cancels ? 200 : 409, running);
+    return act(t, 'cancel', job, cancelInModel, { status: cancels ? 200 : 409, running });
 }
 
 export function run(t) {
     const job = someJob(t, ['retrying']);
-    if (!job) return false;
-    runInModel(t, [job]);
-    return act(t, 'run', job, 200);
+    return job !== undefined && act(t, 'run', job, runInModel);
+}
+
+export function runDead(t) {
+    const letter = t.random.pick(t.model.deadLetters.letters.filter(({ cursor, message: { offset }, body }) => (
+        body && cursor instanceof JobCursor && stateOf(cursor, offset) === 'dead' && !cursor.rows.renamed.has(offset))));
+    return letter !== undefined && act(t, 'run', { ...letter.message, cursor: letter.cursor, state: 'dead' }, () => t.model.runDead(letter));
 }
 
 export async function actOnRetries(t) {
@@ -75,9 +90,10 @@ export async function countJobs(t) {
     const sum = (count) => cursors.reduce((total, cursor) => total + count(cursor), 0);
     const inState = (state) => sum((cursor) => openJobs(cursor).filter((job) => job.state === state).length);
     const inOrder = (cursor) => (cursor instanceof JobCursor ? 0 : cursor.log.end - cursor.head);
-    const pending = inState('ready') + inState('running') + inState('retrying') + sum(inOrder);
+    const delayed = sum((cursor) => (cursor instanceof JobCursor ? 0 : inOrder(cursor) - cursor.releasedCount)) + inState('scheduled');
+    const pending = inState('scheduled') + inState('ready') + inState('running') + inState('retrying') + sum(inOrder);
     const { counts } = await t.call('GET', jobsPath(t) + query({ consumerGroup: group, limit: 0 }));
     const depth = await t.call('GET', `/resources/queues/${t.queue}/depth${query({ group })}`);
     t.expect(`open, pending, running and scheduled for ${group}`, [counts.ready + counts.running + counts.retrying, depth.pending, counts.running, counts.scheduled],
-        [pending, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)), model.scheduled ? 1 : 0]);
+        [pending - delayed, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)), delayed + (model.scheduled ? 1 : 0)]);
 }

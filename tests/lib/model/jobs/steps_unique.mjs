@@ -2,17 +2,45 @@
 import { makeDue, NEVER, past } from '../../schedules.mjs';
 import { until } from '../../wait.mjs';
 import { pushItem } from '../steps_deliver.mjs';
-import { someMessage } from './steps_consume.mjs';
+import { GROUPS } from '../tenant.mjs';
+import { sendFromSql, someMessage, wasRefused } from './steps_produce.mjs';
+
+const KEY = 'k';
+
+/* Each way resolves to whether the push was merged, or to null if it was refused. */
+const WAYS = Object.entries({
+    async 'by a push'(t, message) {
+        const answer = await t.request('POST', '/push', { items: [{ ...pushItem(t, message), uniqueKey: KEY }] });
+        if (wasRefused(t, answer, 1, answer.json[0]?.status === 'queued' ? 1 : 0)) return null;
+        const [{ status, transaction_id: id }] = answer.json;
+        t.expect(`id of the ${status} push ${message.id}`, id, status === 'duplicate' ? t.model.keyed?.id : message.id);
+        return status === 'duplicate';
+    },
+    async 'in a transaction'(t, message) {
+        const answer = await t.request('POST', '/transaction', { operations: [{ type: 'push', items: [{ ...pushItem(t, message), uniqueKey: KEY }] }] });
+        return wasRefused(t, answer, 1, 0) ? null : answer.json.results[0].duplicate === true;
+    },
+    async 'from SQL'(t, message) {
+        await sendFromSql(t, message, KEY);
+        return (await t.request('GET', `/jobs/${t.queue}/${message.id}?consumerGroup=${GROUPS[1]}`)).status === 404;
+    },
+});
 
 export async function pushUnique(t) {
-    const { model } = t, log = model.jobs, message = someMessage(t, log), { keyed } = model;
+    const { model } = t, log = model.jobs, message = someMessage(t, log), { keyed } = model, [way, send] = t.random.pick([...WAYS, WAYS[0], WAYS[0]]);
     if (message.log !== log) return false;
-    const waits = keyed && model.cursorsOn(log).every(({ fresh }) => fresh.includes(keyed));
-    const isReplayed = keyed && model.cursorsOn(log).some(({ rows }) => rows.all.get(keyed.offset)?.attempts === 0);
-    const [{ status, transaction_id: id }] = await t.call('POST', '/push', { items: [{ ...pushItem(t, message), uniqueKey: 'k' }] });
+    const isYoung = keyed !== null && log.age(keyed.offset) <= model.ageLimit / 10;
+    const waits = isYoung && model.cursorsOn(log).every(({ fresh }) => fresh.includes(keyed));
+    const isReplayed = isYoung && model.cursorsOn(log).some(({ rows }) => rows.all.get(keyed.offset)?.attempts === 0);
+    const merged = await send(t, message);
+    if (merged === null) return;
     // Either answer is right for a replay that waits. The model's hours do not move the time by which a key finds its job.
-    if (!isReplayed && (!waits || log.age(keyed.offset) === 0)) t.expect(`unique push ${message.id}`, id, waits ? keyed.id : message.id);
-    if (status === 'duplicate') return;
+    if (!isReplayed && (!waits || log.age(keyed.offset) === 0)) t.expect(`unique push ${message.id} ${way} is merged`, merged, waits);
+    model.saw(`unique: ${merged ? 'merged' : 'stored'} ${way}`);
+    if (merged) {
+        model.ledger.accept(log, keyed.offset, message.id);
+        return;
+    }
     model.push([message]);
     model.keyed = log.messages.at(-1);
 }
@@ -28,6 +56,6 @@ export async function tick(t) {
     await until(async () => [(schedule = await t.call('GET', path)).lastFiredAt, schedule.lastSkippedAt].includes(past(second)), 'the tick is decided');
     t.expect(`tick ${body} is skipped`, schedule.lastSkippedAt === past(second), overlaps);
     if (overlaps) return;
-    log.appendSegment([{ id: `s@${past(second)}`, body }]);
+    model.push([{ log, id: `s@${past(second)}`, body }]);
     model.ticked = log.messages.at(-1);
 }

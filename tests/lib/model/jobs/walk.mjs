@@ -3,24 +3,36 @@ import { random } from '../../random.mjs';
 import { sleep } from '../../wait.mjs';
 import { passHours } from '../../internals/clock.mjs';
 import { HOUR, someOptions } from '../options.mjs';
+import { liftEverything, pauseGroup, pauseQueue, resume } from '../steps_flow.mjs';
 import { GROUPS, Tenant } from '../tenant.mjs';
 import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
+import { pairsMet } from './pairs.mjs';
 import { JobQueueModel } from './queue.mjs';
 import * as consume from './steps_consume.mjs';
 import * as history from './steps_history.mjs';
 import * as operate from './steps_operate.mjs';
+import * as produce from './steps_produce.mjs';
 import * as routes from './steps_routes.mjs';
+import * as rules from './steps_rules.mjs';
 import * as unique from './steps_unique.mjs';
 
 export const JOB_WEIGHTS = {
-    push: 14, pushAgain: 2, pushUnique: 8, tick: 2, pushDelayed: 2, pop: 110, ack: 60, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
-    changeLeaseScope: 3, changeRetryMode: 4, limit: 3, seek: 3, position: 6, clear: 1, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
-    cancel: 6, run: 4, actOnRetries: 1, actOnScheduled: 2, countJobs: 8, reportProgress: 6, showHistory: 12,
+    push: 18, pushAgain: 2, pushUnique: 14, tick: 3, pushDelayed: 4, pop: 125, ack: 65, lateAck: 14, transaction: 12, lateTransaction: 10, extend: 6,
+    changeLeaseScope: 3, changeRetryMode: 4, limit: 9, seek: 4, position: 8, clear: 2, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
+    cancel: 7, run: 10, actOnRetries: 1, actOnScheduled: 5, countJobs: 8, reportProgress: 6, showHistory: 12, showRecord: 6,
+    reuseId: 10, pushFromSql: 2, runDead: 4, pauseQueue: 1, pauseGroup: 2, resume: 20, wakePoll: 14, lookUp: 30, listStates: 8,
 };
-const STEPS = { ...consume, ...history, ...operate, ...routes, ...unique };
+const STEPS = { ...consume, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, pauseGroup, pauseQueue, resume };
+const REMOVING_STEPS = ['cancel', 'actOnRetries', 'seek', 'position', 'clear'];
 const STEPS_IN_ROUND = 30;
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
 const ROUNDS_BETWEEN_KILLS = 5;
+const RECORDS_AFTER_DRAIN = 10; // retention can then delete the messages of jobs that have just ended
+
+// By the seed's remainder. With the retention that someOptions() takes in turn, the first twelve seeds have each pair of these options.
+const DELAYED = { delayedProcessing: HOUR / 2 }, SMALL = { maxSize: 12 }, NO_HISTORY = { jobHistory: false };
+const SHORT_RECORDS = { retentionEnabled: true, completedRetentionSeconds: 2 * HOUR };
+const VARIANTS = [NO_HISTORY, {}, SMALL, SHORT_RECORDS, NO_HISTORY, DELAYED, SMALL, DELAYED, { ...DELAYED, ...SMALL, ...NO_HISTORY }, DELAYED, {}, SHORT_RECORDS];
 
 /* Leases and pauses end on half hours, which the random part of a pause does not carry to the next full one. */
 function someJobOptions(rng, seed) {
@@ -28,7 +40,8 @@ function someJobOptions(rng, seed) {
     const deadLetterQueue = options.deadLetterQueue || options.maxDeliveries > 0;
     return { ...options, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue, leaseScope: 'partition', retryMode: 'later', retryScope: 'message',
         leaseTime: rng.pick([0.5, 1.5]) * HOUR, retryDelay: rng.pick([0, 500]) * HOUR, retryBackoff: 3, retryDelayMax: 1500 * HOUR,
-        jobHistory: seed % 4 !== 0, retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 24]) * HOUR };
+        jobHistory: true, retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 1, 24]) * HOUR, enforce: [...options.enforce, 'maxSize'],
+        ...VARIANTS[seed % VARIANTS.length] };
 }
 
 class JobWalk {
@@ -36,6 +49,7 @@ class JobWalk {
     hours = 0;
     host = 0;
     failure = null;
+    rounds = []; // the cases of each
 
     constructor(hosts, seed) {
         Object.assign(this, { hosts, seed, random: random(seed) });
@@ -48,7 +62,7 @@ class JobWalk {
         for (const options of [t.model.options, { leaseScope: 'message' }]) {
             await operate.configure(t, options);
             if (options.leaseScope === 'message') t.model.beginJobs();
-            await consume.push(t, t.model.logs.map((log) => consume.someMessage(t, log)));
+            await produce.push(t, t.model.logs.map((log) => produce.someMessage(t, log)));
         }
         for (const group of GROUPS) await consume.pop(t, group, null);
     }
@@ -58,8 +72,16 @@ class JobWalk {
         for (let i = 0; i < STEPS_IN_ROUND; i++) {
             this.steps++;
             if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
-            await takeStep(this.t, this.random.pick(names), STEPS);
+            const name = this.random.pick(names);
+            await takeStep(this.t, name, STEPS);
+            if (REMOVING_STEPS.includes(name)) this.t.model.ledger.forgive();
+            this.checkLedger();
         }
+    }
+
+    checkLedger() {
+        const { lost } = this.t.model.ledger;
+        if (lost.length > 0) this.t.expect('accepted pushes that will not run', lost, []);
     }
 
     /* Under maxDeliveries no batch expires: the other model knows what follows. */
@@ -71,18 +93,29 @@ class JobWalk {
     async pass(hours) {
         this.hours += hours;
         this.t.model.pass(hours * HOUR);
-        await consume.awaitDelayed(this.t);
+        await produce.awaitDelayed(this.t);
+        this.checkLedger();
+        this.rounds.push(this.t.model.seen.splice(0));
     }
 
     /* Whatever the model has ready must be delivered, and nothing else. */
     async drain() {
         const { t } = this;
-        await operate.configure(t, { maxConcurrency: null, rateLimit: null });
+        await liftEverything(t);
         for (const group of GROUPS) {
             do await consume.completeAll(t, consume.liveDeliveries(t));
             while (await consume.pop(t, group, null));
         }
         await operate.inspect(t);
+    }
+
+    async finish() {
+        await this.drain();
+        this.t.expect('accepted pushes that have not run', this.t.model.ledger.debts.map(({ id }) => id), []);
+    }
+
+    get seen() {
+        return [...this.rounds.flat(), ...this.t.model.seen, ...pairsMet(this.rounds)];
     }
 }
 
@@ -104,7 +137,11 @@ export async function runJobWalks(hosts, seeds, steps) {
         await pass(HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length]);
     }
     await all((walk) => walk.drain());
-    await pass(2); // every pause ends
-    await all((walk) => walk.drain());
-    return { failures: walks.map(({ failure }) => failure).filter(Boolean), seen: walks.flatMap(({ t }) => t.model.seen) };
+    await pass(1);
+    await all(async ({ t }) => {
+        for (let i = 0; i < RECORDS_AFTER_DRAIN; i++) await history.showRecord(t);
+    });
+    await pass(1); // every pause has now ended
+    await all((walk) => walk.finish());
+    return { failures: walks.map(({ failure }) => failure).filter(Boolean), seen: walks.flatMap(({ seen }) => seen) };
 }
