@@ -54,7 +54,7 @@ help:
 	@echo 'make test-all     the linters and all tests; make test-slow: only those that make test leaves out'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
 	@echo 'make test-sanitize  the tests of push, pop, ack, transactions and jobs under ASan and UBSan'
-	@echo 'make test-clients the published Python and Rust libraries, example applications, generated clients and schemathesis; needs PyPI, npm, crates.io and cargo'
+	@echo 'make test-clients the published Python and Rust libraries, SQS clients, example applications, generated clients and schemathesis; needs PyPI, npm, crates.io and cargo'
 	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
 	@echo 'make test-debian  make run, test-all and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
 	@echo 'make soak         the random walks and loads of the tests at full length, and the model test from a new seed'

@@ -4,10 +4,11 @@ import { createHmac, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { start } from '../e2e/ctl/program.mjs';
-import { startWorker } from '../e2e/ctl/worker.mjs';
+import { startHandler, startWorker } from '../e2e/ctl/worker.mjs';
 import { freePort, run } from '../lib/instance.mjs';
+import { ackOf } from '../lib/jobs.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
-import { unique, until, useQueen } from '../lib/queen.mjs';
+import { query, unique, until, useQueen } from '../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../lib/tokens.mjs';
 import { checkTypes, projectWith } from './node_project.mjs';
 import { pythonWith } from './venv.mjs';
@@ -70,8 +71,7 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
     // The hooks of a suite may start together.
     before(async () => {
         await until(() => context.queen && token, 'the broker and the packages', 300000);
-        await context.instance.psql(`create role shop login; grant create on schema public to shop; set role shop; set search_path = public;
-            ${blocksOf('docs/recipes/applications.md').filter(({ language }) => language === 'sql').map(({ text }) => text).join('reset role;')}`);
+        await context.instance.psql(blocksOf('docs/recipes/sql-outbox.md')[0].text);
         env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_TOKEN: token, QUEENCTL_WORK_SECRET: `whsec_${KEY.toString('base64')}`,
             DATABASE_URL: `postgresql://shop@/queen?host=${context.instance.runDir}/postgres` };
         [app, probe] = await Promise.all([serve(`${name.toLowerCase()}_app`), serve('probe', { QUEENCTL_WORK_SECRET: `${env.QUEENCTL_WORK_SECRET} whsec_b2xk\n` })]);
@@ -134,6 +134,21 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
         assert.match(history[0].error, framework.exception);
         assert.equal((await call('wait', [queue, await add(queue, 'large progress')])).result.attempt, 1);
         await until(() => /progress of a job was not stored/.test(probe.err), 'the warning');
+    });
+
+    it('keeps the group of a wait from one poll to the next', async (t) => {
+        const { queen } = context, queue = await jobQueue({}, unique()), id = await add(queue, 1);
+        const take = async (consumerGroup) =>
+            (await queen.get(`/api/v1/pop/queue/${queue}${query({ consumerGroup, subscriptionMode: 'all' })}`, bearer(token))).json.messages[0];
+        const message = await take('a&b');
+        const afterPolls = [() => take('second'), () => queen.post('/api/v1/ack', ackOf(message, 'completed'), bearer(token))];
+        const { url } = await startHandler(t, async ({ url: path, response }) => {
+            const { status, json } = await queen.get(path.replace(/timeout=\d+/, 'timeout=1'), bearer(token));
+            await afterPolls.shift()?.();
+            response.writeHead(status).end(JSON.stringify(json));
+        });
+        const job = await call('wait', [queue, id], { client: { url: new URL(url).origin } });
+        assert.deepEqual([job.consumerGroup, job.state], ['a&b', 'completed']);
     });
 
     it('completes a job whose result is not JSON', async (t) => {

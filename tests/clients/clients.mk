@@ -1,4 +1,4 @@
-# Queen MQ's published libraries and schemathesis, installed under build/clients. They come from PyPI and crates.io,
+# Queen MQ's published libraries, SQS clients and schemathesis, installed under build/clients. They come from PyPI, npm and crates.io,
 # so `make test` does not depend on this. FILES='tests/clients/rust.test.mjs' runs only these.
 .PHONY: test-clients
 test-clients:

@@ -31,8 +31,9 @@ describe('the cost of a message in Python', { timeout: 600000 }, () => {
             t.after(() => child.kill('SIGKILL'));
             let done = 0;
             createInterface(child.stdout).on('line', (line) => (done += /(done|billed)$/.test(line)));
-            const { statements } = await messageCost(c, queue, () => done, { partitions: ['a', 'b'], payload: { id: 1, cents: 5 }, others: [child.pid] });
+            const { statements: { log_renew_lease_v2: renewals = 0, ...statements } } = await messageCost(c, queue, () => done, { partitions: ['a', 'b'], payload: { id: 1, cents: 5 }, others: [child.pid] });
             assert.deepEqual(statements, { pushes: 1, acks: 1 });
+            assert.ok(renewals <= 1, `${renewals} renewals`); // the pipeline renews its lease itself
         });
     }
 });

@@ -46,7 +46,7 @@ const BEYOND_SCHEMA = [
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ',
     // Rules over all operations of a call
     'kv_duplicate_key_in_call', 'kv_too_many_keys', 'kv keys in one transaction', 'locks_duplicate_in_call', 'locks_too_many_keys',
-    'appears more than once in one call',
+    'appears more than once in one call', 'an earlier entry has the same queue',
 ];
 
 const SWITCHES = {

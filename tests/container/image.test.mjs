@@ -39,7 +39,7 @@ describe('the image', { timeout: 900000 }, () => {
         const probe = (name) => container.exec(...podContainer[name].exec.command);
         const processes = async () => (await container.exec('ps', '-eo', 'pid=,stat=,args=')).trim().split('\n').map((line) => line.trim());
         const startPod = () => {
-            const env = { ...Object.fromEntries(podContainer.env.map(({ name, value }) => [name, value])), ...settings, QUEEN_ACCESS_LOG: 'true' };
+            const env = { ...Object.fromEntries(podContainer.env.map(({ name, value }) => [name, value])), ...settings, QUEEN_ACCESS_LOG: 'true', QUEEN_SQS: 'true' };
             container = new Container(image, { uid, gid, volumes, env });
         };
         before(async () => { volumes = await makeVolumes(gid); });
@@ -66,6 +66,8 @@ describe('the image', { timeout: 900000 }, () => {
             await container.logged(/Queen is up/);
             assert.equal(await ready(), true);
             await assertRoundTrip(url, 'orders');
+            const found = await curl(`${url}/`, '-H', 'X-Amz-Target: AmazonSQS.GetQueueUrl', '-d', '{"QueueName":"orders"}');
+            assert.deepEqual(JSON.parse(found.text), { QueueUrl: `${url}/000000000000/orders` });
             assert.match((await curl(`${url}/`)).text, /<html/);
             assert.match(await container.exec('queenctl', 'queues'), /orders/);
             assert.match(await container.exec('queenctl', 'status'), /worker +pid/);

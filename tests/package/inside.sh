@@ -42,8 +42,10 @@ echo '== removal stops it and keeps the data'
 dpkg --purge queen
 [[ ! -e /usr/lib/queen && ! -e /etc/queen && -z $(ss -Hltn) ]]
 dpkg -i /next.deb
+echo QUEEN_SQS=true >>/etc/queen/queen.env
 queen up
 consume kept
+sqs_round_trip http://127.0.0.1:6632 bundled-nginx
 queen down
 
 echo "== Debian's PostgreSQL and nginx in place of the bundled ones"
@@ -54,12 +56,13 @@ printf '%s\n' QUEEN_DATABASE_URL=postgresql:///queen QUEEN_NGINX=false QUEEN_SOC
 chgrp www-data /run/queen
 ln -s /usr/share/queen/nginx/queen-http.conf /etc/nginx/conf.d/
 # shellcheck disable=SC2016
-sed -i 's|^\tserver_name _;|& set $queen_prefix /mq; include /usr/share/queen/nginx/queen-server.conf;|' /etc/nginx/sites-available/default
+sed -i 's|^\tserver_name _;|& set $queen_prefix /mq; include /usr/share/queen/nginx/queen-server.conf; include /usr/share/queen/nginx/queen-sqs.conf;|' /etc/nginx/sites-available/default
 queen up
 nginx
 api=http://127.0.0.1/mq/api/v1
 push external
 consume external
+sqs_round_trip http://127.0.0.1/mq own-nginx
 [ ! -e /var/lib/queen/postgres/data/postmaster.pid ]
 queen down
 echo 'package: all passed'

@@ -1,0 +1,136 @@
+// Receives on two hosts without a fallback poll: wake-ups, the statements of a message, and an outage.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { consume, countBetweenLooks, loadCost, LOOK_MS, MESSAGES, timesAtMost, useCountedHosts } from '../../lib/everyday.mjs';
+import { SQS_LOOKUP } from '../../lib/internals/sqs_queues.mjs';
+import { QUEUE_MODE, until } from '../../lib/queen.mjs';
+import { Sqs } from '../../lib/sqs.mjs';
+import { bodies, FIFO, receiveCounts, SqsQueue } from '../../lib/sqs_queue.mjs';
+
+const c = useCountedHosts(1, 1, { QUEEN_SQS: 'true' });
+const create = (attributes) => SqsQueue.create(new Sqs(c.queen), attributes);
+
+for (const [kind, attributes] of Object.entries({ standard: {}, FIFO })) {
+    for (const host of [0, 1]) {
+        test(`${kind}: a shorter visibility wakes a poll on ${host ? 'another' : 'the same'} host`, async () => {
+            const q = await create(attributes), there = q.via(new Sqs(c.hosts[host]));
+            await q.send('a');
+            let [m] = await q.receive();
+            for (const seconds of [0, 1]) {
+                const waiting = there.poll();
+                await c.quiet();
+                assert.equal((await q.hide(m, seconds)).status, 200);
+                [m] = await waiting;
+                assert.equal(m?.Body, 'a');
+            }
+            await q.deleteAll([m]);
+        });
+    }
+}
+
+test('a visibility of 0 frees a place under maxConcurrency for a waiting poll', async () => {
+    const q = await create();
+    await c.queen.configure(q.name, { maxConcurrency: 1 });
+    await q.send('a');
+    const [m] = await q.receive(), waiting = q.via(new Sqs(c.hosts[1])).poll();
+    await c.quiet();
+    await q.hide(m, 0);
+    assert.deepEqual(bodies(await waiting), ['a']);
+});
+
+/* Polls and deletes until the test ends. Returns a function that counts the messages. */
+function receiveAndDelete(t, q, MaxNumberOfMessages) {
+    const leaving = new AbortController();
+    let done = 0;
+    const loop = (async () => {
+        for (;;) {
+            const messages = await q.poll({ MaxNumberOfMessages }, { signal: leaving.signal });
+            if (messages.length > 0) await q.deleteAll(messages);
+            done += messages.length;
+        }
+    })().catch((error) => leaving.signal.aborted || Promise.reject(error));
+    t.after(() => {
+        leaving.abort();
+        return loop;
+    });
+    return () => done;
+}
+
+for (const size of [1, 10]) {
+    test(`a poll for ${size} and its delete run the statements of a native pop and ack`, async (t) => {
+        const consumers = [(q) => consume(t, q.name, [{ queen: c.queen, parameters: { consumerGroup: QUEUE_MODE, batch: size, partitions: size, batchRetries: true } }]),
+            (q) => receiveAndDelete(t, q, size)];
+        const costs = [];
+        for (const start of consumers) {
+            const q = await create(), done = start(q);
+            await c.quiet();
+            const { statements, seconds } = await loadCost(c, { push: (n) => q.push('Default', `m${n}`), done });
+            const { looks = 0, [SQS_LOOKUP]: lookUps = 0, ...rest } = statements;
+            assert.ok(looks <= timesAtMost(seconds, LOOK_MS) && lookUps <= timesAtMost(seconds, 1000), JSON.stringify(statements));
+            costs.push(rest);
+        }
+        assert.deepEqual(costs, Array(2).fill({ pushes: MESSAGES, acks: MESSAGES }));
+    });
+}
+
+test('ten waiting messages cost one claim and one ack', async () => {
+    const q = await create(), ten = [...'abcdefghij'];
+    await q.send('first');
+    await q.deleteAll(await q.receive());
+    const { statements } = await countBetweenLooks(c, async () => {
+        await q.send(...ten);
+        const messages = await q.receive();
+        assert.deepEqual(bodies(messages), ten);
+        await q.deleteAll(messages);
+    });
+    assert.deepEqual([statements.searches, statements.claims, statements.acks], [1, undefined, 1], JSON.stringify(statements));
+});
+
+test('a poll that joins a waiting one asks PostgreSQL neither for a message nor for its queue', async (t) => {
+    const q = await create();
+    receiveAndDelete(t, q, 10);
+    await c.quiet();
+    const { statements: { looks = 0, ...rest }, seconds } = await countBetweenLooks(c, async () => {
+        for (let i = 0; i < 2; i++) await q.receive({ WaitTimeSeconds: 1 }); // the second one finds an old entry in the cache
+    });
+    assert.ok(looks <= timesAtMost(seconds, 20000), `${looks} looks`); // the first poll may be renewed
+    assert.deepEqual(rest, {});
+});
+
+test('a long poll obeys what another host has changed since its worker last saw the queue', async () => {
+    const [q, dead] = await Promise.all([create(), create()]), there = q.via(new Sqs(c.hosts[1]));
+    const set = (Attributes) => q.call('SetQueueAttributes', { Attributes });
+    await q.send('a');
+    assert.deepEqual(receiveCounts(await there.poll({ VisibilityTimeout: 0 })), [1]);
+    await set({ VisibilityTimeout: '0' });
+    assert.deepEqual(receiveCounts(await there.poll()), [2]);
+    assert.deepEqual(receiveCounts(await q.receive()), [3]);
+    await set({ VisibilityTimeout: '900' });
+    const [m] = await there.poll();
+    await q.hide(m, 0);
+    await set({ RedrivePolicy: JSON.stringify({ deadLetterTargetArn: `arn:aws:sqs:us-east-1:000000000000:${dead.name}`, maxReceiveCount: 4 }) });
+    await q.send('b');
+    assert.deepEqual(bodies(await there.poll()), ['b']);
+    assert.deepEqual(bodies(await dead.receive()), ['a']);
+    await q.call('DeleteQueue');
+    assert.equal((await there.call('ReceiveMessage', { WaitTimeSeconds: 20 })).code, 'QueueDoesNotExist');
+});
+
+test('in an outage a delete and a visibility change get 503, and their handle holds afterwards', async () => {
+    const q = await create(), { instance } = c.hosts[1], there = q.via(new Sqs(c.hosts[1]));
+    await q.send('a');
+    const [m] = await q.receive();
+    await instance.down();
+    instance.env.QUEEN_REQUEST_TIMEOUT_MS = '2000';
+    await instance.up();
+    await until(async () => (await there.hide(m, 43200)).status === 200, 'the host knows the queue');
+    await c.server.ctl('stop', '-m', 'fast');
+    const [received, ...refused] = await Promise.all([there.call('ReceiveMessage'), there.delete(m), there.hide(m, 43200),
+        there.call('DeleteMessageBatch', { Entries: [{ Id: 'a', ReceiptHandle: m.ReceiptHandle }] })]);
+    assert.deepEqual([received.status, received.json], [200, {}]);
+    for (const answer of refused) assert.deepEqual([answer.status, answer.code], [503, 'ServiceUnavailable']);
+    await instance.down(); // or its flusher might still complete the message
+    await c.server.ctl('start');
+    await until(async () => (await q.hide(m, 0)).status === 200, 'the handle applies');
+    assert.deepEqual(receiveCounts(await q.poll()), [2]);
+});

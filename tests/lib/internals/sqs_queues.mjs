@@ -1,0 +1,26 @@
+// The look-ups and deletions of queues by the SQS endpoint.
+import { literal } from './sql.mjs';
+
+/* Their statements, as countLoad() names them. */
+export const SQS_LOOKUP = 'sqs_queue_find_v1';
+export const SQS_ATTRIBUTES = 'sqs_queue_describe_v1';
+export const SQS_LIST = 'sqs_queues_list_v1';
+
+/* As if a DeleteQueue had died after its first step, which ends in so many seconds. */
+export const closeSqsQueue = (server, queue, seconds) =>
+    server.psql(`update queen.queues set sqs_closed_until = now() + ${seconds} * interval '1 s' where name = ${literal(queue)}`);
+
+/* A look-up stops after it has taken its snapshot, until release(). */
+export async function holdSqsLookups(server) {
+    const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_find_v1'::regproc)");
+    await server.psql('create sequence queen.released');
+    await server.psql(definition.replace('\nbegin\n', `\nbegin
+        while pg_sequence_last_value('queen.released') is null loop perform pg_sleep(0.05); end loop;\n`));
+    return {
+        isReached: async () => await server.psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'") !== '0',
+        async release() {
+            await server.psql("select nextval('queen.released')");
+            await server.psql(definition);
+        },
+    };
+}
