@@ -62,6 +62,9 @@ void bench_push_body(struct bench *b, struct buf *out, int queue, int partition,
 /* Whether the answer says that all of them were stored; if not, it has been counted as failed. */
 bool bench_pushed(struct bench *b, int status, struct slice answer);
 
+/* The text from behind `key` to the next quote; *answer moves behind it. */
+bool bench_string(struct slice *answer, const char *key, struct slice *value);
+
 /* Appends the path of a pop. */
 void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait);
 struct bench_message {
@@ -91,6 +94,7 @@ struct scenario {
 };
 extern const struct scenario scenario_get, scenario_push, scenario_cycle, scenario_drain,
     scenario_next, scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last,
-    scenario_remote, scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood;
+    scenario_remote, scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood,
+    scenario_sqs_send, scenario_sqs_drain;
 
 #endif

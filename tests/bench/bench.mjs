@@ -3,7 +3,7 @@
 //   QUEEN_BENCH_SECTIONS=everyday     measures and rewrites only these sections (parts.mjs)
 //   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
-//   QUEEN_BENCH_LIMIT_SECONDS (6600)  of the whole run; an unfinished section keeps its figures and their date
+//   QUEEN_BENCH_LIMIT_SECONDS (8400)  of the whole run; an unfinished section keeps its figures and their date
 //   QUEEN_BENCH_SECONDS (3)           of a load
 //   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure
 //   QUEEN_BENCH_MINUTES (10)          of the part sustained
@@ -56,7 +56,7 @@ async function publish(sections) {
     const unknown = sections.filter((name) => !(name in SECTIONS));
     if (unknown.length > 0) throw new Error(`there is no section ${unknown}; the sections are ${Object.keys(SECTIONS)}`);
     if (LOAD_PATTERN || env.QUEEN_BENCH_PROFILE) throw new Error('QUEEN_BENCH_LOADS and QUEEN_BENCH_PROFILE need QUEEN_BENCH_ONLY');
-    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 6600);
+    const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 8400);
     const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
     const missing = () => PUBLISHED.filter((name) => !results[name]?.finished && sections.some((section) => SECTIONS[section].includes(name)));
     const save = () => {

@@ -82,8 +82,7 @@ void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait)
         buf_printf(out, "&partitions=%d", b->batch);
 }
 
-/* The text from behind `key` to the next quote; *answer moves behind it. */
-static bool bench_string(struct slice *answer, const char *key, struct slice *value)
+bool bench_string(struct slice *answer, const char *key, struct slice *value)
 {
     const char *end = answer->p + answer->n;
     const char *p = answer->n == 0 ? NULL : memmem(answer->p, answer->n, key, strlen(key));

@@ -9,12 +9,14 @@
 
 static struct buf caller; /* header lines, or empty */
 
-void client_set_caller(const char *token, const char *tenant)
+void client_set_caller(const char *token, const char *tenant, const char *headers)
 {
     if (token != NULL)
         buf_printf(&caller, "Authorization: Bearer %s\r\n", token);
     if (tenant != NULL)
         buf_printf(&caller, "X-Queen-Tenant: %s\r\n", tenant);
+    if (headers != NULL)
+        buf_put_slice(&caller, slice_of(headers));
 }
 
 /* Starts a request: writes its head, and sends nothing yet. */
@@ -30,7 +32,8 @@ static void client_begin(struct client *c, const char *method, struct slice targ
     BUF_PUT_LITERAL(out, " HTTP/1.1\r\nHost: bench\r\n");
     buf_put_slice(out, buf_slice(&caller));
     if (body_n > 0 || strcmp(method, "POST") == 0) {
-        BUF_PUT_LITERAL(out, "Content-Type: application/json\r\nContent-Length: ");
+        buf_put_slice(out, slice_of(c->content_headers));
+        BUF_PUT_LITERAL(out, "Content-Length: ");
         buf_put_int(out, (int64_t)body_n);
         BUF_PUT_LITERAL(out, "\r\n");
     }
@@ -164,6 +167,8 @@ static void client_broken(struct connection *connection)
 void client_init(struct client *c, struct loop *loop, const struct sockaddr_in *address,
                  void (*answered)(struct client *, int, struct slice), void *owner)
 {
-    *c = (struct client){.answered = answered, .owner = owner};
+    *c = (struct client){.answered = answered,
+                         .owner = owner,
+                         .content_headers = "Content-Type: application/json\r\n"};
     connection_init(&c->connection, loop, address, client_received, client_broken, c);
 }

@@ -12,10 +12,11 @@ struct client {
     /* The whole answer is there; body is valid during the call. status 0: the connection broke. */
     void (*answered)(struct client *c, int status, struct slice body);
     void *owner;
+    const char *content_headers; /* the lines that describe a body; at first those of JSON */
 };
 
-/* The bearer token and the tenant that all clients send; NULL = none. */
-void client_set_caller(const char *token, const char *tenant);
+/* The bearer token, the tenant and other header lines that all clients send; NULL = none. */
+void client_set_caller(const char *token, const char *tenant, const char *headers);
 
 void client_init(struct client *c, struct loop *loop, const struct sockaddr_in *address,
                  void (*answered)(struct client *, int, struct slice), void *owner);

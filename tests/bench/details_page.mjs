@@ -106,7 +106,7 @@ ${results.table('Security')}
 ## Running the benchmarks
 
 \`\`\`sh
-sudo tests/bench/install-peers.sh      # RabbitMQ, NATS and Valkey; needs micromamba, and starts no service
+sudo tests/bench/install-peers.sh      # RabbitMQ, NATS, Valkey and ElasticMQ; needs micromamba and Maven, and starts no service
 make bench                             # measures everything and rewrites both pages
 QUEEN_BENCH_SECTIONS=jobs make bench   # measures and rewrites only some sections
 QUEEN_BENCH_RESUME=1 make bench        # repeats only the parts that did not finish, and rewrites both pages
@@ -115,8 +115,8 @@ QUEEN_BENCH_ONLY=previous make bench   # compares with the last release, or the 
 QUEEN_BENCH_ONLY=job-rows make bench   # job queues against that build, with retries, and under an open snapshot
 \`\`\`
 
-The sections are \`everyday\`, \`sustained\`, \`brokers\` (throughput, latency and sizing), \`jobs\`, \`work\` and \`details\` (this page). Only \`brokers\` needs \`install-peers.sh\`.
-The headers of \`everyday.mjs\`, \`soak.mjs\` and \`previous.mjs\` list their variables.
+The sections are \`everyday\`, \`sustained\`, \`brokers\` (throughput, latency and sizing), \`jobs\`, \`work\`, \`sqs\` and \`details\` (this page). Only \`brokers\` needs \`install-peers.sh\`; without it, \`sqs\` leaves out ElasticMQ.
+The headers of \`everyday.mjs\`, \`soak.mjs\`, \`sqs.mjs\` and \`previous.mjs\` list their variables.
 
 \`parts.mjs\` lists the parts, including a longer run for idle cost. The output of a run has more detail, such as commits and CPU time per message.
 `;

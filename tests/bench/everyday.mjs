@@ -1,17 +1,20 @@
 // The everyday load: single messages at a low rate, for consumers that keep up. It measures cost and wait instead of capacity.
 //
-//   QUEEN_BENCH_LOADS='^jobs|graphile'   only the loads whose names match this regular expression
+//   QUEEN_BENCH_LOADS='^jobs|graphile'   only the loads whose names match this regular expression;
+//                                        '^application' selects those of applications.mjs, and '^idle' those of idle_consumers.mjs
 //   QUEEN_BENCH_RUNS (3)                 alternating runs behind each figure
-//   QUEEN_BENCH_SECONDS (4)              of a run, after its warm-up
+//   QUEEN_BENCH_SECONDS (4)              of a run, after its warm-up; 60 for an idle consumer and at five jobs a second
 //   QUEEN_BENCH_PROFILE=1                also prints each run's calls and time per message, by SQL function; this adds CPU time
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
+import { APPLICATION_LOADS, byNamespace } from './applications.mjs';
 import { startProfile } from './function_profile.mjs';
+import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
 import { BULLMQ_VERSION, bullmqJobs, GRAPHILE_VERSION, graphileJobs, installJobPeers } from './job_systems.mjs';
-import { alterSystem, onPlainInstance, parts } from './measure.mjs';
+import { alterSystem, onPlainInstance, parts, WHOLE_MINUTE } from './measure.mjs';
 import { RUNS, withSecondHost } from './patterns.mjs';
 import { longPolls, PARTITIONS, pythonClient, queenctlWork, queenQueue } from './queen_clients.mjs';
-import { line, median, round } from './report.mjs';
+import { compared, line, median, round } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';
 import { Traffic } from './traffic.mjs';
 
@@ -21,12 +24,18 @@ import { Traffic } from './traffic.mjs';
  * @property {keyof SERVERS} server
  * @property {(hosts: Instance[], queue: string) => Promise<import('./job_systems.mjs').JobSystem>} open
  * @property {number} [rate]
+ * @property {boolean} [wholeMinute] its rate is so low that background work counts; see WHOLE_MINUTE
  * @property {number} [groups]
+ * @property {import('./traffic.mjs').TrafficOptions} [traffic]
+ * @property {number} [fill] messages that create its partitions before the warm-up
+ * @property {Load} [peer] the load that it is compared with
+ * @property {string} [title] of its row beside the peer
  * @property {boolean} [main] the part previous runs it by default */
 
 export const EVERYDAY = { rate: 100, pythonRate: 50, consumers: 10, seconds: Number(process.env.QUEEN_BENCH_SECONDS || 4) };
 export const EVERYDAY_FIGURES = { database: "PostgreSQL's CPU, ms", broker: "broker's CPU, ms", p50: 'median wait, ms', p99: '99th percentile, ms' };
 const WARMUP_MESSAGES = 2 * PARTITIONS; // so that each of two hosts has written to every partition
+const LEAST_MESSAGES = 50; // of a run, however low its rate is
 const PROFILE = process.env.QUEEN_BENCH_PROFILE === '1';
 
 /** The first host has the database. @satisfies {Record<string, (body: (...hosts: Instance[]) => Promise<void>) => Promise<void>>} */
@@ -62,7 +71,7 @@ export const EVERYDAY_LOADS = [
     queen(`${kind}, autopilot, two hosts`, { client: autopilot, options, server: 'two hosts' }),
     queen(`${kind}, autopilot, three groups`, { client: autopilot, options, groups: 3 }),
   ]),
-  queen('ordered, autopilot, by namespace', { client: longPolls('autopilot=true', (queue) => `pop?namespace=${queue}&`) }),
+  queen('ordered, autopilot, by namespace', { client: byNamespace }),
   queen('ordered, autopilot, below a rateLimit', { client: autopilot, options: { rateLimit: { messages: 10 * EVERYDAY.rate, perSeconds: 1 } } }),
 ];
 
@@ -77,15 +86,18 @@ let queues = 0;
 
 /** One run in a new queue. Resolves to EVERYDAY_FIGURES, with CPU time per delivery, and to `mib`.
  * @param {Load} load @param {Instance[]} hosts @param {number} seconds @returns {Promise<Record<string, number>>} */
-export async function runEveryday({ name, open, rate = EVERYDAY.rate, groups }, hosts, seconds) {
+export async function runEveryday({ name, open, rate = EVERYDAY.rate, wholeMinute, groups, traffic: options, fill = 0 }, hosts, seconds) {
   if (PROFILE) await alterSystem(hosts[0], { track_functions: 'all' });
-  const traffic = new Traffic(await open(hosts, `everyday${queues++}`), rate, groups);
+  const traffic = new Traffic(await open(hosts, `everyday${queues++}`), { groups, ...options });
   return traffic.withConsumers(EVERYDAY.consumers, async () => {
-    await traffic.send(WARMUP_MESSAGES);
+    await traffic.fill(fill);
+    await traffic.send(WARMUP_MESSAGES, EVERYDAY.rate);
+    const messages = Math.max(rate * (wholeMinute ? WHOLE_MINUTE : seconds), LEAST_MESSAGES);
+    if (wholeMinute) await traffic.send(messages, rate); // autovacuum catches up with earlier loads
     traffic.takeWaits();
     const printProfile = PROFILE ? await startProfile(hosts[0]) : undefined;
     const before = used(hosts);
-    await traffic.send(rate * seconds);
+    await traffic.send(messages, rate);
     const after = used(hosts), { count, p50, p99 } = traffic.takeWaits();
     await printProfile?.(name, count);
     return { database: (after.database - before.database) / count, broker: (after.broker - before.broker) / count, p50, p99, mib: after.mib };
@@ -96,18 +108,56 @@ export async function runEveryday({ name, open, rate = EVERYDAY.rate, groups }, 
 const onServers = ([name, ...others], body) => (
   name ? SERVERS[name]((...hosts) => onServers(others, (running) => body({ ...running, [name]: hosts }))) : body({}));
 
-export async function everyday() {
-  const loads = EVERYDAY_LOADS.filter(({ name }) => isSelected(name));
-  if (loads.length === 0) throw new Error(`no load matches ${LOAD_PATTERN}; the loads are:\n${EVERYDAY_LOADS.map(({ name }) => name).join('\n')}`);
-  /** @type {Map<Load, Record<string, number>[]>} */
-  const runs = new Map(loads.map((load) => [load, []]));
-  await onServers([...new Set(loads.map(({ server }) => server))], async (hosts) => {
+/** @typedef {Record<string, number>[]} Runs */
+
+/** @param {Runs} runs @param {string} figure */
+const typical = (runs, figure) => round(median(runs.map((figures) => figures[figure])));
+
+/** @param {Load} load @param {Runs} runs */
+function reportAlone({ name, server }, runs) {
+  const cell = (/** @type {string} */ figure) => (figure === 'broker' && server === 'peers' ? 'no broker' : typical(runs, figure));
+  line('Everyday', ['load', ...Object.values(EVERYDAY_FIGURES)], [name, ...Object.keys(EVERYDAY_FIGURES).map(cell)]);
+}
+
+/** @param {Load} load @param {Runs} runs @param {Runs} peerRuns */
+function reportBesidePeer({ title }, runs, peerRuns) {
+  const { database, broker, p50, p99 } = EVERYDAY_FIGURES;
+  line('Applications', ['load', database, 'with graphile-worker', 'ratio', broker, p50, p99, "graphile-worker's median wait, ms"], [
+    title, ...compared(runs.map((figures, i) => [figures.database, peerRuns[i].database])),
+    ...['broker', 'p50', 'p99'].map((figure) => typical(runs, figure)), typical(peerRuns, 'p50')]);
+}
+
+/** Loads that have the same peer share its runs. @param {Load[]} loads */
+async function measureLoads(loads) {
+  /** @type {Map<Load, Runs>} */
+  const runs = new Map(loads.flatMap((load) => (load.peer ? [load, load.peer] : [load])).map((load) => [load, []]));
+  await onServers([...new Set([...runs.keys()].map(({ server }) => server))], async (hosts) => {
+    const measure = async (/** @type {Load} */ load) => runs.get(load).push(await runEveryday(load, hosts[load.server], EVERYDAY.seconds));
     for (let i = 0; i < RUNS; i++) {
-      for (const [load, own] of runs) own.push(await runEveryday(load, hosts[load.server], EVERYDAY.seconds));
+      for (const load of runs.keys()) if (!load.wholeMinute) await measure(load);
+      await Promise.all([...runs.keys()].filter((load) => load.wholeMinute).map(measure)); // one on each server, at the machine's same pace
     }
   });
-  for (const [{ name, server }, own] of runs) {
-    const cell = (/** @type {string} */ figure) => (figure === 'broker' && server === 'peers' ? 'no broker' : round(median(own.map((figures) => figures[figure]))));
-    line('Everyday', ['load', ...Object.values(EVERYDAY_FIGURES)], [name, ...Object.keys(EVERYDAY_FIGURES).map(cell)]);
+  for (const load of loads) (load.peer ? reportBesidePeer : reportAlone)(load, runs.get(load), runs.get(load.peer));
+}
+
+/** @param {import('./idle_consumers.mjs').IdleLoad} load */
+async function measureIdle(load) {
+  const runs = [];
+  for (let i = 0; i < RUNS; i++) runs.push(await runIdle(load));
+  for (const row of Object.keys(runs[0])) {
+    line('Idle', ['consumer', IDLE_FIGURES.database, IDLE_FIGURES.without, IDLE_FIGURES.ratio],
+      [row, ...compared(runs.map((rows) => [rows[row].database, rows[row].without]))]);
   }
+}
+
+export async function everyday() {
+  const tables = [EVERYDAY_LOADS, APPLICATION_LOADS, IDLE_LOADS];
+  const [alone, applications, idle] = tables.map((loads) => loads.filter(({ name }) => isSelected(name)));
+  if (alone.length + applications.length + idle.length === 0) {
+    throw new Error(`no load matches ${LOAD_PATTERN}; the loads are:\n${tables.flat().map(({ name }) => name).join('\n')}`);
+  }
+  await measureLoads(alone);
+  await measureLoads(applications);
+  for (const load of idle) await measureIdle(load);
 }

@@ -7,14 +7,21 @@ const LOADS = ['push 1', 'pop 1 + ack', 'ack with next 1', 'push 100', 'pop 100 
 
 const ratioIn = (/** @type {string} */ cell) => Number(/\(([\d.]+)×\)/.exec(cell)?.[1] ?? Infinity);
 
+/** The lowest and highest cell of a column, as the page shows them. @param {string[][]} rows @param {number} column */
+function rangeOf(rows, column) {
+  const cells = rows.map((row) => row[column]).sort((a, b) => parseFloat(a) - parseFloat(b));
+  return `${cells[0]} to ${cells.at(-1)}`;
+}
+
 /** @param {string} page */
 function everyday(page) {
-  const rows = tableOf(page, '## Everyday load');
-  const costs = ['jobs, queenctl work', 'ordered, autopilot', 'graphile-worker', 'BullMQ'].map((name) => rows.find(([load]) => load.startsWith(name))?.[1]);
-  if (costs.includes(undefined)) return '';
-  const [job, ordered, graphile, bullmq] = costs;
-  return `At ${EVERYDAY.rate} messages a second with default settings, a job costs PostgreSQL ${job} ms of CPU time, and an ordered message ${ordered} ms.
-A job of graphile-worker costs it ${graphile} ms, and one of BullMQ ${bullmq} ms.
+  const alone = tableOf(page, '## Everyday load'), [, ...applications] = tableOf(page, '## Everyday load', 1);
+  const [job, bullmq] = ['jobs, queenctl work', 'BullMQ'].map((name) => alone.find(([load]) => load.startsWith(name))?.[1]);
+  if (!job || !bullmq || applications.length === 0) return '';
+  const [database, ratio, broker] = [1, 3, 4].map((column) => rangeOf(applications, column));
+  return `Over the [loads of whole applications](docs/performance.md#whole-applications), at up to ${EVERYDAY.rate} jobs a second, a job costs PostgreSQL ${database} ms of CPU time.
+That is ${ratio} times what a job of graphile-worker costs it. The broker itself uses another ${broker} ms.
+On one plain queue, a job of BullMQ, run on PostgreSQL, costs the database ${bullmq} ms, and a job of Queen ${job} ms.
 
 `;
 }

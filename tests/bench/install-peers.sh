@@ -1,13 +1,24 @@
 #!/bin/bash
-# install-peers.sh: the brokers that tests/bench/peers.mjs compares with, without starting their
+# install-peers.sh: the brokers that the benchmark compares with, without starting their
 # services. For measuring only: nothing of the product needs them.
 #
 # RabbitMQ and Valkey come from conda-forge into the build directory, which needs micromamba.
+# ElasticMQ comes from Maven Central into the build directory, and is left out without Maven.
 # NATS is Debian's package, which needs root. Nothing missing: says nothing, changes nothing.
 set -euo pipefail
 
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
 prefix=$(realpath -m "${QUEEN_BUILD_DIR:-$checkout/build}/bench-peers")
+
+if [ ! -d "$prefix-java" ]; then
+    if command -v mvn >/dev/null; then
+        mvn -q -B -f "$checkout/tests/bench/peers/pom.xml" dependency:copy-dependencies \
+            -DincludeScope=runtime -DoutputDirectory="$prefix-java.new"
+        mv "$prefix-java.new" "$prefix-java"
+    else
+        echo "install-peers.sh: ElasticMQ is left out, because Maven is not installed" >&2
+    fi
+fi
 
 if [ ! -x "$prefix/bin/rabbitmq-server" ] || [ ! -x "$prefix/bin/valkey-server" ]; then
     command -v micromamba >/dev/null || {

@@ -110,18 +110,24 @@ export const installJobPeers = () => run('npm', ['install', '--prefix', DIRECTOR
 const requirePeer = createRequire(`${DIRECTORY}/`);
 const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;
 
-/** With its defaults. With `tuning`, it has the batching that its manual gives for the highest throughput.
- * @param {{runDir: string}} instance @param {string} schema @param {{localQueue: number}} [tuning] @returns {Promise<JobSystem>} */
-export async function graphileJobs({ runDir }, schema, tuning) {
+/** With its defaults. With `localQueue`, it has the batching that its manual gives for the highest throughput.
+ * @param {{runDir: string}} instance @param {string} schema
+ * @param {{localQueue?: number, tasks?: string[], specOf?: (job: Job) => {identifier: string}}} [settings] specOf gives a job's task and options
+ * @returns {Promise<JobSystem>} */
+export async function graphileJobs({ runDir }, schema, { localQueue, tasks = ['job'], specOf = () => ({ identifier: tasks[0] }) } = {}) {
   const graphile = requirePeer('graphile-worker');
   const shared = { connectionString: databaseOf(runDir), schema, logger: new graphile.Logger(() => () => {}) };
   const utils = await graphile.makeWorkerUtils(shared);
   await utils.migrate();
   return {
-    add: (jobs) => (jobs.length === 1 ? utils.addJob('job', jobs[0]) : utils.addJobs(jobs.map((payload) => ({ identifier: 'job', payload })))),
+    add(jobs) {
+      const specs = jobs.map((payload) => ({ ...specOf(payload), payload }));
+      return jobs.length === 1 ? utils.addJob(specs[0].identifier, jobs[0], specs[0]) : utils.addJobs(specs);
+    },
     async consume(concurrency, handle) {
-      const worker = tuning ? { localQueue: { size: tuning.localQueue }, completeJobBatchDelay: 0, failJobBatchDelay: 0, pollInterval: 500 } : {};
-      const runner = await graphile.run({ ...shared, concurrency, noHandleSignals: true, taskList: { job: (job) => handle(job) }, crontab: '', preset: { worker } });
+      const worker = localQueue ? { localQueue: { size: localQueue }, completeJobBatchDelay: 0, failJobBatchDelay: 0, pollInterval: 500 } : {};
+      const taskList = Object.fromEntries(tasks.map((task) => [task, (/** @type {Job} */ job) => handle(job)]));
+      const runner = await graphile.run({ ...shared, concurrency, noHandleSignals: true, taskList, crontab: '', preset: { worker } });
       return () => runner.stop().then(() => utils.release());
     },
   };

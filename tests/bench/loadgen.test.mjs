@@ -4,13 +4,16 @@ import http from 'node:http';
 import test from 'node:test';
 import { asArguments, generate } from './measure.mjs';
 
-/* answer(request number, response, messages of the body) */
+/* answer(request number, response, messages or entries of the body, request) */
 async function against(answer, options) {
     let requests = 0;
     const server = http.createServer((request, response) => {
         let body = '';
         request.on('data', (part) => (body += part));
-        request.on('end', () => answer(requests++, response, body ? JSON.parse(body).items : []));
+        request.on('end', () => {
+            const { items, Entries } = JSON.parse(body || '{}');
+            answer(requests++, response, items ?? Entries ?? [], request);
+        });
     });
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     try {
@@ -61,4 +64,26 @@ test('a run with --expect ends with exactly that many messages', async () => {
     assert.equal(load.loadgen.pushed, 1000);
     assert.equal(seen.size, 1000);
     assert.ok(load.loadgen.seconds < 10);
+});
+
+test('an SQS send counts only if every entry was stored, and carries the given headers', async () => {
+    const seen = new Set();
+    const { load, requests } = await against((n, response, entries, { headers }) => {
+        seen.add([headers['x-amz-target'], headers.authorization, JSON.parse(entries[9].MessageBody).f.length].join());
+        const Successful = entries.slice(n === 0 ? 1 : 0).map(({ Id }) => ({ Id, MessageId: Id }));
+        response.end(JSON.stringify({ Successful, Failed: [] }));
+    }, { scenario: 'sqs-send', headers: 'Authorization: signed\r\n', connections: 1, messages: 10, seconds: 2 });
+    assert.deepEqual([...seen], ['AmazonSQS.SendMessageBatch,signed,100']);
+    assert.equal(load.loadgen.errors, 1);
+    assert.ok([1, 2].includes(requests - load.loadgen.pushed / 10), `${load.loadgen.pushed} messages of ${requests} requests`);
+});
+
+test('an early empty SQS receive and a failed delete are errors', async () => {
+    const received = { Messages: [{ ReceiptHandle: 'a' }, { ReceiptHandle: 'b' }] }, handles = [];
+    const answers = [{}, received, { Successful: [{ Id: 'm0' }], Failed: [{ Id: 'm1', SenderFault: true }] }, received, { Successful: [{ Id: 'm0' }, { Id: 'm1' }] }];
+    const { load, requests } = await against((n, response, entries) => {
+        handles.push(...entries.map(({ ReceiptHandle }) => ReceiptHandle));
+        response.end(JSON.stringify(answers[n]));
+    }, { scenario: 'sqs-drain', connections: 1, batch: 10, expect: 2, seconds: 30 });
+    assert.deepEqual([requests, load.loadgen.errors, load.loadgen.acked, handles.join('')], [5, 2, 2, 'abab']);
 });

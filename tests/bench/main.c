@@ -9,10 +9,10 @@
 #include <string.h>
 
 static const struct scenario *const scenarios[] = {
-    &scenario_get,     &scenario_push,  &scenario_cycle,  &scenario_drain,
-    &scenario_next,    &scenario_lease, &scenario_ack,    &scenario_wake,
-    &scenario_each,    &scenario_last,  &scenario_remote, &scenario_step,
-    &scenario_step_kv, &scenario_renew, &scenario_kv,     &scenario_flood};
+    &scenario_get,    &scenario_push,     &scenario_cycle,    &scenario_drain, &scenario_next,
+    &scenario_lease,  &scenario_ack,      &scenario_wake,     &scenario_each,  &scenario_last,
+    &scenario_remote, &scenario_step,     &scenario_step_kv,  &scenario_renew, &scenario_kv,
+    &scenario_flood,  &scenario_sqs_send, &scenario_sqs_drain};
 
 __attribute__((noreturn)) static void usage(void)
 {
@@ -21,6 +21,7 @@ __attribute__((noreturn)) static void usage(void)
                     "  --second-port N   another host, for half of the producers and for remote\n"
                     "  --token T         bearer token of every request\n"
                     "  --tenant UUID     X-Queen-Tenant of every request\n"
+                    "  --headers LINES   more headers of every request, each with its CRLF\n"
                     "  --partitions N    spread in a queue (1)\n"
                     "  --spread N        partitions that the messages of one push go to (1)\n"
                     "  --jobs 1          push to Default, and pop as many partitions as messages\n"
@@ -44,7 +45,7 @@ int main(int argc, char **argv)
     struct window window;
     const struct scenario *s = NULL;
     options_read(&o, b, argc, argv, usage);
-    client_set_caller(o.token, o.tenant);
+    client_set_caller(o.token, o.tenant, o.headers);
     for (size_t i = 0; b->scenario != NULL && i < sizeof scenarios / sizeof *scenarios; i++)
         if (strcmp(b->scenario, scenarios[i]->name) == 0)
             s = scenarios[i];

@@ -85,6 +85,9 @@ export async function alterSystem(instance, settings) {
     await instance.psql('select pg_reload_conf()');
 }
 
+/** The seconds of a run that costs little. Autovacuum and Queen's metrics come once a minute, so a shorter run has all or none of their cost. */
+export const WHOLE_MINUTE = Number(process.env.QUEEN_BENCH_SECONDS || 60);
+
 export async function configure(instance, queue, options) {
     const response = await fetch(`${instance.url}/api/v1/configure`, { method: 'POST', body: JSON.stringify({ queue, options }) });
     if (!response.ok) throw new Error(`configure ${queue}: ${response.status} ${await response.text()}`);

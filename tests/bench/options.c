@@ -67,6 +67,7 @@ static void options_parse(struct options *o, int argc, char **argv, void (*usage
         {"second-port", OPTION_INT, &o->second_port},
         {"token", OPTION_TEXT, &o->token},
         {"tenant", OPTION_TEXT, &o->tenant},
+        {"headers", OPTION_TEXT, &o->headers},
         {"load", OPTION_TEXT, &b->load},
         {"timeout", OPTION_INT, &b->timeout_ms},
         {"scenario", OPTION_TEXT, &b->scenario},

@@ -7,7 +7,7 @@
 struct options {
     struct bench *b; /* most options are its fields */
     int port, second_port, warmup, cpu;
-    const char *token, *tenant; /* NULL = none */
+    const char *token, *tenant, *headers; /* NULL = none */
     /* Of peer-loadgen only. */
     const char *peer;
     uint64_t expect; /* messages that are there to be consumed; 0 = unknown */

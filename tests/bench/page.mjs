@@ -8,14 +8,18 @@ import { chart } from './chart.mjs';
 import { detailsPage } from './details_page.mjs';
 import { EVERYDAY } from './everyday.mjs';
 import { headline } from './headline.mjs';
+import { IDLE } from './idle_consumers.mjs';
 import { JOB_LOAD } from './jobs.mjs';
 import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
-import { RUNS } from './patterns.mjs';
+import { WHOLE_MINUTE } from './measure.mjs';
+import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { PARTITIONS } from './queen_clients.mjs';
 import { markdown, ratio, Results, show, whenAndWhere } from './results.mjs';
 import { withSection } from './sections.mjs';
 import { SUSTAINED } from './soak.mjs';
+import { SQS_LOAD } from './sqs.mjs';
+import { WAIT_SECONDS } from './sqs_clients.mjs';
 import { WORK_SLOTS } from './work.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
@@ -31,7 +35,24 @@ ${results.table('Everyday', Infinity)}
 - Queen has one worker on each host unless stated. Ordered messages go round ${PARTITIONS} partitions. The Python consumers get ${EVERYDAY.pythonRate} messages a second.
 - graphile-worker and BullMQ run with their defaults and a concurrency of ${EVERYDAY.consumers}, on a PostgreSQL with the same settings.
 
-Each figure is the median of ${RUNS} alternating runs of ${EVERYDAY.seconds} s. ${whenAndWhere()}`;
+Each figure is the median of ${RUNS} alternating runs of ${EVERYDAY.seconds} s. ${whenAndWhere()}
+
+### Whole applications
+
+Jobs arrive at random times, ${EVERYDAY.rate} a second unless stated, and \`queenctl work --concurrency ${EVERYDAY.consumers} --post\` runs them. The ordered queues have ${EVERYDAY.consumers} polls with autopilot instead.
+The ratio is PostgreSQL's CPU time for a job, divided by its time for a job of graphile-worker with the same arrivals: above 1, Queen costs more.
+
+${results.table('Applications', Infinity)}
+
+- graphile-worker has a task for each queue and a named queue for each named partition. It delays with \`runAt\`, and adds from SQL with \`add_job\`. It runs without limits.
+- Neither system gets an id to deduplicate by. The wait of a delayed job starts at its due time.
+- At five jobs a second, both systems run at the same time for ${WHOLE_MINUTE} s, after a warm-up of that length. So each run includes the work that comes once a minute.
+
+### Idle consumers
+
+What PostgreSQL uses while a consumer waits on empty queues, and without that consumer, over ${IDLE.seconds} s. Both are measured at the same time, on separate instances that were just vacuumed. The other queue gets ${IDLE.pushRate} pushes a second.
+
+${results.table('Idle', Infinity)}`;
 
 const sustained = (/** @type {Results} */ results) => `## Sustained load
 
@@ -151,8 +172,32 @@ ${results.table('Worker', Infinity)}
 
 ${whenAndWhere()}`;
 
+/** @param {Results} results */
+function sqs(results) {
+  const [first] = results.rows('SQS rates');
+  if (!first) return '## The SQS endpoint\n\nNot measured in this run.';
+  const peer = first.length > 4 ? 'ElasticMQ keeps its messages in memory, while Queen answers once they are on disk. It runs alone, after a warm-up.'
+    : 'ElasticMQ was not installed, so its column is left out.';
+  return `## The SQS endpoint
+
+A standard queue is compared with the native calls on a job queue with the same options. Each ratio is the SQS figure divided by the native one.
+${SQS_LOAD.clients} clients send to one queue for ${SECONDS} s, and then receive and delete for up to ${SECONDS} s. Payloads are 100 bytes. Only the SQS requests carry the headers of an SDK, including its signature.
+
+${results.table('SQS rates', Infinity)}
+
+${peer}
+
+For the costs, single messages arrive at ${EVERYDAY.rate} a second, and ${EVERYDAY.consumers} consumers each poll for one. The idle polls last ${WAIT_SECONDS} s, one on each of ${SQS_LOAD.idleQueues} empty queues.
+Background work is included. An SQS request with a message also makes its worker look the queue up, at most once a second.
+
+${results.table('SQS costs', Infinity)}
+
+The idle polls run once, for ${WHOLE_MINUTE} s, on two instances at the same time. Each other figure ${RUNS > 1 ? `is the median of ${RUNS} alternating runs` : 'comes from one run'}.
+${whenAndWhere()}`;
+}
+
 /** By the names of SECTIONS in parts.mjs. */
-const WRITERS = { everyday: [everyday], sustained: [sustained], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], details: [] };
+const WRITERS = { everyday: [everyday], sustained: [sustained], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], sqs: [sqs], details: [] };
 
 /** Everything but `sections` stays as it is in the checkout.
  * @param {{manual: string, details: string, readme?: string}} folders

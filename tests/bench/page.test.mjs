@@ -57,11 +57,23 @@ describe('the performance page', () => {
 
     it('gives the README the everyday costs, and the load with the worst ratio', (t) => {
         const speed = headlineOf(pageOf(t, [
-            ...EVERYDAY_LOADS.map(({ name }) => ({ heading: 'Everyday', header: [...'ab'], cells: [name, name === 'ordered, autopilot' ? 1.5 : 9] })),
+            ...EVERYDAY_LOADS.map(({ name }) => ({ heading: 'Everyday', header: [...'ab'], cells: [name, name === 'jobs, queenctl work' ? 1.5 : 9] })),
+            { heading: 'Applications', header: [...'abcde'], cells: ['a load', 1, 1, '1.00', 1] },
             ...[[QUEEN, 100], ['Valkey streams', 400]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'thin cycle', rate] })),
         ], ['everyday', 'brokers']));
-        assert.match(speed, /an ordered message 1\.5 ms/);
+        assert.match(speed, /a job of Queen 1\.5 ms/);
         assert.match(speed, /thin cycle .* \*\*400 \(0\.25×\)\*\*/);
+    });
+
+    it("gives the README the range over the applications, the broker's CPU, and what BullMQ ran on", (t) => {
+        const header = [...'abcde'];
+        const speed = headlineOf(pageOf(t, [
+            ...EVERYDAY_LOADS.map(({ name }) => ({ heading: 'Everyday', header, cells: [name, name.startsWith('BullMQ') ? 5.1 : 2, 7] })),
+            ...[[3, 2, '1.50', 0.9], [10.5, 7.5, '1.40', 2.25], [1.6, 2, '0.80', 1]].map((cells) => ({ heading: 'Applications', header, cells: ['a load', ...cells] })),
+        ], ['everyday']));
+        for (const text of ['PostgreSQL 1.6 to 10.5 ms', '0.80 to 1.50 times', 'broker itself uses another 0.9 to 2.25 ms', 'BullMQ, run on PostgreSQL, costs the database 5.1 ms']) {
+            assert.ok(speed.includes(text), `${text} in ${speed}`);
+        }
     });
 
     it('tells close rates apart', (t) => {
@@ -77,6 +89,16 @@ describe('the performance page', () => {
         ]);
         for (const row of ['| NATS JetStream | 2,000 | 1.5 | 7 | 0.4 |', '| Queen | 2,000 | not measured |', '| 4,100 | 0.3 | 12 | 6 |']) assert.ok(page.includes(row), row);
         assert.doesNotMatch(page, /\| 857/);
+    });
+
+    it('has a section on SQS, which says when ElasticMQ is left out', (t) => {
+        assert.match(pageOf(t, [], ['sqs']), /## The SQS endpoint\n\nNot measured/);
+        const pageWith = (...peer) => pageOf(t, [
+            { heading: 'SQS rates', header: [...'abcd', ...peer], cells: ['send 1', 4100, 5000, '0.82', ...peer] },
+            { heading: 'SQS costs', header: [...'abcd'], cells: ['idle', 12, 10, '1.20'] },
+        ], ['sqs']);
+        assert.match(pageWith(), /\| send 1 \| 4,100 \| 5,000 \| 0\.82 \|\n\nElasticMQ was not installed[^#]+\| idle \| 12 \| 10 \| 1\.20 \|/);
+        assert.match(pageWith(7000), /\| 0\.82 \| 7,000 \|\n\nElasticMQ keeps its messages in memory/);
     });
 
     it('gives the WAL per message', (t) => {
@@ -112,7 +134,7 @@ describe('the performance page', () => {
     it("has every figure of the README's headline, which includes the worst ratio", () => {
         const numbers = (text) => text.match(/\d+([.,]\d+)*/g);
         const page = read('docs/performance.md') + read('tests/bench/README.md');
-        const headline = numbers(/^## Speed\n([^#]+)/m.exec(read('README.md'))[1]);
+        const headline = numbers(/^## Speed\n([^]+?)^#/m.exec(read('README.md'))[1]);
         assert.deepEqual(headline.filter((number) => !numbers(page).includes(number)), []);
         const worst = Math.min(...[...page.matchAll(/\(([\d.]+)×\)/g)].map((match) => Number(match[1])));
         assert.ok(headline.map(Number).includes(worst), `the README does not mention ${worst}`);

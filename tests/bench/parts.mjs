@@ -15,6 +15,7 @@ import { previous } from './previous.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { SUSTAINED, sustained } from './soak.mjs';
+import { sqs } from './sqs.mjs';
 import { standby } from './standby.mjs';
 import { statements } from './statements.mjs';
 import { work } from './work.mjs';
@@ -22,7 +23,7 @@ import { work } from './work.mjs';
 const BROKERS = { queen: queenLoads, ...peers, latency };
 const DETAILS = { ...nextParts, standby, ceiling, security, million, overload, ...patterns };
 const ALTERNATING = { ...BROKERS, delay: delayedLoads };
-const ONCE = { everyday, sustained, jobs, work, ...DETAILS }; // each makes all the runs that it needs
+const ONCE = { everyday, sustained, jobs, work, sqs, ...DETAILS }; // each makes all the runs that it needs
 
 /** `queen:2` is the second run of the part `queen`. @param {string[]} names */
 const inTurns = (names) => Array.from({ length: RUNS }, (_, i) => names.map((part) => `${part}:${i + 1}`)).flat();
@@ -37,11 +38,12 @@ export const SECTIONS = {
   brokers: inTurns(Object.keys(BROKERS)),
   jobs: ['jobs'],
   work: ['work'],
+  sqs: ['sqs'],
   details: [...inTurns(['queen', 'delay']), ...Object.keys(DETAILS)],
 };
 
 /** The seconds that a published part gets beyond the usual limit. */
-export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300, everyday: 600, sustained: 60 * SUSTAINED.minutes };
+export const EXTRA_SECONDS = { snapshot: SNAPSHOT_SECONDS.at(-1), million: 900, overload: 600, jobs: 600, work: 300, sqs: 300, everyday: 2400, sustained: 60 * SUSTAINED.minutes };
 
 export const PARTS = {
   ...ALTERNATING,

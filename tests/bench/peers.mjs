@@ -39,7 +39,7 @@ async function answers(child, port) {
 
 /* Starts the broker in a directory of its own, calls use(it), and removes all of it, also when this program is
  * interrupted. */
-async function withBroker(broker, use) {
+export async function withBroker(broker, use) {
     const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-peer-'));
     const ports = [];
     while (ports.length < 3) ports.push(await freePort());

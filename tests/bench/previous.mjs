@@ -1,13 +1,16 @@
 // The current build against another one, under the standard and everyday loads and those of autopilot and the batcher.
 //
 //   QUEEN_BENCH_PREVIOUS   the other build's directory; by default the last release is built
-//   QUEEN_BENCH_LOADS      only the loads whose names match this regular expression; it can select any everyday load with one worker
+//   QUEEN_BENCH_LOADS      only the loads whose names match this regular expression; it can select any everyday load with one worker,
+//                          such as '^application' or '^idle'
 //   QUEEN_BENCH_RUNS (3)   pairs of runs of an everyday load; the other loads get twice as many
 import path from 'node:path';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { APPLICATION_LOADS } from './applications.mjs';
 import { AUTOPILOT_NAMES, autopilotLoads } from './autopilot.mjs';
 import { BATCHED_NAMES, batchedLoads } from './batched.mjs';
 import { EVERYDAY_FIGURES, EVERYDAY_LOADS, runEveryday } from './everyday.mjs';
+import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
 import { LOADS, perMessage, standardLoads, total } from './loads.mjs';
 import { onInstance, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
@@ -68,7 +71,7 @@ async function saturatedPairs(options, seconds) {
 
 /** @param {object} options of the previous build @param {number} seconds @returns {Promise<Pairs>} */
 async function everydayPairs(options, seconds) {
-  const loads = EVERYDAY_LOADS.filter(({ name, server, main }) => (LOAD_PATTERN ? server === 'one worker' && isSelected(name) : main));
+  const loads = [...EVERYDAY_LOADS, ...APPLICATION_LOADS].filter(({ name, server, main }) => (LOAD_PATTERN ? server === 'one worker' && isSelected(name) : main));
   const byLoad = {};
   if (loads.length === 0) return byLoad;
   await onPlainInstance({ ...options, workers: 1 }, (before) => onPlainInstance({ workers: 1 }, async (now) => {
@@ -81,6 +84,18 @@ async function everydayPairs(options, seconds) {
     }
   }));
   return byLoad;
+}
+
+/** @param {object} options of the previous build @returns {Promise<Pairs>} */
+async function idlePairs(options) {
+  const byRow = {};
+  for (const load of IDLE_LOADS.filter(({ name }) => LOAD_PATTERN && isSelected(name))) {
+    for (let i = 0; i < RUNS; i++) {
+      const before = await runIdle(load, options), now = await runIdle(load);
+      for (const row of Object.keys(now)) (byRow[row] ??= []).push({ before: before[row], now: now[row] });
+    }
+  }
+  return byRow;
 }
 
 /** @param {string} heading @param {Record<string, string>} figures their titles; the first also gets its range @param {Pairs} byLoad */
@@ -105,5 +120,7 @@ export async function previous({ seconds }) {
   report('The current build relative to the previous one', FIGURES, saturated);
   const everyday = await everydayPairs(options, seconds);
   report('The everyday load relative to the previous build', { ...EVERYDAY_FIGURES, mib: FIGURES.mib }, everyday);
-  if (Object.keys({ ...saturated, ...everyday }).length === 0) throw new Error(`no load matches ${LOAD_PATTERN}`);
+  const idle = await idlePairs(options);
+  report('Idle consumers relative to the previous build', { database: IDLE_FIGURES.database, without: IDLE_FIGURES.without }, idle);
+  if (Object.keys({ ...saturated, ...everyday, ...idle }).length === 0) throw new Error(`no load matches ${LOAD_PATTERN}`);
 }

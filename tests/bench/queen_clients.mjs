@@ -13,32 +13,39 @@ import { apiClient } from './api_client.mjs';
 export const PARTITIONS = 100;
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
- * @typedef {{hosts: Instance[], queue: string, group: string, consumers: number, handle: import('./job_systems.mjs').Handler}} Subscription
+ * @typedef {{hosts: Instance[], queue: string, queues?: string[], group: string, consumers: number, handle: import('./job_systems.mjs').Handler}} Subscription
+ *   with `queues`, `queue` is their namespace
  * @typedef {(subscription: Subscription) => Promise<() => Promise<unknown>>} Client starts consumers, and resolves to what stops them */
+
+/** Each consumer repeats its poll. Returns what stops them, which rejects if one has failed.
+ * @param {number} consumers @param {(consumer: number, turn: number) => Promise<unknown>} poll @param {() => void} close ends the polls in flight
+ * @returns {() => Promise<void>} */
+export function consumerLoops(consumers, poll, close) {
+  let stopped = false, failure;
+  const loops = Array.from({ length: consumers }, async (_, i) => {
+    for (let turn = 0; !stopped; turn++) await poll(i, turn);
+  }).map((loop) => loop.catch((error) => stopped || (failure ??= error)));
+  return async () => {
+    stopped = true;
+    close();
+    await Promise.all(loops);
+    if (failure) throw failure;
+  };
+}
 
 /** Each consumer pops, handles the messages and waits for its ack, as the libraries do.
  * @param {string} query @param {(queue: string) => string} route @returns {Client} */
 export const longPolls = (query, route = (queue) => `pop/queue/${queue}?`) => async ({ hosts, queue, group, consumers, handle }) => {
   const clients = hosts.map(({ url }) => apiClient(url));
-  let stopped = false, failure;
-  /** @param {import('./api_client.mjs').Call} call */
-  async function consume(call) {
-    while (!stopped) {
-      const { messages = [] } = await call(`${route(queue)}consumerGroup=${group}&wait=true&${query}`);
-      if (messages.length === 0) continue;
-      for (const { data } of messages) await handle(data);
-      const acknowledgments = messages.map(({ transactionId, partitionId, leaseId }) => ({ transactionId, partitionId, leaseId, status: 'completed' }));
-      const results = await call('ack/batch', { consumerGroup: group, acknowledgments });
-      if (!results.every(({ success }) => success)) throw new Error(`an ack was refused: ${JSON.stringify(results)}`);
-    }
-  }
-  const loops = Array.from({ length: consumers }, (_, i) => consume(clients[i % clients.length].call).catch((error) => stopped || (failure ??= error)));
-  return async () => {
-    stopped = true;
-    for (const { close } of clients) close();
-    await Promise.all(loops);
-    if (failure) throw failure;
-  };
+  return consumerLoops(consumers, async (i) => {
+    const { call } = clients[i % clients.length];
+    const { messages = [] } = await call(`${route(queue)}consumerGroup=${group}&wait=true&${query}`);
+    if (messages.length === 0) return;
+    for (const { data } of messages) await handle(data);
+    const acknowledgments = messages.map(({ transactionId, partitionId, leaseId }) => ({ transactionId, partitionId, leaseId, status: 'completed' }));
+    const results = await call('ack/batch', { consumerGroup: group, acknowledgments });
+    if (!results.every(({ success }) => success)) throw new Error(`an ack was refused: ${JSON.stringify(results)}`);
+  }, () => clients.forEach(({ close }) => close()));
 };
 
 /** @param {string} program @param {string[]} args @param {'ignore' | 'inherit'} stderr */
@@ -55,11 +62,11 @@ function startProgram(program, args, stderr) {
 }
 
 /** The queenctl of the host's build posts to a handler in this process. @type {Client} */
-export async function queenctlWork({ hosts: [{ url, env }], queue, group, consumers, handle }) {
+export async function queenctlWork({ hosts: [{ url, env }], queue, queues = [queue], group, consumers, handle }) {
   const server = http.createServer((request, response) => json(request).then(handle).then(() => response.end(), () => response.destroy()));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { stop } = startProgram(path.resolve(checkout, env.QUEEN_BUILD_DIR || 'build', 'bin/queenctl'),
-    ['work', queue, '--url', url, '--group', group, '--concurrency', String(consumers), '--post', `http://127.0.0.1:${server.address().port}/`], 'ignore');
+    ['work', ...queues, '--url', url, '--group', group, '--concurrency', String(consumers), '--post', `http://127.0.0.1:${server.address().port}/`], 'ignore');
   return () => stop().then(() => server.close());
 }
 

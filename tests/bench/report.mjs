@@ -60,9 +60,9 @@ export function figures(name, m, steps) {
     return m;
 }
 
-/* A figure against its target: '>= 0.45' or '< 0.02'. */
+/* A figure against its target: '>= 0.45', '<= 1.2' or '< 0.02'. */
 export function target(what, value, wanted) {
     const [sign, bound] = wanted.split(' ');
-    const met = sign === '>=' ? value >= Number(bound) : value < Number(bound);
+    const met = { '>=': value >= Number(bound), '<=': value <= Number(bound), '<': value < Number(bound) }[sign];
     line('Against the targets', ['what', 'measured', 'target', 'met'], [what, round(value, 4), wanted, met ? 'yes' : '**no**']);
 }

@@ -11,8 +11,9 @@ export function sectionOf(page, heading) {
 /** @param {string} page @param {string} section replaces the one with the same heading @returns {string} */
 export const withSection = (page, section) => page.replace(sectionOf(page, section.split('\n')[0]), () => section.trimEnd());
 
-/** The header and rows of a section's first table, if it has one. @param {string} page @param {string} heading @returns {string[][]} */
-export function tableOf(page, heading) {
-  const lines = /^\|.*(\n\|.*)+/m.exec(sectionOf(page, heading))?.[0].split('\n') ?? [];
+/** The header and rows of a section's table, if it has one.
+ * @param {string} page @param {string} heading @param {number} [index] of the table in the section @returns {string[][]} */
+export function tableOf(page, heading, index = 0) {
+  const lines = sectionOf(page, heading).match(/^\|.*(\n\|.*)+/gm)?.[index]?.split('\n') ?? [];
   return lines.filter((_, i) => i !== 1).map((row) => row.slice(2, -2).split(' | '));
 }

@@ -64,10 +64,10 @@ async function watch(queue, instance, traffic, signal) {
 /** @param {string} queue @param {Instance} instance @param {Record<string, unknown>} options @param {AbortSignal} signal */
 async function runQueue(queue, instance, options, signal) {
     await alterSystem(instance, { ...CHECKPOINTS, log_checkpoints: 'on', log_autovacuum_min_duration: '0' });
-    const traffic = new Traffic(await queenQueue([instance], queue, { client: longPolls('autopilot=true'), options }), SUSTAINED.rate);
+    const traffic = new Traffic(await queenQueue([instance], queue, { client: longPolls('autopilot=true'), options }));
     const empty = await state(instance);
     const [minutes] = await traffic.withConsumers(SUSTAINED.consumers,
-        () => Promise.all([watch(queue, instance, traffic, signal), traffic.send(60 * SUSTAINED.minutes * SUSTAINED.rate)]));
+        () => Promise.all([watch(queue, instance, traffic, signal), traffic.send(60 * SUSTAINED.minutes * SUSTAINED.rate, SUSTAINED.rate)]));
     const { bytes } = await state(instance), of = (/** @type {keyof FIGURES} */ figure) => minutes.map((minute) => minute[figure]);
     line('Sustained', ['queue', 'messages', 'delivered/s, slowest minute', FIGURES.p50, FIGURES.p99, FIGURES.diskMib, 'bytes per message'],
         [queue, traffic.sent, Math.min(...of('rate')), round(median(of('p50'))), round(median(of('p99'))), round(bytes / 2 ** 20), round((bytes - empty.bytes) / traffic.sent)]);

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { checkout, run } from '../../lib/instance.mjs';
 
-const INSTALLED = path.resolve(checkout, process.env.QUEEN_BUILD_DIR || 'build', 'bench-peers');
+export const INSTALLED = path.resolve(checkout, process.env.QUEEN_BUILD_DIR || 'build', 'bench-peers');
 const RABBITMQ = `${INSTALLED}/lib/rabbitmq/sbin`;
 const VALKEY = `${INSTALLED}/bin/valkey-server`;
 
