@@ -298,6 +298,8 @@ tags:
         It answers `moved`, and `replayedAs` names the existing copy with the status `duplicate`.
       - A replay also pushes nothing if an earlier copy is still ahead of the group's cursor. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
 
+      With `keepId`, only the group of the dead letter receives the copy, which keeps its `transactionId`. Use it for jobs, so that a look-up or a wait by that id sees the outcome.
+
       The copy expires like any message. If one of those two options deletes it before `audit` has read it, `audit` has neither the message nor a dead letter.
 
       A replay to another queue or partition makes one copy for each dead letter, and removes no other dead letters.
@@ -307,18 +309,25 @@ tags:
 
       ## Groups
 
-      A job has a state in each consumer group. `consumerGroup` may be left out if the queue has one group, or if the job is scheduled. Otherwise the call gets 400 (`group_required`),
+      A job has a state in each consumer group. `consumerGroup` may be left out if the queue has one group, or if the job waits for a delay of its own. Otherwise the call gets 400 (`group_required`),
       and an unknown group gets 404 (`no_such_group`). Both list the `consumerGroups`.
 
-      While a queue has no group, every stored job is ready. A cancel then holds for all groups that come later, for up to 100,000 jobs.
+      While a queue has no group, every stored job is ready or scheduled. A cancel then holds for all groups that come later, for up to 100,000 jobs.
       A cancel that names a group holds only for it, and subscribes it from the oldest message.
 
       ## Ids
 
-      If several jobs share a transaction id, a look-up prefers a scheduled one, then the newest running or retrying one, then the newest. `partition` and `offset` select another, and are the quickest look-up.
+      If several jobs share a transaction id, a look-up prefers one that waits for a delay of its own, then the newest running or retrying one, then the newest. `partition` and `offset` select another, and are the quickest look-up.
       Beyond the jobs whose ids are still indexed, it searches the newest 100,000 segments, and only those of `Default` unless `partition` is given.
 
-      The id of a cancelled scheduled job is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
+      The id of a job that is cancelled during a delay of its own is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
+
+      ## Dead jobs
+
+      A seek back makes a dead job ready again. Its dead letter is deleted when the job succeeds or is cancelled, and replaced when it dies again. If a seek skips the job first, or its message is deleted, it is dead again.
+      After `autoAck` or in a named partition, `GET /api/v1/dlq` lists the dead letter until the next round of retention, but no replay takes it.
+
+      An ack with the status `completed` also completes a job that has died since its lease expired, and stores its result. The answer has `noop: true`. Such an ack does not undo a nack of the same lease.
 
       ## Ordered messages
 
@@ -603,11 +612,11 @@ paths:
       operationId: pop
       summary: Lease messages of a queue
       description: |
-        These rules apply to all three pop routes.
+        These rules apply to all pop routes.
 
         - During a database outage, a pop with `wait=true` gets 204 at its deadline. Any other pop gets 503 with `timeout` in the text.
         - If the client disconnects during a claim, or the claim ends over two seconds after the poll's deadline, the lease is released without counting an attempt.
-        - The partition that has waited longest is served first. With `batch=1`, a pop may instead get the next message of a partition that is being acked, until another has waited 250 ms. If more than 2,000 partitions have work, they are scanned in parts of that size in turn, and the order holds within a part.
+        - The partition that has waited longest is served first, but plain jobs alternate with all named partitions of their queue. With `batch=1`, a pop may instead get the next message of a partition that is being acked, until another has waited 250 ms. If more than 2,000 partitions have work, they are scanned in parts of that size in turn, and the order holds within a part.
         - A message pushed through another host normally wakes a poll at once. Behind a transaction pooler, and for some acks on another host, it takes up to
           `QUEEN_FALLBACK_POLL_MS`. Other hosts learn of a host's first waiting poll within a second, or within five after a keeper restart.
         - A pop that a pause, `maxConcurrency` or `rateLimit` holds back is answered like one on an empty queue. `rateLimit` can also shorten a batch.
@@ -693,11 +702,61 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/Batch'}}}
         '204': {description: No message is available.}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/pop/queues:
+    post:
+      operationId: popQueues
+      summary: Lease messages of the first of several queues that has some
+      description: |
+        The first entry with work supplies the whole answer. An entry overrides the parameters of the query.
+
+        - A pop without `wait` asks the database about each entry. With `wait`, the order is that of the work which this host knows of, and another host's push may be up to `QUEEN_FALLBACK_POLL_MS` late.
+        - In a list of n queues, a new poll reads an idle queue again after n/4 times `QUEEN_FALLBACK_POLL_MS`, or after a minute if that is sooner. Pushes do not wait for that.
+          Another host's seek or replay does, if its notification is lost, as behind a transaction pooler. So may its push, if the commit also takes over a second.
+        - All queues are created and all groups subscribed at once. One entry that the token may not use gives 403, and creates nothing.
+        - `minPopWaitTime` holds only a list of one entry.
+        - `Queen-Drained` covers the whole list. An empty answer is 204, unless the pop sends `conflation=true`.
+        - Hosts before 0.7.0 answer 404 `no_such_route`.
+      tags: [Messaging]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/consumerGroup'
+        - $ref: '#/components/parameters/batch'
+        - $ref: '#/components/parameters/partitions'
+        - $ref: '#/components/parameters/leaseSeconds'
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/autoAck'
+        - $ref: '#/components/parameters/commitOnDelivery'
+        - $ref: '#/components/parameters/frames'
+        - $ref: '#/components/parameters/subscriptionMode'
+        - $ref: '#/components/parameters/subscriptionFrom'
+        - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/autopilot'
+        - $ref: '#/components/parameters/batchRetries'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [queues]
+              properties:
+                queues: {$ref: '#/components/schemas/QueueList'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/Batch'}}}
+        '204': {description: No message is available.}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/pop:
     get:
       operationId: popDiscover
       summary: Lease messages by namespace or task
-      description: At least one of namespace and task is required.
+      description: |
+        At least one of namespace and task is required. Higher priorities are served first, and then the partition that has waited longest.
+
+        A waiting poll follows new queues and changed labels. It reads idle queues and their labels as seldom as a pop of a list does.
+        So its cost does not grow with the idle queues, up to 4,000 of them. A pop without `wait` reads them all.
       tags: [Messaging]
       x-access: read-write
       parameters:
@@ -781,6 +840,7 @@ paths:
         With `next`, the call also pops for the same group, and answers `{"results": ..., "next": ...}`.
 
         - The pop never waits. `next` is null where a pop would get 204, and may be null after a fault has delayed the acks. Go on with a poll.
+        - With `queues` in place of `queue`, entries may name other groups, and `next` is null whenever the host knows of no work. Hosts before 0.7.0 apply the acks, and refuse that `next` with status 400.
         - It needs a pop's rights, and counts towards `QUEEN_TENANT_RATE_LIMIT`.
         - A refused or failed pop does not undo the acks, and a refused ack does not prevent the pop. If the whole call gets an error from the broker, it keeps no new lease.
         - A repeat of the call pops again. The messages of a lost answer return when their lease expires, or at once if the client disconnected before the answer was sent.
@@ -1088,7 +1148,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory and postponeByPush. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory, postponeByPush and sqs. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -1338,7 +1398,7 @@ paths:
         | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
-        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `retries_waiting`, `schedules_overdue` |
+        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `retries_waiting`, `schedules_blocked`, `schedules_overdue` |
         | `heldBackBy` | The group with the largest backlog |
 
         | Of each of `groups` | Meaning |
@@ -1447,13 +1507,15 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue.
+                    description: What concerns the whole queue. The states are full, paused, no_consumer, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
+                        consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
+                        count: {type: integer, description: The schedules that this group blocks.}
                   groups:
                     type: array
                     items:
@@ -1791,9 +1853,10 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
-                            A group has at most one finding in a queue, besides retries_waiting and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed.
+                            A group has at most one finding in a queue, besides retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed.
+                            no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for five minutes. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                         queue: {type: [string, 'null']}
@@ -1801,6 +1864,86 @@ paths:
                         count: {type: [integer, 'null'], description: 'The messages, timers, schedules or dead letters concerned. Only the 10,000 timers and schedules of all tenants that are due first are counted.'}
                         oldestSeconds: {type: [integer, 'null']}
                   total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/resources/jobs:
+    get:
+      operationId: getJobsOverview
+      summary: Show what runs and what fails in all job queues
+      description: |
+        Its cost does not grow with the backlog. For each group it reads up to `sampleSize` each of the retries that wait, those that are due, the jobs that it took last,
+        the newest dead letters and the named partitions that have work. The running jobs outside named partitions are all counted.
+      tags: [Queues]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queue'
+        - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [sampleSize, running, runningTotal, runningSampled, errors, errorsTotal, errorsSampled, minutes, queues, queuesTotal]
+                properties:
+                  sampleSize: {type: integer, description: 'From 200 down to 20, as the number of groups grows.'}
+                  running:
+                    type: array
+                    description: Those that have run longest come first.
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        consumerGroup: {type: string}
+                        partition: {type: string}
+                        offset: {type: integer}
+                        transactionId: {type: [string, 'null'], description: 'Null if the message is unreadable, is larger than 4 MiB, or follows 16 MiB of others.'}
+                        attempts: {type: integer}
+                        startedAt: {type: string, format: date-time}
+                        leaseExpiresAt: {type: string, format: date-time}
+                        progress: {description: 'Any JSON, or null.'}
+                        progressError: {type: string, description: Why the progress cannot be decrypted.}
+                  runningTotal: {type: integer}
+                  runningSampled: {type: boolean, description: More jobs may be running in named partitions.}
+                  errors:
+                    type: array
+                    description: One for each group and cause. Those of the last hour come first, and then the most frequent. partition, offset and transactionId are those of the job that failed last.
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        consumerGroup: {type: string}
+                        cause: {type: string, description: As in the reasons of dead letters.}
+                        retrying: {type: integer, description: 'Jobs that have failed or lost their lease, and now wait, are due or run again.'}
+                        dead: {type: integer}
+                        dropped: {type: integer, description: Among the jobs that the group took last.}
+                        atLeast: {type: array, items: {type: string, enum: [retrying, dead]}, description: The counts that come from a sample.}
+                        lastError: {type: [string, 'null']}
+                        lastFailedAt: {type: string, format: date-time}
+                        partition: {type: string}
+                        offset: {type: integer}
+                        transactionId: {type: [string, 'null']}
+                  errorsTotal: {type: integer}
+                  errorsSampled: {type: boolean, description: There may be other errors.}
+                  minutes:
+                    type: array
+                    description: The last hour, over all groups. The last two minutes are listed once they have figures.
+                    items:
+                      type: object
+                      properties:
+                        minute: {type: string, format: date-time}
+                        completed: {type: integer, description: It includes delivered jobs that a clear or a seek has removed.}
+                        failed: {type: integer, description: Jobs that became dead or were dropped.}
+                  queues:
+                    type: array
+                    description: One for each group, those with the most open jobs first.
+                    items:
+                      type: object
+                      properties:
+                        queue: {type: string}
+                        consumerGroup: {type: [string, 'null']}
+                        counts: {type: [object, 'null'], additionalProperties: {type: integer}, description: 'Jobs by state, as in the metric queen_jobs; null if they are not measured yet.'}
+                  queuesTotal: {type: integer}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/timers:
     get:
@@ -2547,6 +2690,7 @@ paths:
               type: object
               properties:
                 onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
+                keepId: {$ref: '#/components/schemas/KeepId'}
       responses:
         '200':
           description: OK
@@ -2751,6 +2895,7 @@ paths:
                 limit: {type: integer, format: int64, description: The default is 500.}
                 startAt: {type: string, format: uuid, description: The `next` of the previous step.}
                 onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
+                keepId: {$ref: '#/components/schemas/KeepId'}
                 dryRun: {type: boolean}
       responses:
         '200':
@@ -2796,7 +2941,7 @@ paths:
       operationId: listJobs
       summary: Count and list jobs by state
       description: >-
-        Scheduled jobs come soonest first, dead and completed ones newest first, and the others in push order. Named partitions follow Default.
+        Jobs with a delay of their own come soonest first, dead and completed ones newest first, and the others in push order. Those that delayedProcessing holds are the last scheduled ones. Named partitions follow Default.
         Without a state, the order is running, retrying, ready, scheduled, dead, cancelled and completed. A page may end early after 16 MiB.
         The cost of the counts grows with the running, retrying, dead, cancelled and scheduled jobs, but not with the backlog or the completed ones.
       tags: [Jobs]
@@ -2807,6 +2952,7 @@ paths:
         - {name: state, in: query, description: List only jobs in this state., schema: {$ref: '#/components/schemas/JobState'}}
         - {name: partition, in: query, description: List only this partition. The counts stay those of the queue., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
+        - {name: countLimit, in: query, description: 'Stop counting the waiting retries of a partition at this number, and the due ones too. 0 means no limit.', schema: {type: integer, format: int64, default: 0}}
         - $ref: '#/components/parameters/after'
       responses:
         '200':
@@ -2829,9 +2975,10 @@ paths:
                       ready: {type: integer}
                       running: {type: integer}
                       retrying: {type: integer}
-                      completed: {type: integer}
+                      completed: {type: [integer, 'null'], description: Null if countLimit has cut a count short.}
                       dead: {type: integer}
                       cancelled: {type: integer}
+                  atLeast: {type: array, items: {$ref: '#/components/schemas/JobState'}, description: 'With countLimit, the states whose counts it has cut short.'}
                   jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}
                   nextAfter: {type: [string, 'null']}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -2842,6 +2989,7 @@ paths:
       summary: Cancel or run all jobs in a state
       description: >-
         cancel takes the states scheduled, ready and retrying. run takes scheduled, retrying and dead. Jobs that are pushed after the call has begun are left alone.
+        Jobs that delayedProcessing holds are cancelled for one group. They count as skipped in a run, and in a cancel that names none of several groups.
         It commits in steps of up to 1,000 jobs, so after an error some may have changed. Send it again for the rest.
       tags: [Jobs]
       x-access: read-write
@@ -2886,6 +3034,9 @@ paths:
     get:
       operationId: getJob
       summary: Show a job, and its state in each group
+      description: >-
+        With jobHistory, a job without a partition is shown for completedRetentionSeconds after its end, even if its message is deleted.
+        A wait without consumerGroup keeps its group if the queue gets a second one.
       tags: [Jobs]
       x-access: read
       parameters:
@@ -2908,7 +3059,7 @@ paths:
       operationId: cancelJob
       summary: Cancel a job
       description: >-
-        A scheduled job is cancelled for all groups, and any other for one. A completed or dead job gets 409 with its state,
+        A job that waits for a delay of its own is cancelled for all groups, and any other for one. A completed or dead job gets 409 with its state,
         and so does a running one without the field running. Without an offset, the other waiting jobs with this id in the partition are cancelled too.
       tags: [Jobs]
       x-access: read-write
@@ -2967,7 +3118,7 @@ paths:
       summary: Run a scheduled, retrying or dead job now
       description: >-
         A dead job is replayed only to its group. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
-        A ready job stays as it is. A running, completed or cancelled job gets 409 with its state.
+        A ready job stays as it is. So does one that delayedProcessing holds, with a warning. A running, completed or cancelled job gets 409 with its state.
       tags: [Jobs]
       x-access: read-write
       parameters:
@@ -3645,6 +3796,7 @@ paths:
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
                 minBytes: {type: integer, format: int64, description: The default is 1.}
                 maxBytes: {type: integer, format: int64, description: Payload bytes of the whole call.}
+                peek: {type: boolean, description: 'The caller only looks, so the queues can still be reported as no_consumer. The default is false.'}
       responses:
         '200':
           description: OK
@@ -5474,6 +5626,7 @@ components:
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
     AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 31,536,000 is moved into that range.'}
+    KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
@@ -5668,10 +5821,10 @@ components:
         consumerGroup: {$ref: '#/components/schemas/Name'}
     Next:
       type: object
-      description: The fields mean what they mean in a pop, and have the same defaults.
-      required: [queue]
+      description: It has either queue or queues. The fields mean what they mean in a pop, and have the same defaults.
       properties:
         queue: {$ref: '#/components/schemas/Name'}
+        queues: {$ref: '#/components/schemas/QueueList'}
         partition: {$ref: '#/components/schemas/Name'}
         batch: {type: integer, format: int64}
         partitions: {type: integer, format: int64}
@@ -5683,6 +5836,21 @@ components:
         conflation: {type: boolean}
         autopilot: {type: boolean}
         batchRetries: {type: boolean}
+    QueueList:
+      type: array
+      description: No two entries have the same queue and consumerGroup.
+      minItems: 1
+      maxItems: 1000
+      items:
+        type: object
+        required: [queue]
+        properties:
+          queue: {$ref: '#/components/schemas/Name'}
+          consumerGroup: {$ref: '#/components/schemas/Name'}
+          batch: {type: integer, format: int64}
+          partitions: {type: integer, format: int64}
+          leaseSeconds: {type: integer, format: int64}
+          batchRetries: {type: boolean}
     AckAnswerWithNext:
       type: object
       required: [results, next]
@@ -5759,6 +5927,7 @@ components:
         paused: {type: boolean}
         maxConcurrency: {type: integer, minimum: 0, maximum: 1000000}
         rateLimit: {$ref: '#/components/schemas/RateLimit'}
+        sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
@@ -5811,7 +5980,7 @@ components:
     JobResult: {description: 'Any JSON up to 64 KiB, for a job that is completed. A larger one is dropped with a warning.'}
     UniqueKey:
       type: string
-      description: While a job with this key has not started, the item is a duplicate, and its result has that job's ids. The header queen-unique-key does the same.
+      description: While a job with this key has not started, the item is a duplicate, and its result has that job's ids. With an age limit, that holds only for the first tenth of the limit. The header queen-unique-key does the same.
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:
@@ -5835,8 +6004,8 @@ components:
         createdAt: {$ref: '#/components/schemas/JobTime'}
         partition: {type: string}
         partitionId: {type: [string, 'null'], format: uuid}
-        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that is scheduled or was cancelled while scheduled.'}
-        id: {type: [string, 'null'], format: uuid}
+        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that waits for a delay of its own, or was cancelled during it.'}
+        id: {type: [string, 'null'], format: uuid, description: 'null, like data, if the message is deleted or cannot be read.'}
         data: {description: The payload.}
         decryptionError: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
@@ -5848,7 +6017,7 @@ components:
         groups: {type: array, items: {$ref: '#/components/schemas/JobInGroup'}}
         history:
           type: array
-          description: The last 20 ended attempts, oldest first.
+          description: 'The last 20 ended attempts, oldest first. If the last error is older, it replaces the oldest of them.'
           items:
             type: object
             required: [startedAt, endedAt, outcome, error]
@@ -5929,6 +6098,13 @@ components:
         skipped: {type: integer}
         lastSkippedAt: {type: [string, 'null'], format: date-time}
         lastSkipReason: {type: [string, 'null']}
+        blockedBy:
+          type: object
+          description: Present while the latest tick was skipped, and the last job waits for a consumer of a group that is not paused.
+          properties:
+            consumerGroup: {type: [string, 'null'], description: Null if no group reads the queue.}
+            explanation: {type: string}
+            remedy: {type: string}
         partition: {type: string}
         payload: {}
         producerSub: {type: [string, 'null']}
@@ -6005,6 +6181,7 @@ components:
         queue: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
+        keepId: {$ref: '#/components/schemas/KeepId'}
       description: Where the message goes; by default, where it came from.
     Replay:
       type: object

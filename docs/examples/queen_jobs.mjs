@@ -15,7 +15,8 @@ const MAX_PAYLOAD_BYTES = 64 << 20;
  *
  * @typedef {object} Job The main fields; openapi.yaml has all.
  * @property {'scheduled' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
- * @property {unknown} data the payload
+ * @property {string | null} consumerGroup
+ * @property {unknown} data the payload; null once retention has deleted it
  * @property {string | null} lastError
  * @property {unknown} [progress]
  * @property {unknown} [result] needs the runner's --keep-result
@@ -104,9 +105,10 @@ export class Jobs {
      */
     async wait(queue, id, seconds = 30) {
         const deadline = performance.now() + seconds * 1000;
-        for (;;) {
+        for (let group = '';;) {
             const timeout = Math.ceil(Math.max(1, Math.min(deadline - performance.now(), POLL_SECONDS * 1000)));
-            const job = await this.#find(`${jobPath(queue, id)}?wait=true&timeout=${timeout}`);
+            const job = await this.#find(`${jobPath(queue, id)}?wait=true&timeout=${timeout}&consumerGroup=${encodeURIComponent(group)}`);
+            group = job?.consumerGroup ?? group; // The queue may get a second group.
             if (performance.now() >= deadline || (job && ['completed', 'dead', 'cancelled'].includes(job.state))) return job;
         }
     }

@@ -40,7 +40,8 @@ class Job(TypedDict, total=False):
     """The main fields; openapi.yaml has all."""
 
     state: Literal["scheduled", "ready", "running", "retrying", "completed", "dead", "cancelled"]
-    data: Any  # The payload.
+    data: Any  # The payload; None once retention has deleted it.
+    consumerGroup: str | None
     lastError: str | None
     progress: Any
     result: Any  # Needs the runner's --keep-result.
@@ -111,9 +112,11 @@ class Jobs:
     def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
         deadline = time.monotonic() + seconds
+        group = ""
         while True:
             timeout = max(1, math.ceil(min(deadline - time.monotonic(), POLL_SECONDS) * 1000))
-            job = self._find(f"{_job_path(queue, id)}?wait=true&timeout={timeout}")
+            job = self._find(f"{_job_path(queue, id)}?wait=true&timeout={timeout}&consumerGroup={quote(group, safe='')}")
+            group = (job["consumerGroup"] if job else None) or group  # The queue may get a second group.
             if time.monotonic() >= deadline or (job and job["state"] in ("completed", "dead", "cancelled")):
                 return job
 
