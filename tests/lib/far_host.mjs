@@ -22,5 +22,15 @@ export function useFarHost(near, settings = {}) {
     return far;
 }
 
-/* Until the host of this client knows that polls wait on another. Before that, only the fallback poll tells them of its writes. */
+/* Until the host of this client knows that polls wait on another. Before that, only the fallback poll tells them of its writes.
+ * A poll must stay on the other host meanwhile: hosts announce theirs every five seconds, and only while they have one. */
 export const knowsOfPolls = (queen) => until(async () => (await queen.servedCounters()).hosts_waiting === 1, 'the other host has said that polls wait');
+
+/* Keeps a poll on each of these clients' hosts until the signal aborts it, and waits until they know of each other. */
+export function keepPolls(hosts, signal) {
+    for (const host of hosts) {
+        const poll = () => host.pop('unused', { wait: true, timeout: 60000 }, { signal }).then(poll, () => {});
+        poll();
+    }
+    return Promise.all(hosts.map(knowsOfPolls));
+}

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { runWork } from '../../lib/everyday.mjs';
-import { knowsOfPolls } from '../../lib/far_host.mjs';
+import { keepPolls } from '../../lib/far_host.mjs';
 import { startInstance } from '../../lib/instance.mjs';
 import { keepWritesRecent, pushUnannounced } from '../../lib/internals/recent_writes.mjs';
 import { COUNTING, countWithin, startCounting } from '../../lib/internals/statement_counts.mjs';
@@ -75,12 +75,12 @@ describe('a list of idle queues', () => {
     it('gets a message again that another host has pushed and leased at once', async (t) => {
         const other = new Queen(await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: databaseUrl([server]) } }));
         t.after(() => other.instance.stop().finally(() => other.close()));
+        await keepPolls([queen, other], t.signal);
         for (const queue of [unique(), await jobQueue(queen, [])]) {
             await queen.push(queue, ['first']);
             await (await take(queue)).complete();
-            const idle = popList(queen, [...crowd, queue], { consumerGroup: 'g', wait: true, timeout: WINDOW_MS });
             const lost = other.take(queue, ['a'], { consumerGroup: 'g', leaseSeconds: 3 }, { waitMs: 50000 });
-            await Promise.all([idle, knowsOfPolls(other)]);
+            await popList(queen, [...crowd, queue], { consumerGroup: 'g', wait: true, timeout: WINDOW_MS });
             await other.push(queue, ['a']);
             await lost;
             await take(queue);

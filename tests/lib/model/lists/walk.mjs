@@ -1,7 +1,7 @@
 // Seeded random walks over several queues with limits, on two hosts, with pops of lists and namespaces.
 // No hours pass, because the hosts' ready boards would not see them. Where the server may choose, the model follows it,
 // so a repeated walk can take other steps.
-import { knowsOfPolls } from '../../far_host.mjs';
+import { keepPolls } from '../../far_host.mjs';
 import { random } from '../../random.mjs';
 import { Tenant } from '../tenant.mjs';
 import { stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
@@ -55,15 +55,6 @@ class ListWalk {
             await takeStep(this.t, this.random.pick(names), steps);
         }
     }
-}
-
-/** Hosts send their wake-ups only to hosts that are known to have polls. This keeps a poll on each, until the signal aborts it. */
-function keepPolls(hosts, signal) {
-    for (const host of hosts) {
-        const poll = () => host.pop('unused', { wait: true, timeout: 60000 }, { signal }).then(poll, () => {});
-        poll();
-    }
-    return Promise.all(hosts.map(knowsOfPolls));
 }
 
 /** Returns each walk's first failure, and the cases that occurred. fallbackMs: the hosts' QUEEN_FALLBACK_POLL_MS. */
