@@ -9,7 +9,7 @@ const c = useQueen();
 const ctl = (args, options) => finish(c, args, options);
 const json = async (...args) => jsonLines((await ctl([...args, '--json'])).out);
 const group = (consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' });
-const slowQueue = (ids) => jobQueue(c.queen, ids, { retryDelay: HOUR, retryDelayMax: HOUR, leaseTime: HOUR });
+const slowQueue = (ids) => jobQueue(c.queen, ids, { retryDelay: 1000 * HOUR, retryDelayMax: 1000 * HOUR, leaseTime: HOUR });
 const counts = async (queue, consumerGroup) => (await jobRoutes(c.queen, queue, { consumerGroup }).list()).json.counts;
 
 /* The group takes a job for each [status, error], and leaves those without a status running. */
