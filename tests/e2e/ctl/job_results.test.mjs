@@ -55,6 +55,7 @@ describe('queenctl', { concurrency: 3 }, () => {
 
     it('push --wait stays with its group when the queue gets a second one', async () => {
         const queue = await jobQueue(c.queen, []), input = `${X}\n${X.replace('x', 'y')}\n`;
+        await c.queen.nothing(queue, { consumerGroup: 'g', subscriptionMode: 'all' });
         const pushed = ctl(['push', queue, '--items', '--wait'], { input });
         const x = await take(queue);
         await take(queue, 'a-second');
