@@ -120,8 +120,10 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
         it(`runs other jobs while long ones return from two restarts of the ${what}`, async (t) => {
             const long = await jobQueue(c.queen, jobIds(4), { maxDeliveries: 9 }), urgent = await jobQueue(c.queen, []);
             const handler = await startHandler(t, ({ id }, response) => id.startsWith('j') || response.end());
-            const begin = () => work(t, urgent, handler, long, '--concurrency', '10');
-            let worker = begin();
+            /** A runner that will be killed has no free slot, because its last poll could still get a job.
+             * @param {boolean} survives */
+            const begin = (survives) => work(t, urgent, handler, long, '--concurrency', survives ? '10' : '4');
+            let worker = begin(what === 'handler');
             for (const calls of [4, 8]) {
                 const running = (await handler.called(calls)).slice(-4);
                 if (what === 'handler') {
@@ -130,7 +132,7 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
                     worker.child.kill('SIGKILL');
                     await worker.ended;
                     await hastenJobs(c.queen, long, 'running');
-                    worker = begin();
+                    worker = begin(calls === 8);
                 }
             }
             await handler.called(9);
@@ -147,16 +149,24 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
 
     it('lets only the job die that crashes the handler while other jobs keep flowing', async (t) => {
         const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0 }), flow = await jobQueue(c.queen, [], { retryLimit: 0 });
-        let beside = 0;
+        let beside = 0, recovery = Promise.resolve();
         /** @type {import('node:http').ServerResponse | undefined} */
         let killer;
+        /** A quick crash is excused as part of a restart, unless a job has started and succeeded since the runner noted the last one.
+         * @param {string} id */
+        const recover = async (id) => {
+            await until(() => worker.reports().filter((report) => report.transactionId === 'x').length >= beside, 'the report of the crash');
+            await c.queen.push(queue, [id]);
+            await until(() => ended(worker, 'completed').includes(id), `${id} succeeds`);
+        };
         const handler = await startHandler(t, async ({ id, headers }, response) => {
             if (id === 'x') {
                 killer = response;
+                await recovery;
                 await c.queen.push(flow, [`beside${beside++}`]);
             } else if (id.startsWith('beside') && headers['queen-job-attempt'] === '1') {
                 [killer, response].forEach(hangUp);
-                await c.queen.push(queue, [`after-${id}`]);
+                recovery = recover(`after-${id}`);
             } else {
                 response.end();
             }
