@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { runTime } from '../../nginx/dashboard/core/format.js';
 import { startInstance } from '../lib/instance.mjs';
-import { passHours } from '../lib/internals/clock.mjs';
+import { ageMessages } from '../lib/internals/segments.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes } from '../lib/jobs.mjs';
 import { Queen, until } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
@@ -28,7 +28,7 @@ describe('dashboard on what jobs have done', () => {
     }
 
     before(async () => {
-        instance = await startInstance({ workers: 1, env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
+        instance = await startInstance({ workers: 1, env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32), RETENTION_INTERVAL: '1000' } });
         queen = new Queen(instance);
         browser = await launch();
         ui = await Dashboard.open(browser, instance.url);
@@ -232,10 +232,10 @@ describe('dashboard on what jobs have done', () => {
     });
 
     it('shows the outcome of a job whose message is deleted', async () => {
-        const queue = await jobQueue(queen, ['x'], { completedRetentionSeconds: HOUR, leaseTime: 3 * HOUR }), message = await take(queue);
-        await passHours(instance, 2);
+        const queue = await jobQueue(queen, ['x'], { completedRetentionSeconds: HOUR, leaseTime: HOUR }), message = await take(queue);
+        await ageMessages(instance, queue, '2 hours');
         await queen.ack(ackOf(message, 'completed', { result: 7 }));
-        await until(() => passHours(instance, 0).then(async () => (await stored(queue)).data === null), 'the message is deleted');
+        await until(async () => (await stored(queue)).data === null, 'the message is deleted');
         await open(queue);
         assert.deepEqual([await texts('.timeline .badge'), await card('Result'), await card('Payload')], [['completed'], '7', 'Retention has deleted the payload.']);
     });
