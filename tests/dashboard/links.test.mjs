@@ -138,7 +138,7 @@ describe('dashboard links and the Jobs page', () => {
 
     it('says once that a page was slow, however many of its parts were', async (t) => {
         const tab = await Dashboard.open(browser, instance.url), notices = tab.page.getByText('slow to load');
-        t.after(() => tab.page.close());
+        t.after(() => tab.page.unrouteAll({ behavior: 'ignoreErrors' }).then(() => tab.page.close()));
         await queen.configure('slow', { profile: 'jobs' });
         await tab.page.clock.install();
         await tab.page.route('**/api/v1/**', (route) => tab.page.clock.fastForward('00:03').then(() => route.continue()));
