@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { consume, countBetweenLooks, loadCost, LOOK_MS, MESSAGES, timesAtMost, useCountedHosts } from '../../lib/everyday.mjs';
+import { knowsOfPolls } from '../../lib/far_host.mjs';
 import { SQS_LOOKUP } from '../../lib/internals/sqs_queues.mjs';
 import { QUEUE_MODE, until } from '../../lib/queen.mjs';
 import { Sqs } from '../../lib/sqs.mjs';
@@ -18,6 +19,7 @@ for (const [kind, attributes] of Object.entries({ standard: {}, FIFO })) {
             let [m] = await q.receive();
             for (const seconds of [0, 1]) {
                 const waiting = there.poll();
+                if (host > 0) await knowsOfPolls(c.queen);
                 await c.quiet();
                 assert.equal((await q.hide(m, seconds)).status, 200);
                 [m] = await waiting;
@@ -33,6 +35,7 @@ test('a visibility of 0 frees a place under maxConcurrency for a waiting poll', 
     await c.queen.configure(q.name, { maxConcurrency: 1 });
     await q.send('a');
     const [m] = await q.receive(), waiting = q.via(new Sqs(c.hosts[1])).poll();
+    await knowsOfPolls(c.queen);
     await c.quiet();
     await q.hide(m, 0);
     assert.deepEqual(bodies(await waiting), ['a']);
