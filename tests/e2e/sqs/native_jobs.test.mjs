@@ -58,7 +58,8 @@ describe('an SQS queue and native jobs', () => {
         assert.deepEqual(['', 'NotVisible', 'Delayed'].map((end) => Attributes[`ApproximateNumberOfMessages${end}`]), ['2', '1', '1']);
 
         await until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.queuesUpdated > 0, 'a measurement');
-        const text = await metrics();
+        let text;
+        await until(async () => (text = await metrics()).includes('\nqueen_jobs{'), "a scrape has the database's part");
         const samples = text.matchAll(new RegExp(`^queen_jobs{queue="${name}",.*state="(\\w+)"} (\\d+)$`, 'gm'));
         assert.deepEqual(Object.fromEntries([...samples].map(([, state, count]) => [state, Number(count)])), counts);
         assert.deepEqual(totals(text).map((total, i) => total - before[i]), [5, 2, 1]);
