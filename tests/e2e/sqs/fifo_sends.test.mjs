@@ -14,7 +14,7 @@ import { until } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { Sqs, useSqs } from '../../lib/sqs.mjs';
 
-const env = { QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '60000', QUEEN_PUSH_SPOOL_AFTER_MS: '200' };
+const env = { QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_FALLBACK_POLL_MS: '60000' };
 const md5 = (text) => createHash('md5').update(text).digest('hex');
 const entry = (id, group = 'g', body = id) => ({ MessageBody: body, MessageGroupId: group, MessageDeduplicationId: id });
 const identity = ({ MessageId, SequenceNumber }) => ({ MessageId, SequenceNumber });
@@ -186,15 +186,6 @@ describe('sends to a FIFO queue', () => {
         assert.deepEqual((await read(queue, 'g')).map((m) => m.data), [secret]);
     });
 
-    it('is refused during push maintenance', async () => {
-        const queue = await create(c.sqs), turn = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
-        await turn(true);
-        const refused = await queue.attempt('a').finally(() => turn(false));
-        assert.deepEqual([refused.status, refused.code, await stored(queue)], [503, 'ServiceUnavailable', 0]);
-        await queue.send('a');
-        assert.equal(await stored(queue), 1);
-    });
-
     it('answers 503 in an outage, and spools nothing', async () => {
         const queue = await create(c.sqs);
         await fromFar(queue).send('a');
@@ -204,6 +195,16 @@ describe('sends to a FIFO queue', () => {
         assert.match(refused.text, /safe to send again/);
         await queue.send('b');
         assert.equal(await stored(queue), 2);
+    });
+
+    // This follows the tests that use the far host, which may go on seeing the switch for a second.
+    it('is refused during push maintenance', async () => {
+        const queue = await create(c.sqs), turn = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
+        await turn(true);
+        const refused = await queue.attempt('a').finally(() => turn(false));
+        assert.deepEqual([refused.status, refused.code, await stored(queue)], [503, 'ServiceUnavailable', 0]);
+        await queue.send('a');
+        assert.equal(await stored(queue), 1);
     });
 
     describe('on a full disk', () => {
