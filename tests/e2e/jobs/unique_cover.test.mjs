@@ -6,7 +6,10 @@ import { abandonClaims, ageJobKeys, claimIsAwaited, countJobKeys, leaveClaim, le
 import { outboxIsEmpty } from '../../lib/internals/outbox.mjs';
 import { HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
+// After this time, nobody waits for a claim, so a worker stops trying to give it up. A request that slow proves nothing.
+const CLAIM_AWAITED_MS = 1000;
 const c = useQueen();
 
 const item = (queue, transactionId, more) => ({ queue, transactionId, payload: 1, uniqueKey: 'k', ...more });
@@ -134,11 +137,14 @@ describe('the claim of a key', { concurrency: 4 }, () => {
         'a transaction that is rolled back': async (queue) => assert.equal((await transact([item(queue, 'x', { delaySeconds: HOUR })], { kv: failing })).json.success, false),
         'a repeat of an id': async (queue) => assert.equal((await c.queen.pushItems([item(queue, 'full', { delaySeconds: HOUR })])).json[0].status, 'duplicate'),
     })) {
-        it(`is not awaited after ${name}`, async () => {
-            const queue = await jobQueue(c.queen, ['full'], { maxSize: 1 });
+        it(`is not awaited after ${name}`, () => until(async () => {
+            const queue = await jobQueue(c.queen, ['full'], { maxSize: 1 }), began = performance.now();
             await send(queue);
-            await until(async () => !await claimIsAwaited(c.instance, queue, 'k'), 'the claim is given up');
-        });
+            await quiet(c.instance);
+            const inTime = performance.now() - began < CLAIM_AWAITED_MS, awaited = await claimIsAwaited(c.instance, queue, 'k');
+            assert.ok(!(awaited && inTime), 'the claim is still awaited');
+            return !awaited;
+        }, 'the claim is given up'));
     }
 
     it('stays with a job on its way while later pushes do not wait for it', async () => {
@@ -156,11 +162,9 @@ describe('the claim of a key', { concurrency: 4 }, () => {
         const queue = await jobQueue(c.queen, []);
         await leaveClaim(c.instance, queue, 'k');
         assert.equal(await claimIsAwaited(c.instance, queue, 'k'), true);
-        await ageJobKeys(c.instance, queue, 1);
-        await leaveClaim(c.instance, queue, 'k');
+        await leaveClaim(c.instance, queue, 'k', 1);
         assert.equal(await claimIsAwaited(c.instance, queue, 'k'), false);
-        await ageJobKeys(c.instance, queue, 10);
-        await leaveClaim(c.instance, queue, 'k');
+        await leaveClaim(c.instance, queue, 'k', 10);
         assert.equal(await claimIsAwaited(c.instance, queue, 'k'), true, 'a later claim is protected again');
     });
 });

@@ -1,12 +1,17 @@
 // The rows of unique keys.
 import { literal } from './sql.mjs';
 
-/* Claims a key as a worker does that dies before it stores its job. */
-export const leaveClaim = (instance, queue, key) => instance.psql(`
+/* A claim is awaited for only a second, so its age must be set in the same call that depends on it. */
+const setClaimAge = (queue, seconds) =>
+    `update queen.job_keys set claimed_at = clock_timestamp() - interval '${seconds} seconds' where queue = ${literal(queue)}`;
+
+/* Claims a key as a worker does that dies before it stores its job. The claim before it, if any, is then `afterSeconds` old. */
+export const leaveClaim = (instance, queue, key, afterSeconds = 0) => instance.psql(`${setClaimAge(queue, afterSeconds)};
     select queen.job_key_claim_v1(${literal(queue)}, ${literal(key)}, uuid_send(gen_random_uuid()), 'id', gen_random_uuid(), now(), false)`);
 
-/* Claims a key several times, as pushes do whose jobs are on their way. The first one has the id of the key's job in the queue `twin`. */
-export const leaveClaims = (instance, queue, key, twin, count) => instance.psql(`
+/* Claims a key several times, right after its last claim, as pushes do whose jobs are on their way.
+ * The first one has the id of the key's job in the queue `twin`. */
+export const leaveClaims = (instance, queue, key, twin, count) => instance.psql(`${setClaimAge(queue, 0)};
     select queen.job_key_claim_v1(k.queue, ${literal(key)}, case n when 1 then t.hash else uuid_send(gen_random_uuid()) end, t.txn, gen_random_uuid(), now(), true)
     from (values (${literal(queue)})) as k (queue), queen.job_keys t, generate_series(1, ${count}) as n where t.queue = ${literal(twin)} order by n`);
 
