@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { storedJobNotes } from '../../lib/internals/job_rows.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes, purgeHashes, wide } from '../../lib/jobs.mjs';
 import { assertError, ERROR_LEASE, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
 
 const c = useQueen({ env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32), RETENTION_INTERVAL: '200' } });
 const ELSEWHERE = /applies only to jobs without a partition/;
@@ -106,7 +107,7 @@ describe('a wait', () => {
     async function waitAround(queue, action) {
         const answer = show(queue, 'x', { wait: true, timeout: 60000 });
         await until(async () => (await c.queen.counters()).pop_parked === 1, 'it waits');
-        await show(queue, 'x', { wait: true, timeout: 50 }); // so its first look is over
+        await quiet(c.instance); // so its first look is over
         await action();
         return answer;
     }
