@@ -58,8 +58,8 @@ class PgRelay {
                 this.fault.times--;
                 this.hits++;
                 if (this.fault.when === 'before') return end();
-                if (this.fault.when === 'during') return upstream.write(data, () => setTimeout(end, 100));
                 dying = Buffer.alloc(0);
+                if (this.fault.when === 'during') return upstream.write(data, () => setTimeout(end, 100));
             }
             upstream.write(data);
         });
