@@ -3,7 +3,7 @@ import { once, setMaxListeners } from 'node:events';
 import http from 'node:http';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
-import { countLoad } from './internals/load_counts.mjs';
+import { countLoad, QUEUE_READ } from './internals/load_counts.mjs';
 import { COUNTING, startCounting } from './internals/statement_counts.mjs';
 import { databaseUrl, startPostgres } from './postgres.mjs';
 import { Batch, Queen, sleep, unique, until } from './queen.mjs';
@@ -12,6 +12,7 @@ import { quiet } from './quiet.mjs';
 
 export const MESSAGES = 10;
 export const LOOK_MS = 1000 / 3; // the ready board looks at a job queue once a second, and again while the answer is slow
+export const OPTIONS_MS = 10000; // between the reads of a queue's options by queenctl work
 const USED_PARTITIONS = 3;
 const RUNS = 4; // of a load, at most
 
@@ -79,10 +80,10 @@ export async function runWork(t, queen, queues, concurrency = 10) {
 /** @param {ReturnType<typeof useCountedHosts>} c @param {() => boolean} isDone @param {number[]} [others] */
 const settle = (c, isDone, others) => until(isDone, 'the messages are acked').then(() => c.quiet(others));
 
-/** @param {ReturnType<typeof useCountedHosts>} c */
-async function handovers(c) {
+/** A counter's sum over all hosts. @param {ReturnType<typeof useCountedHosts>} c @param {string} name */
+async function counted(c, name) {
     const counters = await Promise.all(c.hosts.map((host) => host.servedCounters()));
-    return counters.reduce((sum, { pop_handovers: count }) => sum + count, 0);
+    return counters.reduce((sum, host) => sum + host[name], 0);
 }
 
 /** countLoad(), repeated if the keeper's fallback look, which comes once a minute and makes polls look too, fell into it, or if isDisturbed() says so.
@@ -91,8 +92,10 @@ async function handovers(c) {
  * @param {(counts: import('./internals/load_counts.mjs').LoadCounts) => boolean} [isDisturbed] */
 export async function countBetweenLooks(c, work, isDisturbed = () => false) {
     for (let run = 1; ; run++) {
-        const counts = await countLoad(c.server, work);
-        if (run === RUNS || !(counts.keeperLooked || isDisturbed(counts))) return counts;
+        const looks = await counted(c, 'keeper_looks');
+        await c.quiet(); // the polls may still be answering an earlier look
+        const counts = await countLoad(c.server, work), keeperLooked = await counted(c, 'keeper_looks') !== looks;
+        if (run === RUNS || !(keeperLooked || isDisturbed(counts))) return counts;
     }
 }
 
@@ -108,6 +111,7 @@ export async function countBetweenLooks(c, work, isDisturbed = () => false) {
 /** The totals of countLoad() for a load of single messages. Without gapMs, the broker is quiet before each push.
  * A push that meets its poll while that looks or is renewed hands nothing over. `statements` leaves out the claim that then delivers
  * the message, at most one a second. A look can also name a message that is being claimed, so a load with an empty claim is run again.
+ * `statements` also leaves out the reads of options by a client in `others`, unless there is more than one in each OPTIONS_MS.
  * @param {ReturnType<typeof useCountedHosts>} c @param {Load} load */
 export async function loadCost(c, { push, done, messages = MESSAGES, warmup = 3, groups = 1, gapMs, others }) {
     const before = done();
@@ -122,9 +126,9 @@ export async function loadCost(c, { push, done, messages = MESSAGES, warmup = 3,
     await send(warmup);
     let handedOver = 0;
     const counts = await countBetweenLooks(c, async () => {
-        const earlier = await handovers(c);
+        const earlier = await counted(c, 'pop_handovers');
         await send(messages);
-        handedOver = await handovers(c) - earlier;
+        handedOver = await counted(c, 'pop_handovers') - earlier;
     }, ({ statements: { claims = 0, searches = 0 } }) => claims + searches > groups * messages - handedOver);
     let missed = handedOver > 0 ? Math.min(messages - handedOver, timesAtMost(counts.seconds, 1000)) : 0;
     for (const kind of ['claims', 'searches']) {
@@ -132,10 +136,11 @@ export async function loadCost(c, { push, done, messages = MESSAGES, warmup = 3,
             if (--counts.statements[kind] === 0) delete counts.statements[kind];
         }
     }
+    if (others && counts.statements[QUEUE_READ] <= Math.ceil(1000 * counts.seconds / OPTIONS_MS)) delete counts.statements[QUEUE_READ];
     return counts;
 }
 
-/** The totals of loadCost(), divided by its messages: the statements by kind, and the rows that were fetched or written.
+/** The totals of loadCost(), divided by its messages: the statements by kind, and the rows that were fetched or written. `seconds` is not divided.
  * All partitions are written just before. The ready board may look at the queue once a second for each host and group, which is not listed.
  * @param {ReturnType<typeof useCountedHosts>} c @param {string} queue @param {() => number} done */
 export async function messageCost(c, queue, done, { partitions = ['Default'], groups = 1, producers = [c.queen], payload = 1, others } = {}) {
@@ -152,5 +157,6 @@ export async function messageCost(c, queue, done, { partitions = ['Default'], gr
     return {
         statements: Object.fromEntries(Object.entries(statements).map(([kind, count]) => [kind, count / MESSAGES])),
         rows: (rowsOf(total) - rowsOf(byKind.looks)) / MESSAGES,
+        seconds,
     };
 }

@@ -1,12 +1,10 @@
 // The statements that queenctl work causes in total. tests/bench/applications.mjs measures the CPU time of these loads.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { loadCost, LOOK_MS, MESSAGES, runWork, timesAtMost, useCountedHosts } from '../../lib/everyday.mjs';
+import { loadCost, LOOK_MS, MESSAGES, OPTIONS_MS, runWork, timesAtMost, useCountedHosts } from '../../lib/everyday.mjs';
 import { countLoad } from '../../lib/internals/load_counts.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { sleep, until } from '../../lib/queen.mjs';
-
-const OPTIONS_MS = 10000; // between reads of a queue's options
 
 describe('the total cost of queenctl work', () => {
     const c = useCountedHosts(1);

@@ -18,6 +18,9 @@ const BACKGROUND_STATEMENTS = /(parked_add|queues_limited|sessions_progress)_v/;
 /** A process opens another connection when a statement has waited for one, so the machine's speed decides whether this runs. */
 const SESSION_SET_UP = /pg_postmaster_start_time/;
 
+/** The statement that reads a queue's options, as countLoad() names it. */
+export const QUEUE_READ = 'queue_get_v1';
+
 /** @typedef {{psql: (sql: string) => Promise<string>, log: () => string}} Server
  * @typedef {object} Counts
  * @property {number} calls of statements that a client sent
@@ -28,7 +31,6 @@ const SESSION_SET_UP = /pg_postmaster_start_time/;
  * @property {Record<string, number>} statements calls by kind, without zeros; a statement of no kind has its function's name
  * @property {Record<string, Counts>} byKind
  * @property {Counts} total
- * @property {boolean} keeperLooked for recent writes
  * @property {number} seconds that it took, for a bound on work that may repeat at an interval */
 
 /** @param {any} node of a plan @returns {{fetched: number, written: number}} */
@@ -89,6 +91,5 @@ export async function countLoad(server, work) {
             for (const [figure, count] of Object.entries({ calls, fetched, written, buffers })) sum[figure] += count;
         }
     }
-    const keeperLooked = statements.some((/** @type {string[]} */ [, text]) => /log_recent_writes_v/.test(text));
-    return { keeperLooked, statements: Object.fromEntries(Object.entries(byKind).map(([kind, { calls }]) => [kind, calls])), byKind, total, seconds };
+    return { statements: Object.fromEntries(Object.entries(byKind).map(([kind, { calls }]) => [kind, calls])), byKind, total, seconds };
 }
