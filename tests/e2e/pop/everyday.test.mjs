@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { describe, it } from 'node:test';
-import { consume, messageCost, runWork, useCountedHosts } from '../../lib/everyday.mjs';
+import { consume, messageCost, MESSAGES, runWork, timesAtMost, useCountedHosts } from '../../lib/everyday.mjs';
 import { knowsOfPolls } from '../../lib/far_host.mjs';
 import { countStatements } from '../../lib/internals/statement_counts.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { unique } from '../../lib/queen.mjs';
 
 const AUTO = { autopilot: true };
+const GAPS_MS = 1000; // for which a worker remembers that another host writes too
 const HANDED_OVER = { pushes: 1, acks: 1 };
 const times = (count, consumer) => Array(count).fill(consumer);
 const named = (count) => ({ partitions: jobIds(count, 'p') });
@@ -127,10 +128,11 @@ describe('the cost of a message, with four workers and a second host', () => {
                 consume(t, unique(), c.hosts.map((queen) => ({ queen })));
                 for (const host of c.hosts) await knowsOfPolls(host);
                 const done = consume(t, queue, consumers.map((consumer) => ({ ...consumer, parameters: AUTO })));
-                const { [claim]: claims = 0, slowPushes = 0, ...others } = (await messageCost(c, queue, done, { ...pushes, producers })).statements;
+                const { statements: { [claim]: claims = 0, slowPushes = 0, ...others }, seconds } = await messageCost(c, queue, done, { ...pushes, producers });
                 assert.deepEqual(others, HANDED_OVER);
                 assert.ok(claims < 1.5, `${claims} claims`); // a look may name what is being claimed
-                assert.ok(slowPushes <= 0.4 * (producers.length - 1), `${slowPushes} slow pushes`); // until a host knows that the other one writes too
+                const most = producers.length > 1 ? producers.length * timesAtMost(seconds, GAPS_MS) : 0;
+                assert.ok(slowPushes <= most / MESSAGES, `${slowPushes} slow pushes for each message in ${seconds} s`);
             });
         }
     }
