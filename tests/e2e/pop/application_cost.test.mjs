@@ -71,6 +71,7 @@ describe('the total cost of a load', () => {
         await popList(c.queen, queues, { consumerGroup: 'g' });
         const wait = () => [c.queen.popDiscover({ ...POLL, namespace }, leaving), popList(c.queen, queues, POLL, leaving)].forEach((poll) => poll.catch(() => {}));
         wait();
+        await c.quiet(); // the first push that a poll by namespace hears of makes it read its queues again
         await c.queen.pushItems([{ queue: other, payload: 1 }]);
         await c.quiet();
         const { statements } = await countBetweenLooks(c, async () => {
