@@ -7,7 +7,7 @@ import { countLoad } from '../../lib/internals/load_counts.mjs';
 import { outboxIsEmpty } from '../../lib/internals/outbox.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { jobQueue } from '../../lib/jobs.mjs';
-import { unique, until } from '../../lib/queen.mjs';
+import { sleep, unique, until } from '../../lib/queen.mjs';
 
 const JOBS = 100;
 const [FIRE_MS, FULL_SCAN_MS, DRAIN_MS] = [100, 1000, 50];
@@ -18,6 +18,7 @@ describe('the total cost of paced pushes', () => {
     const drainCost = (start) => countLoad(c.server, async () => {
         await start();
         await until(() => outboxIsEmpty(c.server), 'the outbox is empty');
+        await sleep(DRAIN_MS); // the keeper pauses before its last read, and quiet() does not wait for timers
         await c.quiet();
     });
 
