@@ -17,7 +17,9 @@ describe('the cost of a send', () => {
                 const { looks = 0, [SQS_LOOKUP]: finds = 0, ...statements } = cost.statements;
                 assert.deepEqual(statements, { pushes: MESSAGES, acks: MESSAGES });
                 assert.ok(looks <= timesAtMost(cost.seconds, LOOK_MS) && finds <= timesAtMost(cost.seconds, 500), `${looks} looks and ${finds} finds in ${cost.seconds} s`);
-                rows.push(cost.byKind.pushes.fetched + cost.byKind.pushes.written);
+                // A push that meets a look leaves some of its rows to a claim, which must not lower the native total.
+                const { pushes, searches = { fetched: 0, written: 0 } } = cost.byKind;
+                rows.push(pushes.fetched + pushes.written + (queue === native ? searches.fetched + searches.written : 0));
             });
         }
         t.diagnostic(`${rows[1]} rows, against ${rows[0]}`);
