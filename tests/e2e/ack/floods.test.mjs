@@ -5,7 +5,7 @@ import { hold } from '../../lib/hold.mjs';
 import { lockCursorsSql } from '../../lib/internals/log_locks.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { ackOf, jobIds, jobQueue, wide } from '../../lib/jobs.mjs';
-import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -117,6 +117,7 @@ describe('floods of acks and renewals', () => {
         await quiet(c.instance);
         const acks = [small, large].map(({ batch }) => ackAll(batch, 'failed'));
         await quiet(c.instance);
+        await sleep(1500); // the lines share the time, so the renewals must have used more than a slow statement before an ack does
         await serve(2);
         (await Promise.all(acks)).forEach(succeeded);
         await serve();
