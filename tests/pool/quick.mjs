@@ -6,18 +6,18 @@ const WHOLE_SUITES = ['unit', 'test-sql'];
 const SAMPLES = ['tests/e2e/system/queue_model.test.mjs', 'tests/chaos/kill.test.mjs', 'tests/dashboard/jobs.test.mjs'];
 /** The folders and files of tests/e2e that take longest, by how their names start. */
 const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/floods', 'ack/old_backlog', 'control/large_queue', 'core/auth_keys', 'core/encryption', 'core/identity',
-    'core/openapi', 'core/tenant', 'jobs/history', 'jobs/records', 'jobs/retry_later', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
-    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options',
-    'sqs/audit', 'sqs/encryption', 'sqs/roles', 'sqs/tenant',
-    'push/binary', 'push/push_failures', 'sqs/redrive', 'sqs/receive_failures', 'status/parked_replicas', 'transaction/transaction_locks'];
+    'core/openapi', 'core/tenant', 'jobs/history', 'jobs/records', 'jobs/retry_later', 'jobs/revived', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
+    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/everyday', 'pop/fresh_options', 'pop/labels', 'push/binary', 'push/push_failures',
+    'sqs/audit', 'sqs/encryption', 'sqs/fifo_sends', 'sqs/receive_failures', 'sqs/redrive', 'sqs/roles', 'sqs/tenant',
+    'status/parked_replicas', 'transaction/transaction_locks'];
 
 export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the tests of deployment, upgrades, queenctl, the manual and the benchmark, '
-    + 'the HTTP tests that kill, freeze, wait for a deadline or take long, and all but one crash test and one browser test; '
+    + 'the HTTP tests that kill, freeze, wait for a deadline, count the cost of a load or take long, and all but one crash test and one browser test; '
     + 'make test-slow runs these, and make test-all runs everything';
 
 /** @type {(job: Job) => boolean} */
 const isPlainHttp = (job) => job.name.startsWith('tests/e2e/') && !job.needsCore && !job.needs && !job.startsPostgres
-    && !SLOW.some((start) => job.name.startsWith(`tests/e2e/${start}`));
+    && !job.name.endsWith('_cost.test.mjs') && !SLOW.some((start) => job.name.startsWith(`tests/e2e/${start}`));
 
 /** @type {(job: Job) => boolean} */
 export const isQuick = (job) => WHOLE_SUITES.includes(job.suite) || SAMPLES.includes(job.name) || isPlainHttp(job);
