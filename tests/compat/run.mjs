@@ -1,14 +1,15 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
 // Only their library's choice of ports is replaced (lib/release.mjs).
 // Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
-// A file runs once more only for a failure that races.mjs lists. That run counts, and the last lines show both.
+// A file runs once more for a failure that races.mjs lists, or as pool/second_run.mjs says. That run counts, and the last lines show both.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 import { extractRelease, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
-import { runFiles } from '../pool/test_files.mjs';
-import { isCrashTest } from './crash_tests.mjs';
+import { runJobs } from '../pool/pool.mjs';
+import { getsSecondRun, isCrashTest } from '../pool/second_run.mjs';
+import { testFileJob } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { RACES } from './races.mjs';
 import { judge, shortName } from './verdict.mjs';
@@ -29,33 +30,22 @@ async function listFiles(release) {
 }
 
 async function judgeFiles(release, files) {
+    const jobs = files.map((file) => testFileJob(file, ['--test', `--test-reporter=${REPORTER}`], 'files'));
     const verdicts = new Map(), applies = ({ releases }) => releases.includes(release);
-    const finished = (result) => {
-        const verdict = judge(result, EXCEPTIONS.filter(applies), RACES.filter(applies));
-        verdicts.set(result.file, verdict);
-        const outcome = verdict.problems.length === 0 ? 'passed' : 'FAILED';
-        console.log([`== ${release} ${shortName(result.file)}: ${outcome} after ${result.seconds} s`, ...verdict.problems].join('\n'));
-    };
-    const notRun = await runFiles(files, REPORTER, finished);
-    problems.push(...notRun.map((what) => `${release} did not run ${shortName(what)}`));
-    interrupted = notRun.length > 0;
-    return verdicts;
-}
-
-async function runAndRepeat(release, files) {
-    const named = (file) => (problem) => `${release} ${shortName(file)}: ${problem}`;
-    const verdicts = await judgeFiles(release, files);
-    for (const [file, first] of [...verdicts].filter(([, verdict]) => !interrupted && verdict.raced)) {
-        console.log(`== ${release} ${shortName(file)}: runs once more, alone`);
-        const again = await judgeFiles(release, [file]);
-        if (interrupted) break;
-        verdicts.set(file, again.get(file));
-        if (verdicts.get(file).problems.length === 0) transient.push(...first.problems.map(named(file)));
-    }
-    for (const [file, verdict] of verdicts) {
+    const problemsOf = (job) => (verdicts.get(job)?.problems ?? ['it did not run']).map((problem) => `${release} ${shortName(job.name)}: ${problem}`);
+    interrupted = !await runJobs(jobs, (result) => {
+        const { job, seconds, isSecondRun } = result;
+        const verdict = judge({ ...result, file: job.name }, EXCEPTIONS.filter(applies), RACES.filter(applies)), passed = verdict.problems.length === 0;
+        if (isSecondRun && passed) transient.push(...problemsOf(job));
+        verdicts.set(job, verdict);
+        const outcome = `${passed ? 'passed' : 'FAILED'}${isSecondRun ? ' in its second run,' : ''}`;
+        console.log([`== ${release} ${shortName(job.name)}: ${outcome} after ${seconds.toFixed()} s`, ...verdict.problems].join('\n'));
+        return !passed && (verdict.raced || getsSecondRun(result));
+    });
+    problems.push(...jobs.flatMap(problemsOf));
+    for (const verdict of verdicts.values()) {
         totals.passed += verdict.passed;
         totals.excepted += verdict.excepted;
-        problems.push(...verdict.problems.map(named(file)));
     }
 }
 
@@ -81,7 +71,7 @@ async function runRelease(release, names) {
             fs.mkdirSync(path.dirname(path.join(tree, folder)), { recursive: true });
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
-        await runAndRepeat(release, names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`)));
+        await judgeFiles(release, names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`)));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
     }

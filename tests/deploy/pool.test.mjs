@@ -11,6 +11,7 @@ import { checkout } from '../lib/instance.mjs';
 import { until } from '../lib/wait.mjs';
 import { Capacity, CORES, LEAST, SAMPLE_MS } from '../pool/capacity.mjs';
 import { inStartOrder } from '../pool/durations.mjs';
+import { getsSecondRun } from '../pool/second_run.mjs';
 import { testFileJob } from '../pool/test_files.mjs';
 
 describe('the pool of jobs', () => {
@@ -56,6 +57,47 @@ describe('the pool of jobs', () => {
         for (const expected of [/adds up \(.*wrong\.test\.mjs:2\)\n.*\n +2 !== 3/, /no server/, /cannot load/, /^jobs: 1 passed, 3 failed.*\n$/m]) assert.match(end, expected);
         assert.match(output, /^\[[1-4]\/4\] passed: .*right\.test\.mjs/m);
         assert.doesNotMatch(output, /noise|is quiet/);
+    });
+
+    /* Runs files that each fail so many times. `events` has a name for each start and end. */
+    async function runFailing(failures, env) {
+        const log = path.join(fs.mkdtempSync(path.join(directory, 'runs-')), 'events');
+        const files = Object.entries(failures).map(([name, times]) => testFile(name, `import fs from 'node:fs';
+            const note = () => fs.appendFileSync('${log}', '${name} ');
+            note();
+            process.on('exit', note);
+            const run = fs.readFileSync('${log}', 'utf8').split('${name} ').length / 2;
+            it('tries', () => assert.ok(run > ${times}, '${name} in run ' + run));`));
+        return { ...await startPool(files, env).ended, events: fs.readFileSync(log, 'utf8').trim().split(' ') };
+    }
+    const SECOND_RUN = { QUEEN_TEST_SECOND_RUN: '1' };
+
+    it('runs each failed file once more, alone, and prints and keeps both results', async () => {
+        const { code, output, events } = await runFailing({ one: 1, two: 1, good: 0 }, SECOND_RUN);
+        assert.equal(code, 0, output);
+        assert.match(events.slice(6).join(), /^(one,one,two,two|two,two,one,one)$/);
+        assert.match(output, /^passed only in a second run: FAILED: .*one\.test\.mjs.*one in run 1$[^]*^jobs: 3 passed, 0 failed/m);
+        assert.equal(fs.readdirSync(directory).filter((name) => /-one\.test\.mjs.*log$/.test(name)).length, 2);
+    });
+
+    it('fails if the second run fails too, and makes no third', async () => {
+        const { code, output, events } = await runFailing({ twice: 2 }, SECOND_RUN);
+        assert.deepEqual([code, events.length], [1, 4]);
+        assert.match(output, /twice in run 1[^]*FAILED in its second run too[^]*twice in run 2[^]*^jobs: 0 passed, 1 failed/m);
+    });
+
+    it('makes no second run by default, nor of a model test', async () => {
+        for (const { code, events } of [await runFailing({ once: 1 }), await runFailing({ kv_model: 1 }, SECOND_RUN)]) assert.deepEqual([code, events.length], [1, 2]);
+    });
+
+    it('makes no second run of what looks for rare failures, nor of a linter', (t) => {
+        Object.assign(process.env, SECOND_RUN);
+        t.after(() => delete process.env.QUEEN_TEST_SECOND_RUN);
+        const again = (name, output = '', background = false) => getsSecondRun({ job: { name, background }, output });
+        const files = ['e2e/system/queue_model', 'clients/sqs_ledger', 'chaos/kill', 'failover/patroni', 'e2e/system/frozen_host', 'e2e/ctl/work_faults', 'e2e/pop/pop'];
+        assert.deepEqual(files.filter((name) => again(`tests/${name}.test.mjs`)), ['e2e/pop/pop']);
+        assert.deepEqual(['tests/sql/71_work_model.sql', 'build/unit/board_model_test', 'build/unit/ctl_test'].map((name) => again(name)), [false, false, true]);
+        assert.deepEqual([again('build/unit/ctl_test', '==1==ERROR: AddressSanitizer: heap-use-after-free'), again('eslint', '', true)], [false, false]);
     });
 
     it('starts further tests only while the CPU has time to spare, one for each sample and up to a limit', { skip: (CORES < 2 || CORES > 8) && 'the limits meet' }, (t) => {

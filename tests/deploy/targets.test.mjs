@@ -6,10 +6,10 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import { isCrashTest } from '../compat/crash_tests.mjs';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
 import { until } from '../lib/wait.mjs';
+import { isCrashTest } from '../pool/second_run.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));

@@ -23,7 +23,8 @@ import { useScratch } from './scratch.mjs';
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]
  *
- * @typedef {import('./command.mjs').Outcome & {job: Job}} Result
+ * @typedef {import('./command.mjs').Outcome & {job: Job, isSecondRun: boolean}} Result
+ * @typedef {(result: Result, left: number) => boolean} Finished gets the number of jobs that have not ended, and says whether this one deserves a second run
  */
 
 const LIMIT_SECONDS = Number(process.env.QUEEN_TEST_JOB_SECONDS ?? 900);
@@ -51,12 +52,14 @@ class Pool {
     #running = new Map();
     /** @type {Map<Job, boolean>} */
     #passed = new Map();
+    /** @type {Job[]} */
+    #secondRuns = [];
     #waiting;
     #finished;
 
     /**
      * @param {Job[]} jobs
-     * @param {(result: Result, left: number) => void} finished
+     * @param {Finished} finished
      */
     constructor(jobs, finished) {
         const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
@@ -83,7 +86,7 @@ class Pool {
         const bare = job.startsPostgres ? await this.#instances.lendBareCluster() : {};
         const sql = job.isSql ? await this.#instances.lendSqlCluster() : {};
         const run = (env = {}) => runCommand(job.command, {
-            env: { ...process.env, ...job.env, ...bare, ...sql, ...env },
+            env: { ...process.env, QUEEN_TEST_SECOND_RUN: undefined, ...job.env, ...bare, ...sql, ...env },
             lowPriority: Boolean(job.background) && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
@@ -95,10 +98,13 @@ class Pool {
     #start(job) {
         this.#waiting.delete(job);
         this.#running.set(job, this.#execute(job).catch((error) => notRun(error.message)).then((outcome) => {
+            const isSecondRun = this.#passed.has(job);
             this.#running.delete(job);
             this.#passed.set(job, outcome.code === 0);
             if (outcome.code === 0) job.passed?.();
-            if (!this.#interruption.signal.aborted) this.#finished({ ...outcome, job }, this.#waiting.size + this.#running.size);
+            if (this.#interruption.signal.aborted) return;
+            const again = this.#finished({ ...outcome, job, isSecondRun }, this.#waiting.size + this.#running.size);
+            if (again && !isSecondRun) this.#secondRuns.push(job);
         }));
     }
 
@@ -122,6 +128,11 @@ class Pool {
         const sampler = setInterval(() => this.#startWhatFits(), SAMPLE_MS / 4);
         try {
             for (this.#startWhatFits(); this.#running.size > 0; this.#startWhatFits()) await Promise.race(this.#running.values());
+            for (const job of this.#secondRuns) {
+                if (this.#interruption.signal.aborted) break;
+                this.#start(job);
+                await this.#running.get(job);
+            }
         } finally {
             clearInterval(sampler);
             await this.#instances.close();
@@ -132,9 +143,9 @@ class Pool {
 }
 
 /**
- * Runs every job, whatever fails.
+ * Runs every job, whatever fails. Second runs come last, one at a time.
  * @param {Job[]} jobs
- * @param {(result: Result, left: number) => void} finished called after each job, with the number of those that have not ended
+ * @param {Finished} finished called after each run
  * @returns {Promise<boolean>} false if a signal ended the run early
  */
 export function runJobs(jobs, finished) {

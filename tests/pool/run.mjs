@@ -7,8 +7,9 @@ import { checkout } from '../lib/instance.mjs';
 import { formatDurations } from './durations.mjs';
 import { runJobs } from './pool.mjs';
 import { LEFT_OUT } from './quick.mjs';
+import { getsSecondRun } from './second_run.mjs';
 import { nodeJobs, SUITES } from './suites.mjs';
-import { describeFailure, summarize } from './summary.mjs';
+import { describeFailure, lastRuns, summarize } from './summary.mjs';
 
 const LOGS = process.env.QUEEN_TEST_LOGS ?? 'build/test-logs';
 const PROGRESS_SECONDS = 5;
@@ -16,21 +17,20 @@ const PROGRESS_SECONDS = 5;
 const results = [];
 let progressAt = -Infinity;
 
-/**
- * @param {import('./pool.mjs').Result} result
- * @param {number} left
- */
+/** @type {import('./pool.mjs').Finished} */
 function record(result, left) {
-    const { job, code, output, seconds, cpuSeconds } = result;
+    const { job, code, output, seconds, cpuSeconds, isSecondRun } = result;
     results.push(result);
     const line = `${job.name}, after ${seconds.toFixed()} s (${cpuSeconds} CPU seconds)`;
-    fs.writeFileSync(path.join(LOGS, `${job.name.replace(/[^\w.-]+/g, '-').slice(-200)}.log`), `${output}\nexit status ${code}: ${line}\n`);
+    const log = `${job.name.replace(/[^\w.-]+/g, '-').slice(-200)}${isSecondRun ? '.second' : ''}.log`;
+    fs.writeFileSync(path.join(LOGS, log), `${output}\nexit status ${code}: ${line}\n`);
     if (job.showsOutput || process.env.V === '1') process.stdout.write(output);
     if (code !== 0) console.log(describeFailure(result).join('\n'));
-    else if (process.uptime() - progressAt >= PROGRESS_SECONDS) {
+    else if (!isSecondRun && process.uptime() - progressAt >= PROGRESS_SECONDS) {
         progressAt = process.uptime();
         console.log(`[${results.length}/${results.length + left}] passed: ${line}`);
     }
+    return code !== 0 && getsSecondRun(result);
 }
 
 const wanted = process.argv.slice(2).map((name) => (name in SUITES ? name : path.resolve(name)));
@@ -48,7 +48,7 @@ try {
     console.log(['=====', ...summarize(results, process.uptime(), LOGS), ...(complete ? [] : ['interrupted'])].join('\n'));
     process.stdout.write(fs.readFileSync(skipped));
     if (wanted.join() === 'test') console.log(LEFT_OUT);
-    process.exitCode = complete && results.every(({ code }) => code === 0) ? 0 : 1;
+    process.exitCode = complete && lastRuns(results).every(({ code }) => code === 0) ? 0 : 1;
 } finally {
     fs.rmSync(notes, { recursive: true });
 }

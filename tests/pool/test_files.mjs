@@ -1,6 +1,5 @@
 // Files of Node.js tests as jobs.
 import fs from 'node:fs';
-import { runJobs } from './pool.mjs';
 
 const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|process\.kill\(|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
 
@@ -31,20 +30,4 @@ export function testFileJob(file, options, suite) {
         needsCore: KILLS_OR_WAITS.test(source),
         startsPostgres: source.includes('startPostgres('),
     };
-}
-
-/**
- * For a caller that judges the output itself.
- * @param {string[]} files
- * @param {string} reporter
- * @param {(result: {file: string, code: number | null, output: string, seconds: number}) => void} finished
- * @returns {Promise<string[]>} the files that a signal kept from running to their end
- */
-export async function runFiles(files, reporter, finished) {
-    const left = new Map(files.map((file) => [testFileJob(file, ['--test', `--test-reporter=${reporter}`], 'files'), file]));
-    await runJobs([...left.keys()], ({ job, code, output, seconds }) => {
-        finished({ file: String(left.get(job)), code, output, seconds: Math.round(seconds) });
-        left.delete(job);
-    });
-    return [...left.values()];
 }
