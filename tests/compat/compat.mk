@@ -1,5 +1,6 @@
-# FILES='pop clients/go' runs only these files, and RELEASES=14fe627 or RELEASES=latest only that release. SHORT=1 leaves out the crash and freeze tests.
+# FILES='pop clients/go' runs only these files, and RELEASES=14fe627 or RELEASES=latest only that release.
+# ALL=1 adds the files that are the same today. SHORT=1 leaves out the crash tests and the guards on loads.
 .PHONY: test-compat
 test-compat: deps
 	@$(MAKE) --no-print-directory $(JOBS) all test-tools
-	$(CONTAINED) QUEEN_TEST_RELEASES='$(RELEASES)' QUEEN_TEST_SHORT=$(SHORT) node tests/compat/run.mjs $(FILES)
+	$(CONTAINED) QUEEN_TEST_RELEASES='$(RELEASES)' QUEEN_TEST_ALL=$(ALL) QUEEN_TEST_SHORT=$(SHORT) node tests/compat/run.mjs $(FILES)

@@ -8,15 +8,15 @@ import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 import { extractRelease, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
 import { runJobs } from '../pool/pool.mjs';
-import { getsSecondRun, isCrashTest } from '../pool/second_run.mjs';
+import { getsSecondRun } from '../pool/second_run.mjs';
 import { testFileJob } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { RACES } from './races.mjs';
+import { CURRENT_FOLDERS, selectTests } from './selection.mjs';
 import { judge, shortName } from './verdict.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
-// The released tests start the server from these folders, and learn from them how it stores its data.
-const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
+const SELECTION = { all: Boolean(process.env.QUEEN_TEST_ALL), short: Boolean(process.env.QUEEN_TEST_SHORT) };
 const SUMMARY_WIDTH = 400;
 
 const wanted = process.argv.slice(2).map(shortName);
@@ -71,7 +71,10 @@ async function runRelease(release, names) {
             fs.mkdirSync(path.dirname(path.join(tree, folder)), { recursive: true });
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
-        await judgeFiles(release, names.map((name) => path.join(tree, 'tests/e2e', `${name}.test.mjs`)));
+        const tests = names.map((name) => `tests/e2e/${name}.test.mjs`);
+        const selected = wanted.length > 0 ? tests.filter((test) => wanted.includes(shortName(test))) : selectTests(tests, { checkout, release, tree }, SELECTION);
+        console.log(`== ${release}: ${selected.length} of its ${tests.length} files run`);
+        await judgeFiles(release, selected.map((test) => path.join(tree, test)));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
     }
@@ -97,8 +100,7 @@ const unknown = [
 ];
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
-const isWanted = (name) => (wanted.length > 0 ? wanted.includes(name) : !(process.env.QUEEN_TEST_SHORT && isCrashTest(name)));
-for (const release of releases) if (!interrupted) await runRelease(release, filesOf[release].filter(isWanted));
+for (const release of releases) if (!interrupted) await runRelease(release, filesOf[release]);
 for (const problem of transient) summarise('passed only in a second run', problem);
 for (const problem of problems) summarise('FAILED', problem);
 console.log(`released tests: ${totals.passed} passed, ${totals.excepted} failed as listed, ${problems.length} problems`);

@@ -9,7 +9,6 @@ import { after, describe, it } from 'node:test';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
 import { until } from '../lib/wait.mjs';
-import { isCrashTest } from '../pool/second_run.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));
@@ -50,10 +49,6 @@ describe('the selection of tests', () => {
     it('names in the last line of test what it left out', () => {
         const tree = makeTree(['tests/pool', 'tests/lib'], { 'tests/pool/suites.mjs': 'export const SUITES = { test: () => [] }, nodeJobs = null;' });
         assert.match(spawnSync('node', ['tests/pool/run.mjs', 'test'], tree).stdout, /\nleft out: the linters, .*make test-all.*\n$/);
-    });
-
-    it('keeps the released tests of the API, the settings and queenctl in the short test-compat', () => {
-        assert.deepEqual(['push/push', 'system/options', 'ctl/work', 'system/frozen_host', 'standby'].filter(isCrashTest), ['system/frozen_host', 'standby']);
     });
 });
 

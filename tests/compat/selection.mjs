@@ -1,0 +1,49 @@
+// Which released tests run. One that is the same today, with all that it depends on, has run in make test-all.
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { isCrashTest } from '../pool/second_run.mjs';
+
+/** The released tests start the server from these folders, and learn from them how it stores its data. */
+export const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
+/** Released guards on whole loads use this. A background timer can add to their counts. */
+const COUNTS_LOADS = 'tests/lib/everyday.mjs';
+/** The start of a string, or what follows `${folder}/`. */
+const NAME = /(?:['"`]|\}\/)([\w.][\w./-]*)/g;
+
+/**
+ * A test depends on the files that it names in a string, on the folders of the manual that it names, and on what its modules name.
+ * @param {string} tree the release's source
+ * @param {string} test relative to that, like the other paths
+ * @param {Set<string>} files those of the release that a run takes from there
+ * @returns {string[]} with the test itself
+ */
+function inputsOf(tree, test, files) {
+    const found = new Set([test]);
+    for (const file of found) {
+        if (!file.endsWith('.mjs')) continue;
+        for (const [, name] of fs.readFileSync(path.join(tree, file), 'utf8').matchAll(NAME)) {
+            const pages = /^docs\b/.test(name) ? [...files].filter((page) => page.startsWith(name)) : [];
+            for (const input of [name, path.join(path.dirname(file), name), ...pages]) if (files.has(input)) found.add(input);
+        }
+    }
+    return [...found];
+}
+
+/**
+ * @param {string[]} tests of the release
+ * @param {{checkout: string, release: string, tree: string}} source `tree` is the extracted release
+ * @param {{all?: boolean, short?: boolean}} options `all` adds the unchanged tests, and `short` leaves out the crash tests and the guards on loads
+ * @returns {string[]}
+ */
+export function selectTests(tests, { checkout, release, tree }, { all, short }) {
+    /** @type {(...command: string[]) => string[]} */
+    const list = (...command) => execFileSync('git', ['-C', checkout, ...command, '--name-only', '-z', release], { encoding: 'utf8' }).split('\0');
+    const files = new Set(list('ls-tree', '-r').filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
+    const changed = new Set(list('diff', '--no-renames'));
+    return tests.filter((test) => {
+        const inputs = inputsOf(tree, test, files);
+        if (short && (isCrashTest(test) || inputs.includes(COUNTS_LOADS))) return false;
+        return all || inputs.some((file) => changed.has(file));
+    });
+}
