@@ -12,7 +12,6 @@ import { until } from '../lib/wait.mjs';
 import { Capacity, CORES, LEAST, SAMPLE_MS } from '../pool/capacity.mjs';
 import { inStartOrder } from '../pool/durations.mjs';
 import { getsSecondRun } from '../pool/second_run.mjs';
-import { testFileJob } from '../pool/test_files.mjs';
 
 describe('the pool of jobs', () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-pool-'));
@@ -115,20 +114,9 @@ describe('the pool of jobs', () => {
         assert.equal(admitsAfter(100, 3 * CORES), false);
     });
 
-    it('gives a core each to the tests that kill, freeze or wait for a deadline', (t) => {
-        const files = ['chaos/kill', 'e2e/system/frozen_host', 'e2e/core/stall', 'e2e/push/push'];
-        const jobs = files.map((name) => testFileJob(`${checkout}/tests/${name}.test.mjs`, [], 'files'));
-        assert.deepEqual(jobs.map((job) => job.needsCore), [true, true, true, false]);
-        for (const name of ['QUEEN_TEST_JOBS', 'QUEEN_TEST_LANES']) delete process.env[name];
-        const capacity = new Capacity(), [killing, , , plain] = jobs, allButOne = Array(CORES - 1).fill(killing);
-        t.mock.method(capacity, 'admits', () => true);
-        const admitted = (...others) => [killing, plain].map((job) => capacity.admitsJob(job, [...allButOne, ...others]));
-        assert.deepEqual([admitted(), admitted(plain), admitted(killing)], [[true, true], [false, true], [false, false]]);
-    });
-
-    it('starts the tests that need a core first, then long ones, and those that share instances last', () => {
+    it('starts long tests first, and those that share instances last', () => {
         const long = 'tests/deploy/lifecycle.test.mjs';
-        const order = [{ name: 'new', needsCore: true }, { name: long }, { name: 'new', instance: 'own' }, { name: long, instance: 'shared' }, { name: 'new', instance: 'shared' }];
+        const order = [{ name: long }, { name: 'new', instance: 'own' }, { name: long, instance: 'shared' }, { name: 'new', instance: 'shared' }];
         assert.deepEqual(inStartOrder([...order].reverse()), order);
     });
 

@@ -13,7 +13,6 @@ const MOST_FOR_MEMORY = 16;
 const HAS_PART = CORES < os.cpus().length;
 const MOST = Math.min((HAS_PART ? 2 : 3) * CORES, MOST_FOR_MEMORY);
 export const LEAST = Math.min(CORES + (HAS_PART ? 1 : 2), MOST);
-const TESTS_PER_CORE = 2;
 const SPARE_CORES = 0.25;
 /** Long enough for a test to show what its start costs. */
 export const SAMPLE_MS = 700;
@@ -23,7 +22,7 @@ function readTicks() {
     const lines = fs.readFileSync('/proc/stat', 'utf8').split('\n').filter((line) => line.startsWith('cpu'));
     const ticks = lines[0].split(/ +/).slice(1, 9).map(Number);
     const [, nice, , idle, ioWait] = ticks;
-    // Builds and linters give way to tests, so their time is spare. In a pool that is itself niced, they cannot be told apart.
+    // Linters give way to tests, so their time is spare. In a pool that is itself niced, they cannot be told apart.
     const spare = idle + ioWait + (os.getPriority() > 0 ? 0 : nice);
     const cores = lines.length - 1;
     return { spare: spare / cores, total: ticks.reduce((sum, each) => sum + each) / cores };
@@ -33,18 +32,6 @@ export class Capacity {
     #fixed = Number(process.env.QUEEN_TEST_JOBS ?? process.env.QUEEN_TEST_LANES);
     #ticks = readTicks();
     #since = performance.now();
-
-    /**
-     * A test that needs a core gets one, and the other tests share the rest.
-     * @param {{needsCore?: boolean}} job
-     * @param {{needsCore?: boolean}[]} running the tests
-     * @returns {boolean}
-     */
-    admitsJob(job, running) {
-        const all = [job, ...running], reserved = all.filter(({ needsCore }) => needsCore).length;
-        const fits = this.#fixed > 0 || reserved === 0 || reserved + (all.length - reserved) / TESTS_PER_CORE <= CORES;
-        return fits && this.admits(running.length);
-    }
 
     /**
      * A sample of the CPU admits one test at most.

@@ -12,11 +12,10 @@ const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url),
 /** @type {(job: Job) => number} */
 const expectedSeconds = (job) => known.get(job.name) ?? SHORT_SECONDS;
 /** @type {(job: Job) => number} */
-const stage = (job) => (job.needsCore ? 0 : job.instance && job.instance !== 'own' ? 2 : 1);
+const stage = (job) => (job.instance && job.instance !== 'own' ? 1 : 0);
 
 /**
- * Longest first, with two exceptions. Those that need a core come first, so that none waits for other tests to end.
- * Those that share instances come last: a keeper works on the queues that tests left for as long as its instance runs.
+ * Longest first, but those that share instances come last: a keeper works on the queues that tests left for as long as its instance runs.
  * @param {Job[]} tests
  * @returns {Job[]}
  */

@@ -1,5 +1,5 @@
 // One pool for the jobs of all suites. Tests start longest first, as the CPU has time for them.
-// Builds and linters run beside them, in the given order and at low priority.
+// Builds and linters run beside them, in the given order. Those that no test waits for have a low priority.
 import { execFileSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
@@ -19,7 +19,7 @@ import { useScratch } from './scratch.mjs';
  * @property {'shared' | 'sqs' | 'own'} [instance] which kind of instance it uses; 'sqs' is a shared one with that endpoint
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
- * @property {boolean} [needsCore] it kills, freezes or waits for a deadline, so a busy core could fail it
+ * @property {boolean} [killsOrWaits] it kills, freezes or waits for a deadline, which keeps it out of make test
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]
  *
@@ -79,6 +79,15 @@ class Pool {
 
     /**
      * @param {Job} job
+     * @returns {boolean}
+     */
+    #givesWay(job) {
+        const tests = [...this.#running.keys(), ...this.#waiting].filter((other) => !other.background);
+        return Boolean(job.background) && tests.some((test) => this.#isReady(test)) && !tests.some((test) => test.needs === job);
+    }
+
+    /**
+     * @param {Job} job
      * @returns {Promise<import('./command.mjs').Outcome>}
      */
     async #execute(job) {
@@ -87,7 +96,7 @@ class Pool {
         const sql = job.isSql ? await this.#instances.lendSqlCluster() : {};
         const run = (env = {}) => runCommand(job.command, {
             env: { ...process.env, QUEEN_TEST_SECOND_RUN: undefined, ...job.env, ...bare, ...sql, ...env },
-            lowPriority: Boolean(job.background) && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
+            lowPriority: this.#givesWay(job),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
         });
@@ -112,7 +121,7 @@ class Pool {
         for (const job of this.#waiting) {
             if (!this.#isReady(job)) continue;
             const running = [...this.#running.keys()].filter((other) => !other.background === !job.background);
-            if (job.background ? running.length < CORES : this.#capacity.admitsJob(job, running)) this.#start(job);
+            if (job.background ? running.length < CORES : this.#capacity.admits(running.length)) this.#start(job);
             else if (!job.background) return;
         }
     }

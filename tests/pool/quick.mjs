@@ -16,7 +16,7 @@ export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the te
     + 'make test-slow runs these, and make test-all runs everything';
 
 /** @type {(job: Job) => boolean} */
-const isPlainHttp = (job) => job.name.startsWith('tests/e2e/') && !job.needsCore && !job.needs && !job.startsPostgres
+const isPlainHttp = (job) => job.name.startsWith('tests/e2e/') && !job.killsOrWaits && !job.needs && !job.startsPostgres
     && !job.name.endsWith('_cost.test.mjs') && !SLOW.some((start) => job.name.startsWith(`tests/e2e/${start}`));
 
 /** @type {(job: Job) => boolean} */

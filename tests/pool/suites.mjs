@@ -48,7 +48,7 @@ function unitJobs(suite, directory, ...variables) {
     const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
     return filesIn('tests/unit', '_test.c').map((file) => {
         const name = `${directory}/unit/${path.basename(file, '.c')}`;
-        return { name, suite, needs, command: [name], startsPostgres: true, needsCore: mentions(file, /SIGKILL|SIGSTOP/) };
+        return { name, suite, needs, command: [name], startsPostgres: true };
     });
 }
 

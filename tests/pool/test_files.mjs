@@ -27,7 +27,7 @@ export function testFileJob(file, options, suite) {
         suite,
         command: [process.execPath, ...options, file],
         instance: instanceKind(source),
-        needsCore: KILLS_OR_WAITS.test(source),
+        killsOrWaits: KILLS_OR_WAITS.test(source),
         startsPostgres: source.includes('startPostgres('),
     };
 }
