@@ -1,7 +1,7 @@
 // Which released tests run. One that is the same today, with all that it depends on, has run in make test-all.
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
+import { filesAt, unchangedSince } from '../lib/history.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
 
 /** The released tests start the server from these folders, and learn from them how it stores its data. */
@@ -37,13 +37,11 @@ function inputsOf(tree, test, files) {
  * @returns {string[]}
  */
 export function selectTests(tests, { checkout, release, tree }, { all, short }) {
-    /** @type {(...command: string[]) => string[]} */
-    const list = (...command) => execFileSync('git', ['-C', checkout, ...command, '--name-only', '-z', release], { encoding: 'utf8' }).split('\0');
-    const files = new Set(list('ls-tree', '-r').filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
-    const changed = new Set(list('diff', '--no-renames'));
+    const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
+    const unchanged = unchangedSince(checkout, release);
     return tests.filter((test) => {
         const inputs = inputsOf(tree, test, files);
         if (short && (isCrashTest(test) || inputs.includes(COUNTS_LOADS))) return false;
-        return all || inputs.some((file) => changed.has(file));
+        return all || !inputs.every((file) => unchanged.has(file));
     });
 }

@@ -2,6 +2,8 @@
 // A missing linter is a failure, except phpcs on Debian 13, which has no package of it.
 import fs from 'node:fs';
 import path from 'node:path';
+import { unchangedSince } from '../lib/history.mjs';
+import { RELEASES } from '../lib/release.mjs';
 import { configurationsAbove, filesBelow, projectFiles, withHeaders, withSourcedScripts } from './inputs.mjs';
 import { Stamp } from './stamps.mjs';
 
@@ -35,6 +37,11 @@ function linters(exempt) {
     /** @type {(file: string) => string} */
     const headerFilter = (file) => withHeaders(file, INCLUDE_FOLDERS)
         .filter((name) => name.endsWith('.h') && !exempt.has(name) && FOLDERS.includes(name.split('/')[0])).join('|') || '^';
+    /** @type {(file: string) => string[]} */
+    const tidyInputs = (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')];
+    const released = process.env.QUEEN_TEST_SHORT ? unchangedSince('.', String(RELEASES.at(-1))) : new Set();
+    /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
+    const tidyChecks = (file) => (tidyInputs(file).every((input) => released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
         program: 'clang-format',
         checks: named(/\.[ch]$/),
@@ -75,8 +82,8 @@ function linters(exempt) {
     }, {
         program: 'clang-tidy',
         checks: named(/\.c$/),
-        options: ([file]) => ['--quiet', `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c17', ...C_FLAGS],
-        inputs: (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')],
+        options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c17', ...C_FLAGS],
+        inputs: tidyInputs,
         singly: true,
     }];
 }
