@@ -3,7 +3,7 @@ CC      ?= cc
 BUILD   ?= build
 CFLAGS  ?= -O2 -g
 # Warnings stop only a developer's checks: a newer compiler must not keep a user from building.
-ifneq ($(filter test test-slow test-all check lint unit unit-sanitize,$(MAKECMDGOALS)),)
+ifneq ($(filter test test-slow test-all test-extended check lint unit unit-sanitize,$(MAKECMDGOALS)),)
 export WERROR ?= -Werror
 endif
 WARN    := -Wall -Wextra -Wshadow -Wconversion $(WERROR)
@@ -53,9 +53,11 @@ help:
 	@echo 'make test         the main tests, within five minutes; make check: fewer still'
 	@echo 'make test-all     the linters and all tests; make test-slow: only those that make test leaves out'
 	@echo '  unit, unit-sanitize, test-sql, test-deploy, test-e2e, test-instances, test-dashboard, test-chaos: each alone'
+	@echo 'make test-extended  test-slow, test-clients, test-failover and test-package side by side'
+	@echo 'make test-release the whole matrix of tests, releases and PostgreSQL versions, before a release'
 	@echo 'make test-sanitize  the tests of push, pop, ack, transactions and jobs under ASan and UBSan'
 	@echo 'make test-clients the published Python and Rust libraries, SQS clients, example applications, generated clients and schemathesis; needs PyPI, npm, crates.io and cargo'
-	@echo 'make test-compat  the HTTP tests of every release, unedited, against this build'
+	@echo 'make test-compat  the released HTTP tests that have since changed, unedited, against this build; ALL=1: all'
 	@echo 'make test-debian  make run, test-all and deb in bare roots of Debian 12 and 13; make test-arm64: unit tests under qemu'
 	@echo 'make soak         the random walks and loads of the tests at full length, and the model test from a new seed'
 	@echo 'make fuzz         libFuzzer on the input readers, two minutes each'
@@ -146,18 +148,26 @@ status:
 	@deploy/queen.sh status
 
 # Before a command that starts servers: they end with it. make passes SIGTERM only to its own child, hence the exec.
-CONTAINED := exec tests/pool/contained.sh
+CONTAINED := exec tests/pool/contained.sh QUEEN_TEST_SHORT=$(SHORT)
 # The suites are listed in tests/pool/suites.mjs. The pool builds the unit tests and the old releases itself.
 POOL = $(CONTAINED) QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
 POOL_SUITES := unit unit-sanitize test-sql test-main-routes test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
-.PHONY: test test-slow test-all check $(POOL_SUITES)
+.PHONY: test test-slow test-all test-extended extended-deps test-release check $(POOL_SUITES)
 # A sub-make: what it needs may just have been installed.
 test: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
 	@$(POOL) $@
-test-slow test-all: deps
+test-slow test-all test-extended: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
+
+# test-slow, test-clients, test-failover and test-package in one pool, where each uses the time that the others wait.
+test-extended: extended-deps
+test-extended: export PATH := $(PATH):$(HOME)/.cargo/bin
+extended-deps: deps
+	@for purpose in clients failover package; do deploy/install-dependencies.sh $$purpose || exit; done
+test-release:
+	@exec .ci/run release
 
 # For everyday use: the unit and SQL tests, and the main routes.
 check: deps

@@ -82,7 +82,7 @@ deb:
 # SHORT=1 compiles without optimisation, which saves most of the time.
 test-package:
 	@deploy/install-dependencies.sh package
-	$(CONTAINED) $(if $(SHORT),DEB_BUILD_OPTIONS=noopt )tests/package/run.sh
+	$(CONTAINED) tests/package/run.sh
 test-systemd:
 	@deploy/install-dependencies.sh systemd
 	$(CONTAINED) tests/package/boot.sh $(CASES)

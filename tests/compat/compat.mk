@@ -3,4 +3,4 @@
 .PHONY: test-compat
 test-compat: deps
 	@$(MAKE) --no-print-directory $(JOBS) all test-tools
-	$(CONTAINED) QUEEN_TEST_RELEASES='$(RELEASES)' QUEEN_TEST_ALL=$(ALL) QUEEN_TEST_SHORT=$(SHORT) node tests/compat/run.mjs $(FILES)
+	$(CONTAINED) QUEEN_TEST_RELEASES='$(RELEASES)' QUEEN_TEST_ALL=$(ALL) node tests/compat/run.mjs $(FILES)

@@ -31,13 +31,24 @@ const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).
 describe('the selection of tests', () => {
     delete process.env.QUEEN_TEST_DATABASE_URL;
     Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
-    const [quick, slow, all, unit, lint] = ['test', 'test-slow', 'test-all', 'unit', 'lint'].map((suite) => SUITES[suite](suite).map(({ name }) => name));
+    const [quick, slow, all, unit, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'unit', 'lint', 'test-extended', 'bench-guards', 'test-plans']
+        .map((suite) => SUITES[suite](suite).map(({ name }) => name));
     const missing = (names, from) => names.filter((name) => !from.includes(name));
 
-    it('puts every file and the linters into test-all, and each of these into either test or test-slow', () => {
+    it('puts every file but the guards on loads, and the linters into test-all, and each of these into either test or test-slow', () => {
         const files = ['e2e', 'deploy', 'chaos', 'dashboard', 'bench'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
-        assert.deepEqual(missing([...files, lint[0], 'build-address-undefined/unit/shm_test'], all), []);
+        assert.deepEqual(missing([...files, lint[0], 'build-address-undefined/unit/shm_test'], all).sort(), guards);
         assert.deepEqual([...quick, ...slow].sort(), [...new Set(all)].sort());
+    });
+
+    it('adds the real clients, the failover and the package to test-slow in test-extended, each once', () => {
+        const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh'];
+        assert.deepEqual([...extended].sort(), [...slow, ...added].sort());
+    });
+
+    it('gives the other versions of PostgreSQL only SQL tests of plans and row counts', () => {
+        assert.deepEqual(missing(plans, filesIn('tests/sql', '.sql')), []);
+        assert.deepEqual(missing(['01_push', '10_plans', '72_flat', '92_waiting_timers'].map((name) => `tests/sql/${name}.sql`), plans), ['tests/sql/01_push.sql']);
     });
 
     it('keeps in test the unit, SQL and HTTP tests, the model, one crash test and one browser test', () => {
@@ -57,11 +68,22 @@ describe('.ci/run', () => {
     const steps = ({ stdout }) => stdout.match(/(?<=^-- make )[\w-]+/gm);
 
     it('runs all its steps even if some fail, and ends with the failures', () => {
-        const [passing, failing] = ['none', 'test|soak'].map(runFailing);
+        const [passing, failing] = ['none', 'test|test-sanitize'].map(runFailing);
         assert.deepEqual([passing.status, failing.status], [0, 1]);
-        assert.deepEqual(steps(passing).slice(0, 2), ['test', 'test-slow']);
+        assert.deepEqual(steps(passing).slice(0, 2), ['test', 'test-extended']);
         assert.deepEqual(steps(failing), steps(passing));
-        assert.match(failing.stdout, /why test\n.*\nwhy soak\nFAILED: make test\nFAILED: make soak SHORT=1\n$/);
+        assert.match(failing.stdout, /why test\n.*\nwhy test-sanitize\nFAILED: make test\nFAILED: make test-sanitize SHORT=1\n$/);
+    });
+
+    it('asks for second runs, and ends with the files that needed one', () => {
+        const make = '#!/bin/sh\n[ "$1 $QUEEN_TEST_SECOND_RUN" != "test 1" ] || echo "passed only in a second run: a"\n';
+        assert.match(spawnSync('.ci/run', makeTree(['.ci'], { 'bin/make': make })).stdout, /\npassed only in a second run: a\nall steps passed\n$/);
+    });
+
+    it('runs each step whole for make test-release, and adds the guards on loads and a soak', () => {
+        const { stdout } = spawnSync('/usr/bin/make', ['test-release'], makeTree(['.ci', 'Makefile'], { 'bin/make': '#!/bin/sh\n' }));
+        assert.deepEqual(stdout.match(/(?<=^-- make ).*(?=:)/gm),
+            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1', 'test-compat ALL=1']);
     });
 
     it('passes SIGTERM on to the running step', async () => {
@@ -96,7 +118,7 @@ describe('a test target leaves no server running', () => {
         assert.deepEqual([instance.processes(), fs.existsSync(segment)], [[], false]);
     });
 
-    for (const target of ['test', 'check', 'soak', ...['all', 'e2e', 'clients', 'compat', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
+    for (const target of ['test', 'check', 'soak', ...['all', 'extended', 'e2e', 'clients', 'compat', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
         for (const [how, stop] of Object.entries(STOPS)) {
             it(`make ${target}, after ${how}`, async () => {
                 fs.rmSync(pidFile, { force: true });

@@ -3,4 +3,4 @@
 test-failover:
 	@deploy/install-dependencies.sh failover
 	@$(MAKE) --no-print-directory all
-	$(CONTAINED) QUEEN_TEST_SHORT=$(SHORT) node --test --test-reporter=spec tests/failover/patroni.test.mjs
+	$(CONTAINED) node --test --test-reporter=spec tests/failover/patroni.test.mjs

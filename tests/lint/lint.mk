@@ -6,7 +6,7 @@ tests/node_modules/.package-lock.json: tests/package-lock.json
 test-tools: tests/node_modules/.package-lock.json
 test-main-routes test-deploy test-e2e test-instances test-chaos bench-smoke: test-tools
 
-lint test-slow test-all: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
-# FILES='a b' checks only these.
+lint test-slow test-all test-extended: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
+# FILES='a b' checks only these. SHORT=1 spares unchanged C files the static analyzer.
 lint: test-tools
 	@QUEEN_TEST_LINT_FILES='$(FILES)' $(POOL) lint

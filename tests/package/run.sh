@@ -1,6 +1,7 @@
 #!/bin/bash
 # Tries the package of HEAD in a minimal Debian root without systemd (inside.sh). Needs root.
 set -euo pipefail
+[ -z "${QUEEN_TEST_SHORT:-}" ] || export DEB_BUILD_OPTIONS=noopt
 # shellcheck source=tests/package/prepare.sh
 . "$(dirname "$0")/prepare.sh"
 

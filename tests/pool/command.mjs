@@ -14,7 +14,7 @@ import { checkout } from '../lib/instance.mjs';
  * @property {number} cpuSeconds with those of the servers that it started
  */
 
-/** A tenth of a test's share. With less, other work on the machine could keep a build from ever ending. */
+/** A tenth of a test's share. With less, other work on the machine could keep a linter from ever ending. */
 const NICE = 10;
 
 export function buildContain() {

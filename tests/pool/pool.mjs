@@ -1,5 +1,5 @@
 // One pool for the jobs of all suites. Tests start longest first, as the CPU has time for them.
-// Builds and linters run beside them, in the given order. Those that no test waits for have a low priority.
+// Builds and linters run beside them, in the given order. Linters have a low priority.
 import { execFileSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
@@ -79,15 +79,6 @@ class Pool {
 
     /**
      * @param {Job} job
-     * @returns {boolean}
-     */
-    #givesWay(job) {
-        const tests = [...this.#running.keys(), ...this.#waiting].filter((other) => !other.background);
-        return Boolean(job.background) && tests.some((test) => this.#isReady(test)) && !tests.some((test) => test.needs === job);
-    }
-
-    /**
-     * @param {Job} job
      * @returns {Promise<import('./command.mjs').Outcome>}
      */
     async #execute(job) {
@@ -96,7 +87,7 @@ class Pool {
         const sql = job.isSql ? await this.#instances.lendSqlCluster() : {};
         const run = (env = {}) => runCommand(job.command, {
             env: { ...process.env, QUEEN_TEST_SECOND_RUN: undefined, ...job.env, ...bare, ...sql, ...env },
-            lowPriority: this.#givesWay(job),
+            lowPriority: job.suite === 'lint' && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
             limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
         });

@@ -44,7 +44,7 @@ try {
     fs.writeFileSync(skipped, '');
     process.env.QUEEN_TEST_SKIPPED = skipped;
     const complete = await runJobs(wanted.flatMap((name) => SUITES[name]?.(name) ?? nodeJobs([name], 'files')), record);
-    if (wanted.includes('test-all')) fs.writeFileSync(path.join(LOGS, 'durations.txt'), formatDurations(results));
+    fs.writeFileSync(path.join(LOGS, 'durations.txt'), formatDurations(results));
     console.log(['=====', ...summarize(results, process.uptime(), LOGS), ...(complete ? [] : ['interrupted'])].join('\n'));
     process.stdout.write(fs.readFileSync(skipped));
     if (wanted.join() === 'test') console.log(LEFT_OUT);

@@ -10,7 +10,8 @@ import { testFileJob } from './test_files.mjs';
 /** @typedef {import('./pool.mjs').Job} Job */
 
 const MAIN_ROUTES = /\/(push|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
-const COUNTS_ROWS = /\b(countStatements|ephemeralPagesRead)\b/;
+const READS_PLANS = /explain|pg_stat_(xact|get)|_blks_/i;
+const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
 const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']);
 
@@ -18,6 +19,10 @@ const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMa
 const OLD_RELEASES = { name: 'build the old releases', suite: 'build', background: true, command: [process.execPath, 'tests/pool/build_releases.mjs'] };
 /** It waits for the disk, so it gets no copied cluster and no directory in memory. */
 const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], env: { TMPDIR: os.tmpdir() }, showsOutput: true };
+/** @type {Job} */
+const PACKAGE = { name: 'tests/package/run.sh', suite: 'test-package', background: true, command: ['tests/package/run.sh'] };
+/** For the jobs that install packages. The pool takes the variable from all others. */
+const CERTIFICATES = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
 
 /** @type {(folder: string, ending: string) => string[]} */
 const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();
@@ -72,6 +77,12 @@ export const SUITES = {
     'test': () => allTests().filter(isQuick),
     'test-slow': () => SUITES['test-all']('').filter((job) => !isQuick(job)),
     'test-all': () => [...SUITES.lint('lint'), ...allTests()],
+    'test-extended': () => [
+        PACKAGE,
+        ...SUITES['test-slow'](''),
+        ...nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, env: CERTIFICATES })),
+        ...nodeJobs(testsIn('tests/failover'), 'test-failover'),
+    ],
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),
@@ -83,12 +94,9 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    // What depends on PostgreSQL's planner.
-    'test-plans': (suite) => [
-        ...sqlJobs(suite),
-        ...nodeJobs(['tests/versions/chosen.test.mjs', ...testsIn('tests/e2e').filter((file) => mentions(file, COUNTS_ROWS))], suite),
-    ],
-    'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench'), suite), { ...SMOKE_RUN, suite }],
+    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || mentions(job.name, READS_PLANS)),
+    'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
+    'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.
     'soak': (suite) => [
         ...nodeJobs(['tests/e2e', 'tests/deploy', 'tests/chaos'].flatMap(testsIn).filter((file) => mentions(file, /lib\/soak\.mjs/)), suite),

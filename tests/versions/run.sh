@@ -1,18 +1,20 @@
 #!/bin/bash
-# Runs the SQL tests and the row counts on each version, and then backups and restores between the oldest and the newest.
+# Runs the SQL tests and the guards on loads on each version, and then backups and restores between the oldest and the newest.
 # Every part runs, whatever fails.
 set -euo pipefail
 VERSIONS=(14 17 18)
+suites=(test-sql bench-guards)
+[ -z "${QUEEN_TEST_SHORT:-}" ] || suites=(test-plans)
 failed=()
 for version in "${VERSIONS[@]}"; do
     QUEEN_TEST_POSTGRES=$version QUEEN_TEST_LOGS=${QUEEN_TEST_LOGS:-build/test-logs}/postgres-$version \
-        tests/pool/contained.sh node tests/pool/run.mjs test-plans || failed+=("PostgreSQL $version")
+        tests/pool/contained.sh node tests/pool/run.mjs tests/versions/chosen.test.mjs "${suites[@]}" || failed+=("PostgreSQL $version")
 done
 
 QUEEN_TEST_OLDER_POSTGRES=$(tests/versions/install.sh "${VERSIONS[0]}")
 QUEEN_TEST_NEWER_POSTGRES=${QUEEN_TEST_NEWER_POSTGRES:-$(tests/versions/install.sh "${VERSIONS[-1]}")}
 export QUEEN_TEST_OLDER_POSTGRES QUEEN_TEST_NEWER_POSTGRES
-node --test --test-reporter=spec tests/versions/backup.test.mjs || failed+=(backups)
+node tests/pool/run.mjs tests/versions/backup.test.mjs || failed+=(backups)
 
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'FAILED: %s\n' "${failed[@]}"

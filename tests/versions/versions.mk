@@ -1,4 +1,4 @@
-# What differs between the major versions of PostgreSQL.
+# What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of plans and row counts, and the backups.
 .PHONY: test-postgres-versions
 test-postgres-versions: deps
 	@$(MAKE) -s $(JOBS) all test-tools
