@@ -3,6 +3,13 @@
 bench-patterns: all $(BUILD)/bin/loadgen
 	$(CONTAINED) QUEEN_BENCH_ONLY=patterns node tests/bench/bench.mjs
 
+# Bounds on the statements and rows of whole loads. One of the loads comes from the published Python client.
+.PHONY: bench-guards
+bench-guards:
+	@deploy/install-dependencies.sh clients
+	@$(MAKE) --no-print-directory $(JOBS) all test-tools
+	@$(POOL) bench-guards
+
 bench bench-patterns: test-tools
 
 $(BUILD)/bin/peer-loadgen: $(BUILD)/tests/bench/pace.o

@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
-import { messageCost, useCountedHosts } from '../lib/everyday.mjs';
-import { checkout } from '../lib/instance.mjs';
-import { pythonWith } from './venv.mjs';
+import { messageCost, useCountedHosts } from '../../lib/everyday.mjs';
+import { checkout } from '../../lib/instance.mjs';
+import { pythonWith } from '../../clients/venv.mjs';
 
 const DEFAULTS = `
 import asyncio, os

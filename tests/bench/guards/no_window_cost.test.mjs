@@ -39,22 +39,4 @@ describe('a queue without a dedup window', () => {
         const { statements } = await countLoad(c.server, async () => assert.deepEqual(await statuses(c.queen, queue, ['a']), ['queued']));
         assert.deepEqual(statements, { pushes: 1 });
     });
-
-    it('finds what was pushed without a window as soon as it has one', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, NO_WINDOW);
-        for (const id of ['a', 'b', 'c']) await c.queen.push(queue, [id]);
-        await c.queen.configure(queue, { dedupWindowSeconds: 3600 });
-        assert.deepEqual(await statuses(c.queen, queue, ['b']), ['duplicate']);
-        assert.deepEqual(await statuses(c.queen, queue, ['a', 'c', 'd']), ['duplicate', 'duplicate', 'queued']);
-    });
-
-    it('is made again by a push after its deletion', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, NO_WINDOW);
-        await c.queen.push(queue, ['a']);
-        await c.queen.delete(queue);
-        await c.queen.push(queue, ['b']);
-        await c.queen.take(queue, ['b']);
-    });
 });

@@ -1,9 +1,9 @@
 // What the tests of cost count: the statements of a load, and none that only a slow machine causes.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { useCountedHosts } from '../lib/everyday.mjs';
-import { countLoad } from '../lib/internals/load_counts.mjs';
-import { unique, until } from '../lib/queen.mjs';
+import { useCountedHosts } from '../../lib/everyday.mjs';
+import { countLoad } from '../../lib/internals/load_counts.mjs';
+import { unique, until } from '../../lib/queen.mjs';
 
 describe('the count of a load', () => {
     const c = useCountedHosts(1);
