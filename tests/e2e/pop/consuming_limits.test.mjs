@@ -190,17 +190,20 @@ describe('pauses and limits on consuming', () => {
         for (const queen of hosts)
             for (const queue of queues) waiting.push(await park(queen, () => queen.pop(queue, LONG, { signal: leaving.signal }).catch(() => 'left')));
         const claims = async () => (await near.queen.servedCounters()).pop_claims + (await far.queen.servedCounters()).pop_claims;
-        const [before, { keeper_looks: looks }] = [await claims(), await near.queen.servedCounters()];
-
-        for (let round = 0; round < ROUNDS; round++) {
-            await hosts[round % 2].pushItems(queues.map((queue) => ({ queue, partition: 'b', payload: round })));
-            await new Batch(near.queen, (await near.queen.popPartition(queues[3], 'b', { consumerGroup: 'other', batch: 1 })).json).complete();
-        }
-        await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 10, 'the keeper has looked ten times');
-        const extra = (await claims()) - before - ROUNDS;
+        // A keeper's first look makes every poll claim, and so does a keeper that is late. The load is then repeated.
+        let extra;
+        await until(async () => {
+            const [before, { keeper_looks: looks }] = [await claims(), await near.queen.servedCounters()];
+            for (let round = 0; round < ROUNDS; round++) {
+                await hosts[round % 2].pushItems(queues.map((queue) => ({ queue, partition: 'b', payload: round })));
+                await new Batch(near.queen, (await near.queen.popPartition(queues[3], 'b', { consumerGroup: 'other', batch: 1 })).json).complete();
+            }
+            await until(async () => (await near.queen.servedCounters()).keeper_looks > looks + 10, 'the keeper has looked ten times');
+            extra = (await claims()) - before - ROUNDS;
+            return extra === 0;
+        }, () => `a load without a claim of a blocked poll; the last had ${extra}`);
         leaving.abort();
         assert.deepEqual(await Promise.all(waiting.map((w) => w.poll)), waiting.map(() => 'left'));
-        assert.ok(extra <= waiting.length, `${extra} claims`); // a keeper's first look wakes every poll
     });
 
     it('limits are exact under concurrent polls on both hosts', async () => {
