@@ -1,6 +1,7 @@
 /* Hands tasks to the slots' threads, and back. */
 #include "ctl/work/slot.h"
 
+#include "base/named_timer.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/stop.h"
 
@@ -8,6 +9,15 @@
 
 /* The connections of a handler that dies all break within this time. */
 enum { CRASH_SPREAD_MS = 250 };
+
+/* It sleeps only once, unless a test holds the timer. */
+static void slot_await_crashes(void)
+{
+    uint64_t start_ms = clock_mono_ms();
+    while (clock_mono_ms() - start_ms < named_timer_ms("crash-spread", CRASH_SPREAD_MS) &&
+           stop_sleep(STOP_ABORT, CRASH_SPREAD_MS))
+        continue;
+}
 
 static void slot_handle_job(struct slots *slots, struct task *task)
 {
@@ -32,7 +42,7 @@ static void slot_handle_job(struct slots *slots, struct task *task)
     if (crashed && !first)
         slots->shared_crashes++;
     if (--slots->running > 0 && first)
-        stop_sleep(STOP_ABORT, CRASH_SPREAD_MS);
+        slot_await_crashes();
     task->shared_crash = crashed && slots->shared_crashes != shared_crashes;
 }
 

@@ -1,6 +1,7 @@
 /* The statement that gives up claims. It outlives its request, so the answer does not wait. */
 #include "worker/push/push_key_abandon.h"
 
+#include "base/named_timer.h"
 #include "log/spread.h"
 
 #include <stdlib.h>
@@ -64,11 +65,12 @@ static void keys_answered(struct request_watch *watch)
         count += claim_is_void(keys, &keys->items[i]);
     if (count == 0)
         return;
+    uint64_t awaited_ms = named_timer_ms("key-abandon", CLAIM_AWAITED_MS);
     struct abandonment *a = mem_alloc(sizeof *a);
     *a = (struct abandonment){.job = {.statement = &abandon_statement,
                                       .build = abandon_build,
                                       .done = abandon_done,
-                                      .deadline_ms = loop_now_ms(keys->w->loop) + CLAIM_AWAITED_MS,
+                                      .deadline_ms = loop_now_ms(keys->w->loop) + awaited_ms,
                                       .relaxed = true}};
     a->claims = arena_zarray(&a->arena, count, sizeof *a->claims);
     for (size_t i = 0; i < keys->count; i++)

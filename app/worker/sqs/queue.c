@@ -3,6 +3,7 @@
 #include "worker/sqs/queue.h"
 
 #include "base/clock.h"
+#include "base/named_timer.h"
 #include "pg/result.h"
 #include "worker/admission/admission.h"
 #include "worker/call/admin.h"
@@ -175,7 +176,8 @@ static void entry_answered(struct pg_job *job, const struct pg_outcome *outcome)
     if (answered) {
         e->known = PQntuples(outcome->result) > 0;
         e->overdue = false;
-        e->trusted_until_ms = e->known && !e->changed ? e->asked_ms + SQS_QUEUE_TRUST_MS : 0;
+        uint64_t trust_ms = named_timer_ms("sqs-trust", SQS_QUEUE_TRUST_MS);
+        e->trusted_until_ms = e->known && !e->changed ? e->asked_ms + trust_ms : 0;
         if (e->known)
             entry_read(e, outcome->result);
     }
@@ -225,7 +227,8 @@ static void queue_find(struct sqs_call *call, struct slice stored, bool refreshe
                               .done = done};
     TAILQ_INSERT_TAIL(&e->waiters, waiter, link);
     loop_timer_set(w->loop, &waiter->timer,
-                   e->known || refreshes ? now + PATIENCE_MS : admission_deadline_ms(call->r));
+                   e->known || refreshes ? now + named_timer_ms("sqs-patience", PATIENCE_MS)
+                                         : admission_deadline_ms(call->r));
 }
 
 void sqs_queue_find(struct sqs_call *call, struct slice stored, void *context,

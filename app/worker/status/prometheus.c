@@ -3,6 +3,7 @@
 #include "worker/status/prometheus.h"
 
 #include "base/logger.h"
+#include "base/named_timer.h"
 #include "base/version.h"
 #include "pg/result.h"
 #include "schema_version.h"
@@ -187,7 +188,7 @@ void metrics_handle_prometheus(const struct route_call *c)
     scrape->job.statement = &database_statement;
     scrape->job.build = scrape_build;
     scrape->job.done = scrape_done;
-    scrape->job.deadline_ms = loop_now_ms(w->loop) + DATABASE_DEADLINE_MS;
+    scrape->job.deadline_ms = loop_now_ms(w->loop) + named_timer_ms("scrape", DATABASE_DEADLINE_MS);
     if (pg_lane_connected(w->admin_lane))
         pg_lane_submit(w->admin_lane, &scrape->job);
     else
