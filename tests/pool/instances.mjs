@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import { makeEmptyCluster } from '../lib/empty_cluster.mjs';
 import { checkout, run, startInstance } from '../lib/instance.mjs';
+import { holding, SCRAPE, SQS_PATIENCE } from '../lib/internals/named_timers.mjs';
 
 export class Instances {
     /** @type {Promise<string> | undefined} */
@@ -12,6 +13,8 @@ export class Instances {
     #sqlCluster;
     /** @type {Record<'shared' | 'sqs', import('../lib/instance.mjs').Instance[]>} */
     #idle = { shared: [], sqs: [] };
+    /** @type {NodeJS.ProcessEnv | undefined} A shared instance waits for a slow database, where an ordinary one would answer without it. */
+    #heldTimers;
 
     /**
      * Calls `action` with the environment for a test file. A shared instance serves one file at a time,
@@ -24,7 +27,8 @@ export class Instances {
     async lend(kind, action) {
         const env = { QUEEN_TEST_EMPTY_CLUSTER: await (this.#emptyCluster ??= makeEmptyCluster()) };
         if (kind === 'own') return action(env);
-        const instance = this.#idle[kind].pop() ?? await startInstance({ env: kind === 'sqs' ? { ...env, QUEEN_SQS: 'true' } : env });
+        const settings = { ...env, ...(this.#heldTimers ??= holding(SCRAPE, SQS_PATIENCE)) };
+        const instance = this.#idle[kind].pop() ?? await startInstance({ env: kind === 'sqs' ? { ...settings, QUEEN_SQS: 'true' } : settings });
         let outcome;
         try {
             outcome = await action({ ...env, QUEEN_TEST_URL: instance.url, QUEEN_TEST_RUN_DIR: instance.runDir, QUEEN_TEST_LENT: kind });
