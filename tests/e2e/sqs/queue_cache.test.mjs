@@ -1,25 +1,26 @@
 // What looking up a queue costs, and how it fares when PostgreSQL is slow or away, or a deletion is cut short.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { timesAtMost } from '../../lib/everyday.mjs';
 import { startInstance } from '../../lib/instance.mjs';
 import { countLoad } from '../../lib/internals/load_counts.mjs';
+import { NamedTimers, SQS_PATIENCE, SQS_TRUST } from '../../lib/internals/named_timers.mjs';
 import { closeSqsQueue, holdSqsLookups, SQS_ATTRIBUTES, SQS_LIST, SQS_LOOKUP } from '../../lib/internals/sqs_queues.mjs';
 import { COUNTING, startCounting } from '../../lib/internals/statement_counts.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
-import { Queen, sleep, unique, until } from '../../lib/queen.mjs';
+import { Queen, unique, until } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { Sqs } from '../../lib/sqs.mjs';
 
 describe('looking up a queue', () => {
     let server, queen, sqs;
     const look = (QueueName) => sqs.call('GetQueueUrl', { QueueName });
-    const outlastCache = () => sleep(1100); // the worker trusts an entry for a second
+    const timers = new NamedTimers();
 
     before(async () => {
         server = await startPostgres(COUNTING);
         await startCounting(server);
-        queen = new Queen(await startInstance({ workers: 1, env: { QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_DATABASE_URL: databaseUrl([server]) } }));
+        const env = { QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_DATABASE_URL: databaseUrl([server]), ...timers.env };
+        queen = new Queen(await startInstance({ workers: 1, env }));
         sqs = new Sqs(queen);
     }, { timeout: 120000 });
     after(async () => {
@@ -28,12 +29,35 @@ describe('looking up a queue', () => {
         await server?.remove();
     });
 
-    it('costs a statement a second, however many requests ask', async () => {
+    it('costs one statement while the worker trusts its copy, however many requests ask', async (t) => {
+        t.after(timers.hold(SQS_TRUST));
         const { name } = await sqs.create();
-        const { statements, seconds } = await countLoad(server, async () => {
+        const { statements } = await countLoad(server, async () => {
             for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 20 }, () => sqs.ok('GetQueueUrl', { QueueName: name })));
         });
-        assert.ok(statements[SQS_LOOKUP] <= timesAtMost(seconds, 999), JSON.stringify(statements));
+        assert.equal(statements[SQS_LOOKUP], 1);
+    });
+
+    it('trusts a copy for at least a second, but not for ever', async () => {
+        const { name } = await sqs.create(), began = performance.now();
+        assert.equal((await look(name)).status, 200);
+        await closeSqsQueue(server, name, 900);
+        await until(async () => (await look(name)).code === 'QueueDoesNotExist', 'the worker looks again');
+        assert.ok(performance.now() - began >= 999);
+    });
+
+    it('uses an old copy only once it has waited for a slow look-up in vain', async (t) => {
+        t.after(timers.skip(SQS_TRUST));
+        const { name } = await sqs.create();
+        await look(name);
+        await closeSqsQueue(server, name, 900);
+        const held = await holdSqsLookups(server), endHold = timers.hold(SQS_PATIENCE), patient = look(name);
+        await until(held.isReached, 'a look-up has begun');
+        await quiet(server, queen.instance);
+        endHold();
+        const began = performance.now(), ordinary = await look(name), waitedMs = performance.now() - began;
+        await held.release();
+        assert.deepEqual([ordinary.status, waitedMs >= 900, (await patient).code], [200, true, 'QueueDoesNotExist']);
     });
 
     it('reads one row for attributes, and no more rows for the counts of a larger backlog', async () => {
@@ -77,16 +101,15 @@ describe('looking up a queue', () => {
         assert.deepEqual([(await early).code, (await late).status], ['QueueDoesNotExist', 200]);
     });
 
-    it('serves what it knows while PostgreSQL is frozen or down, and then notices a deletion', async () => {
+    it('serves what it knows while PostgreSQL is frozen or down, and then notices a deletion', async (t) => {
+        t.after(timers.skip(SQS_TRUST));
         const { name, QueueUrl } = await sqs.create();
         await look(name);
-        await outlastCache();
         await server.signal('SIGSTOP');
         const frozen = await look(name).finally(() => server.signal('SIGCONT'));
         assert.equal(frozen.status, 200);
 
         await server.ctl('stop', '-m', 'fast');
-        await outlastCache();
         await sqs.ok('SendMessage', { QueueUrl, MessageBody: 'spooled' });
         const unknown = look(unique());
         await server.ctl('start');
@@ -103,7 +126,8 @@ describe('looking up a queue', () => {
         assert.equal((await sqs.call('CreateQueue', { QueueName })).code, 'QueueDeletedRecently');
     });
 
-    it('a deletion that was cut short loses nothing, and a repeat finishes it', async () => {
+    it('a deletion that was cut short loses nothing, and a repeat finishes it', async (t) => {
+        t.after(timers.skip(SQS_TRUST));
         const { name, QueueUrl } = await sqs.create({ FifoQueue: 'true' });
         await queen.push(name, ['a']);
         await closeSqsQueue(server, name, 900);
@@ -113,7 +137,6 @@ describe('looking up a queue', () => {
         await closeSqsQueue(server, name, -1);
         assert.equal((await sqs.ok('GetQueueAttributes', { QueueUrl, AttributeNames: ['All'] })).Attributes.ApproximateNumberOfMessages, '1');
         await closeSqsQueue(server, name, 900);
-        await outlastCache();
         await sqs.ok('DeleteQueue', { QueueUrl });
         assert.equal((await queen.get(`/api/v1/resources/queues/${name}`)).status, 404);
     });

@@ -13,7 +13,7 @@ export const closeSqsQueue = (server, queue, seconds) =>
 /* A look-up stops after it has taken its snapshot, until release(). */
 export async function holdSqsLookups(server) {
     const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_find_v1'::regproc)");
-    await server.psql('create sequence queen.released');
+    await server.psql('drop sequence if exists queen.released; create sequence queen.released');
     await server.psql(definition.replace('\nbegin\n', `\nbegin
         while pg_sequence_last_value('queen.released') is null loop perform pg_sleep(0.05); end loop;\n`));
     return {
