@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CRASH_SPREAD, NamedTimers } from '../../lib/internals/named_timers.mjs';
 import { ackOf, hastenJobs, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
 import { hangUp, startRelay } from '../docs/relay.mjs';
@@ -17,6 +18,17 @@ const ended = (worker, outcome) => worker.reports().filter((report) => report.ou
 /** @type {(worker: Worker, count: number) => Promise<unknown>} */
 const settles = (worker, count) =>
     until(() => ended(worker, 'completed').length + ended(worker, 'dead').length >= count, () => `${count} jobs end\n${worker.out}${worker.err}`, 60000);
+
+/** Fails these calls in what the runner takes for one crash, however late it notices each. It reports none of them before it has noticed two.
+ * @param {Worker} worker @param {NamedTimers} timers @param {import('node:http').ServerResponse[]} responses */
+async function crashTogether(worker, timers, responses, crash = hangUp) {
+    if (responses.length < 2) return responses.forEach(crash);
+    const runs = responses.map(({ req: { headers } }) => `${headers['queen-job-transaction-id']} ${headers['queen-job-attempt']}`);
+    const isReported = () => worker.reports().some((report) => runs.includes(`${report.transactionId} ${report.deliveryAttempt}`));
+    const endHold = timers.hold(CRASH_SPREAD);
+    responses.forEach(crash);
+    return until(isReported, 'a report of the crash', 60000).finally(endHold);
+}
 
 describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
     const c = useQueen();
@@ -147,8 +159,17 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
         });
     }
 
+    it('waits at least 250 ms after a crash for the jobs beside it to crash too', async (t) => {
+        const handler = await startHandler(t, () => {}), worker = work(t, await jobQueue(c.queen, ['a', 'b']), handler, '--concurrency', '2');
+        const [{ id, response }] = await handler.called(2), began = performance.now();
+        hangUp(response);
+        assert.deepEqual(await worker.outcomes(1), [`${id} returned`]);
+        assert.ok(performance.now() - began >= 249);
+    });
+
     it('lets only the job die that crashes the handler while other jobs keep flowing', async (t) => {
         const queue = await jobQueue(c.queen, ['x'], { retryLimit: 0 }), flow = await jobQueue(c.queen, [], { retryLimit: 0 });
+        const timers = new NamedTimers();
         let beside = 0, recovery = Promise.resolve();
         /** @type {import('node:http').ServerResponse | undefined} */
         let killer;
@@ -165,13 +186,12 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
                 await recovery;
                 await c.queen.push(flow, [`beside${beside++}`]);
             } else if (id.startsWith('beside') && headers['queen-job-attempt'] === '1') {
-                [killer, response].forEach(hangUp);
-                recovery = recover(`after-${id}`);
+                recovery = crashTogether(worker, timers, [killer, response]).then(() => recover(`after-${id}`));
             } else {
                 response.end();
             }
         });
-        const worker = work(t, queue, handler, flow, '--concurrency', '4');
+        const worker = startWorker(t, c, queue, ['--post', handler.url, flow, '--concurrency', '4'], { env: timers.env });
         await settles(worker, 11);
         assert.deepEqual([ended(worker, 'dead'), beside], [['x'], 5]);
     });
@@ -229,12 +249,13 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
     for (const [how, crash] of Object.entries({ 'breaks all connections': hangUp, 'causes 502 for all': (response) => response.writeHead(502).end() })) {
         it(`lets only the job die that ${how}`, async (t) => {
             const others = ['a', 'b', 'c', 'd'], open = new Set(), queue = await jobQueue(c.queen, ['x', ...others, 'quick'], { retryLimit: 0 });
+            const timers = new NamedTimers(), takeOpen = () => [...open].filter((each) => open.delete(each));
             const handler = await startHandler(t, ({ id }, response) => {
                 open.add(response);
-                const end = () => (id === 'x' ? [...open].forEach((each) => open.delete(each) && crash(each)) : open.delete(response) && response.end());
+                const end = () => (id === 'x' ? crashTogether(worker, timers, takeOpen(), crash) : open.delete(response) && response.end());
                 setTimeout(end, { x: 1000, quick: 0 }[id] ?? 1500); // the length of a job
             });
-            const worker = work(t, queue, handler, '--concurrency', '5');
+            const worker = startWorker(t, c, queue, ['--post', handler.url, '--concurrency', '5'], { env: timers.env });
             await settles(worker, 6);
             assert.deepEqual(ended(worker, 'dead'), ['x']);
         });
