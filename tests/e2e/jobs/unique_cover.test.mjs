@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { binaryPush, FRAMES } from '../../lib/binary_body.mjs';
 import { abandonClaims, ageJobKeys, claimIsAwaited, countJobKeys, leaveClaim, leaveClaims, purgeJobKeys } from '../../lib/internals/job_keys.mjs';
+import { holding, KEY_ABANDON } from '../../lib/internals/named_timers.mjs';
 import { outboxIsEmpty } from '../../lib/internals/outbox.mjs';
 import { HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
-// After this time, nobody waits for a claim, so a worker stops trying to give it up. A request that slow proves nothing.
-const CLAIM_AWAITED_MS = 1000;
-const c = useQueen();
+const c = useQueen({ env: holding(KEY_ABANDON) });
 
 const item = (queue, transactionId, more) => ({ queue, transactionId, payload: 1, uniqueKey: 'k', ...more });
 const transact = (items, rest) => c.queen.post('/api/v1/transaction', { operations: items.map((one) => ({ type: 'push', ...one })), ...rest });
@@ -137,14 +136,12 @@ describe('the claim of a key', { concurrency: 4 }, () => {
         'a transaction that is rolled back': async (queue) => assert.equal((await transact([item(queue, 'x', { delaySeconds: HOUR })], { kv: failing })).json.success, false),
         'a repeat of an id': async (queue) => assert.equal((await c.queen.pushItems([item(queue, 'full', { delaySeconds: HOUR })])).json[0].status, 'duplicate'),
     })) {
-        it(`is not awaited after ${name}`, () => until(async () => {
-            const queue = await jobQueue(c.queen, ['full'], { maxSize: 1 }), began = performance.now();
+        it(`is not awaited after ${name}`, async () => {
+            const queue = await jobQueue(c.queen, ['full'], { maxSize: 1 });
             await send(queue);
-            await quiet(c.instance);
-            const inTime = performance.now() - began < CLAIM_AWAITED_MS, awaited = await claimIsAwaited(c.instance, queue, 'k');
-            assert.ok(!(awaited && inTime), 'the claim is still awaited');
-            return !awaited;
-        }, 'the claim is given up'));
+            await quiet(c.instance); // the check locks the claim, and the worker waits only briefly for a lock
+            await until(async () => !await claimIsAwaited(c.instance, queue, 'k'), 'the claim is given up');
+        });
     }
 
     it('stays with a job on its way while later pushes do not wait for it', async () => {
