@@ -3,11 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { useCountedHosts } from '../../lib/everyday.mjs';
 import { knowsOfPolls } from '../../lib/far_host.mjs';
+import { NamedTimers, SQS_PATIENCE } from '../../lib/internals/named_timers.mjs';
+import { lengthenZeroVisibilityLease } from '../../lib/internals/sqs_queues.mjs';
 import { until } from '../../lib/queen.mjs';
 import { Sqs } from '../../lib/sqs.mjs';
 import { bodies, FIFO, receiveCounts, SqsQueue } from '../../lib/sqs_queue.mjs';
 
-const c = useCountedHosts(1, 1, { QUEEN_SQS: 'true' });
+const timers = new NamedTimers();
+const c = useCountedHosts(1, 1, { QUEEN_SQS: 'true', ...timers.env });
 const create = (attributes) => SqsQueue.create(new Sqs(c.queen), attributes);
 
 for (const [kind, attributes] of Object.entries({ standard: {}, FIFO })) {
@@ -55,12 +58,14 @@ test('a visibility of 0 frees a place under maxConcurrency for a waiting poll', 
     assert.deepEqual(bodies(await waiting), ['a']);
 });
 
-test('a long poll obeys what another host has changed since its worker last saw the queue', async () => {
+test('a long poll obeys what another host has changed since its worker last saw the queue', async (t) => {
+    t.after(timers.hold(SQS_PATIENCE));
     const [q, dead] = await Promise.all([create(), create()]), there = q.via(new Sqs(c.hosts[1]));
     const set = (Attributes) => q.call('SetQueueAttributes', { Attributes });
     await q.send('a');
     assert.deepEqual(receiveCounts(await there.poll({ VisibilityTimeout: 0 })), [1]);
     await set({ VisibilityTimeout: '0' });
+    await lengthenZeroVisibilityLease(c.server, q.name);
     assert.deepEqual(receiveCounts(await there.poll()), [2]);
     assert.deepEqual(receiveCounts(await q.receive()), [3]);
     await set({ VisibilityTimeout: '900' });

@@ -10,6 +10,13 @@ export const SQS_LIST = 'sqs_queues_list_v1';
 export const closeSqsQueue = (server, queue, seconds) =>
     server.psql(`update queen.queues set sqs_closed_until = now() + ${seconds} * interval '1 s' where name = ${literal(queue)}`);
 
+/* A VisibilityTimeout of 0 is stored with a lease of one second, which a slow receive can outlast. This queue keeps the 0 with a lease of an hour. */
+export async function lengthenZeroVisibilityLease(server, queue) {
+    const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_attributes_v1'::regproc)");
+    await server.psql(definition.replace('p_queue.lease_time = 1', `($& or p_queue.name = ${literal(queue)})`));
+    await server.psql(`update queen.queues set lease_time = 3600 where name = ${literal(queue)}`);
+}
+
 /* A look-up stops after it has taken its snapshot, until release(). */
 export async function holdSqsLookups(server) {
     const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_find_v1'::regproc)");
