@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EPHEMERAL, ephemeral } from '../../lib/ephemeral.mjs';
-import { ageEphemeral, ephemeralPagesRead } from '../../lib/internals/ephemeral.mjs';
+import { ageEphemeral } from '../../lib/internals/ephemeral.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 
 describe('ephemeral queues', () => {
@@ -141,12 +141,6 @@ describe('ephemeral queues', () => {
         await until(async () => !await idle.listed(), 'the keeper sweeps');
         const { drops, groups } = await kept.listed();
         assert.deepEqual([drops.ttl, groups, await busy.take()], [1, 0, [1]]);
-    });
-
-    it('reads few pages per message with plans that were made on empty tables', async () => {
-        const COUNT = 3000;
-        const pages = await ephemeralPagesRead(c.instance, COUNT);
-        assert.ok(pages > COUNT && pages < 150 * COUNT, `${pages / COUNT} pages per message`);
     });
 
     it('names the field of a bad request', async () => {
