@@ -8,7 +8,7 @@ import { after, describe, it } from 'node:test';
 import { checkout, copyEmptyCluster, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../lib/queen.mjs';
 import { rawConnect } from '../lib/raw_socket.mjs';
-import { ROLLING_RELEASES, skipWithout } from '../lib/release.mjs';
+import { RELEASES, skipWithout } from '../lib/release.mjs';
 import { answerFiles, slowReaders } from '../lib/slow_readers.mjs';
 import { MIB, skipWithoutMount, SmallDisk } from '../lib/small_disk.mjs';
 import { machineEnvironment } from './lib/machine.mjs';
@@ -16,6 +16,7 @@ import { startOwnNginx } from './lib/own_nginx.mjs';
 import { assertRoundTrip, asUser, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const LIMIT = 10;
+const COPIED_RELEASES = RELEASES.slice(RELEASES.indexOf('3588317c')); // users may have copies of their nginx files
 const range = (length) => Array.from({ length }, (_, i) => i);
 const dir = scratchDirectory();
 after(() => fs.rmSync(dir, { recursive: true }));
@@ -171,8 +172,8 @@ describe("an operator's nginx with a path prefix", () => {
         assert.equal(await classOf('/api/v1/push'), '', 'outside the prefix');
     });
 
-    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(ROLLING_RELEASES[0], 'the test of the released nginx files') }, async (t) => {
-        const mixes = ROLLING_RELEASES.map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
+    it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(COPIED_RELEASES[0], 'the test of the released nginx files') }, async (t) => {
+        const mixes = COPIED_RELEASES.map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
         for (const [httpFile, serverFile] of mixes) {
             await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), await serverFile('queen-server.conf')), unique());
         }

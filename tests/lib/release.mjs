@@ -6,14 +6,12 @@ import path from 'node:path';
 import { checkout, run } from './instance.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf'];
-/* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
-export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('6ce9280'));
-/* Those of them that the tests run beside a current host. */
-export const ROLLING_RELEASES = RELEASES.slice(RELEASES.indexOf('3588317c'));
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695'];
+/* Its hosts may keep running on the current schema. migrate refuses to run beside older ones. */
+export const ROLLING_RELEASE = RELEASES.at(-1);
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
-export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|released_broker)\.test\.mjs$/;
+export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|released_broker)\.test\.mjs$|upgrade_data\.mjs$/;
 
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 

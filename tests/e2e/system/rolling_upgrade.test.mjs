@@ -1,4 +1,4 @@
-// A host of an earlier release keeps running while the current build migrates its database, and then serves the new schema.
+// A host of the previous release keeps running while the current build migrates its database, and then serves the new schema.
 // It obeys the pauses and limits that a current host sets. upgrade.test.mjs covers the stored data, and work that passes between both versions.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -9,11 +9,10 @@ import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
-import { importRelease, ROLLING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
 import * as schedules from '../../lib/schedules.mjs';
 
 const LEASE_SECONDS = 3; // a pop that is answered 503 may have left a lease
-const WITHOUT_JOB_ROWS = '3588317c'; // its hosts do not serve job queues
 
 let old;
 
@@ -182,9 +181,9 @@ async function writeAfter(queue) {
     return queue;
 }
 
-for (const commit of ROLLING_RELEASES) describe(`a host of ${commit} in a rolling upgrade`, { skip: skipWithout(commit, 'the rolling upgrade test') }, () => {
+describe(`a host of ${ROLLING_RELEASE} in a rolling upgrade`, { skip: skipWithout(ROLLING_RELEASE, 'the rolling upgrade test') }, () => {
     before(async () => {
-        const release = await importRelease(commit);
+        const release = await importRelease(ROLLING_RELEASE);
         old = new Queen(await release.startInstance({ env: { QUEEN_BUILD_DIR: '' } }));
         await Promise.all([...WALKS.map(writeBefore), old.configure('limited', { enforce: ['maxSize'], maxSize: 3 })]);
         await old.push('limited', ['a']);
@@ -385,7 +384,7 @@ for (const commit of ROLLING_RELEASES) describe(`a host of ${commit} in a rollin
             });
         }
 
-        for (const profile of commit === WITHOUT_JOB_ROWS ? [undefined] : [undefined, 'jobs']) {
+        for (const profile of [undefined, 'jobs']) {
             it(`shares waiting consumers with it in ${profile ? 'a job' : 'an ordered'} queue, whichever host pushes or acks`, async (t) => {
                 const queue = `shared-${profile}`;
                 await current.configure(queue, { profile });
@@ -437,7 +436,7 @@ for (const commit of ROLLING_RELEASES) describe(`a host of ${commit} in a rollin
         it('leaves alone a paused schedule, and one that it cannot parse', async () => {
             const queue = 'mixed', keepers = current.instance.pids().keeper;
             await schedules.put(current, queue, 'last day', { cron: '0 0 L 2 ?', payload: 1 });
-            // These releases know today's grammar, so this schedule is marked as one of a later grammar.
+            // That release knows today's grammar, so this schedule is marked as one of a later grammar.
             const shiftSyntax = (by) => old.instance.psql(`update queen.schedules set cron_syntax = cron_syntax + ${by} where key = 'last day'`);
             await shiftSyntax(1);
             for (const key of ['paused', 'plain']) await schedules.put(current, queue, key);
