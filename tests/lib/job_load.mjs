@@ -98,6 +98,12 @@ export class JobLoad {
         await Promise.all([...this.#producers, ...this.#consumers]);
     }
 
+    /** After stop(), lets new clients go on with the open jobs. */
+    resume() {
+        this.#producing = this.#running = true;
+        this.#rounds = [];
+    }
+
     #missing() {
         return JobLoad.GROUPS.flatMap((group) => [...this.#pushed].map((id) => `${group}/${id}`)).filter((name) => !this.#completed.has(name));
     }

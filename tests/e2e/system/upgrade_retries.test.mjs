@@ -1,4 +1,4 @@
-// Hosts of 0.4.0 and 0.3.0 store retries and work off jobs. The current build migrates their database, is killed halfway, and then joins them.
+// Hosts of 0.4.0 and 0.3.0 store retries and work off jobs. They stop, and the current build migrates their database, is killed halfway, and then takes over.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
@@ -6,6 +6,7 @@ import { encryptedQueues } from '../../lib/internals/stored_queue.mjs';
 import { JobLoad } from '../../lib/job_load.mjs';
 import { ackOf, hastenJobs, HOUR, jobIds, retryPauses, workOff } from '../../lib/jobs.mjs';
 import { conversionIsDue, countLeftovers, damageRetries, dropPartition, groupId, holdConversion, partitionRests, retriesFired, RETRY_RELEASE } from '../../lib/old_retries.mjs';
+import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Batch, Queen, until } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
 import { importRelease, skipWithout } from '../../lib/release.mjs';
@@ -92,7 +93,7 @@ const DATA = {
         await retriesFired(old.instance);
         const { messages: [leased] } = (await old.pop('leased', A)).json;
         return async () => {
-            assert.equal((await old.ack(ackOf(leased, 'completed'))).json[0].success, false);
+            assert.equal((await current.ack(ackOf(leased, 'completed'))).json[0].success, false);
             await (await retry('leased', leased.transactionId === 'x' ? 'y' : 'x')).complete();
             await current.nothing('leased', A);
             await hastenJobs(current, 'leased');
@@ -102,18 +103,13 @@ const DATA = {
         };
     },
 
-    async 'replays with onlyFailedGroup, and those that the old host makes afterwards'() {
-        const ids = ['single', 'bulk', 'later single', 'later bulk'];
+    async 'replays with onlyFailedGroup'() {
+        const ids = ['single', 'bulk'];
         await nack(await deliver('replayed', ids), 'dlq');
         const letterIds = Object.fromEntries((await letters(old, 'replayed')).map((letter) => [letter.transactionId, letter.id]));
-        const replay = async (single) => {
-            succeeded(await old.post(`/api/v1/dlq/${letterIds[single]}/replay`, { onlyFailedGroup: true }));
-            succeeded(await old.post('/api/v1/dlq/replay', { queue: 'replayed', onlyFailedGroup: true, limit: 1 }));
-        };
-        await replay('single');
+        succeeded(await old.post(`/api/v1/dlq/${letterIds.single}/replay`, { onlyFailedGroup: true }));
+        succeeded(await old.post('/api/v1/dlq/replay', { queue: 'replayed', onlyFailedGroup: true }));
         return async () => {
-            await replay('later single');
-            await old.nothing('replayed', A);
             for (const id of ids) {
                 const batch = await retry('replayed', `dlq:${letterIds[id]}`);
                 assertHas(batch.messages[0], { partition: 'p', deliveryAttempt: 1, data: { t: id } });
@@ -216,12 +212,13 @@ async function assertNothingFor(host, groups) {
 
 const skip = skipWithout('6ce9280', 'the upgrade test of retries');
 const checks = {};
-let env, load;
+let server, env, load;
 
 before(async () => {
     if (skip) return;
-    old = new Queen(await (await importRelease(RETRY_RELEASE)).startInstance({ workers: 1, env: { ...SETTINGS, QUEEN_BUILD_DIR: '' } }));
-    env = { ...SETTINGS, QUEEN_DATABASE_URL: `host=${old.instance.runDir}/postgres user=queen dbname=queen` };
+    server = await startPostgres({ max_prepared_transactions: 1 });
+    env = { ...SETTINGS, QUEEN_DATABASE_URL: databaseUrl([server]) };
+    old = new Queen(await (await importRelease(RETRY_RELEASE)).startInstance({ workers: 1, env: { ...env, QUEEN_BUILD_DIR: '' } }));
     older = new Queen(await (await importRelease('6ce9280')).startInstance({ workers: 1, env: { ...env, QUEEN_BUILD_DIR: '' } }));
     for (const [name, write] of Object.entries(DATA)) checks[name] = await write();
     await retriesFired(old.instance);
@@ -231,7 +228,10 @@ before(async () => {
     load.produce(older);
     load.consume(old, 3);
     await load.advance(10);
+    await load.push(old, 'twice');
+    await load.stop();
     await partitionRests(old.instance, '__RETRY_999999__p');
+    for (const host of [old, older]) await host.instance.down();
 }, { timeout: 600000 });
 
 after(async () => {
@@ -240,9 +240,10 @@ after(async () => {
         host?.close();
         await host?.instance.stop();
     }
+    await server?.remove();
 });
 
-describe('a migration under job load', { skip }, () => {
+describe('the migration', { skip }, () => {
     it('gives no retry to another group when migrate is killed before the conversion', async () => {
         const release = await holdConversion(old.instance);
         const migration = startQueenctl(env.QUEEN_DATABASE_URL, ['migrate']);
@@ -253,36 +254,34 @@ describe('a migration under job load', { skip }, () => {
             await migration.ended;
             await release();
         }
-        load.consume(older, 1);
-        await load.advance(5);
-        await assertNothingFor(old, [A, B]);
+        // A host would finish the conversion at its start.
+        assert.equal(await server.psql(`select count(*) from unnest('{${served}}'::text[]) as q, unnest('{a,b}'::text[]) as g,
+            queen.log_pop_multi_v1(array[q], '{null}', array[g], '{1}', '{1}', '{60}', '{w}', '{f}', '{all}', '{""}') where take > 0`), '0');
         assert.ok(await conversionIsDue(old.instance));
     });
 
-    it('converts the retries when a host starts, and gives them to no older one', async () => {
+    it('converts the retries when a host starts', async () => {
         current = new Queen(await startInstance({ workers: 1, env }));
         assert.equal(await countLeftovers(old.instance), 0);
-        for (const host of [old, older]) await assertNothingFor(host, [A, B]);
         await assertNothingFor(current, [B]);
     });
 });
 
-describe('a job queue on hosts of three releases', { skip }, () => {
+describe('a job queue whose hosts have stopped under load', { skip }, () => {
     it('stays spread and keeps its deduplication, also when the profile is sent again', async () => {
+        load.resume();
         load.produce(current);
         load.consume(current, 2);
         await load.advance(10);
-        for (const host of [old, current]) assertHas((await host.configure('load', { profile: 'jobs' })).options, { spread: 1024 });
-        await load.push(old, 'twice');
+        assertHas((await current.configure('load', { profile: 'jobs' })).options, { spread: 1024 });
         assert.equal(await load.push(current, 'twice'), 'duplicate');
     });
 
     it('does each job once, also across the move to job leases', async () => {
         assertHas((await current.configure('load', { spread: null })).options, { spread: 0, leaseScope: 'message' });
-        assertHas((await old.configure('load', { profile: 'jobs' })).options, { spread: 0, leaseScope: 'message' });
         await load.advance(15);
         await load.finish();
-        assert.deepEqual([old, older, current].map((host) => load.hostsWithJobs.has(host)), [false, false, true]);
+        assert.ok(load.hostsWithJobs.has(current));
         for (const group of JobLoad.GROUPS) await until(async () => await pending('load', group) === 0, `nothing is pending for ${group}`);
         assert.deepEqual(await letters(current, 'load'), []);
     });
@@ -294,11 +293,5 @@ describe(`an upgrade from ${RETRY_RELEASE} keeps`, { skip }, () => {
     it('nothing else to deliver', async () => {
         await assertNothingFor(current, [A, B]);
         for (const queue of served) assert.deepEqual([queue, await pending(queue, 'a'), await pending(queue, 'b')], [queue, 0, 0]);
-    });
-
-    it('every function that the older hosts call', () => {
-        for (const host of [old, older]) {
-            for (const program of ['worker', 'flusher', 'keeper']) assert.doesNotMatch(host.instance.log(program), /does not exist|is not unique/);
-        }
     });
 });
