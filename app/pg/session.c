@@ -63,7 +63,7 @@ bool session_commit_level_is_explicit(const PGconn *pg)
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
  * idle_session_timeout: a lane keeps its first connection, however quiet it is.
  * jit: compiling costs more than any of our statements takes.
- * queen.jobs: see host_knows_jobs_v1.
+ * queen.jobs: the functions of 0.7.0 deliver no jobs without it, and a host may start on them.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
 static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms, bool extra)
 {

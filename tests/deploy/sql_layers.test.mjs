@@ -10,7 +10,6 @@ const INDEXED = ['enable_seqscan = off', 'enable_bitmapscan = off'];
 const GENERIC = [...INDEXED, 'plan_cache_mode = force_generic_plan'];
 const COMBINATIONS = [[], INDEXED, GENERIC, [...GENERIC, 'enable_hashjoin = off', 'enable_mergejoin = off', 'enable_memoize = off'],
     [...INDEXED, 'plan_cache_mode = force_custom_plan']].map(String);
-const OF_OLDER_HOSTS = ['outbox_delay_v1'];
 
 const read = (...names) => fs.readFileSync(path.join(checkout, 'sql', ...names), 'utf8');
 const layers = /^## Layers[^]*?^## /m.exec(read('README.md'))[0].match(/(?<=^\|[\w ]*\| \[?`)\w+/gm);
@@ -26,7 +25,7 @@ const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursi
     };
 });
 for (const f of functions) f.callers = functions.filter((caller) => caller !== f && caller.calls.has(f.name));
-const ofPrograms = new Set([...namedInC(readAll('app', /\.[ch]$/)), ...OF_OLDER_HOSTS]);
+const ofPrograms = new Set(namedInC(readAll('app', /\.[ch]$/)));
 const isEntry = (f) => ofPrograms.has(f.name) || f.callers.length === 0;
 const names = (wanted) => functions.filter(wanted).map((f) => f.name).sort();
 

@@ -1,4 +1,4 @@
--- log_txns_purge_v1, log_recent_writes_v1 and _v2.
+-- log_txns_purge_v1, log_recent_writes_v2.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -62,9 +62,8 @@ select is(pg_temp.state('young'), 'start 0 rows 1', 'corrected');
 update queen.log_partitions set last_write_at = timestamptz '2026-01-01';
 update queen.log_partitions set last_write_at = timestamptz '2026-01-03' where id = pg_temp.pid('q');
 select pg_temp.push('q', 'p2', '{a}'), pg_temp.push('two', 'p', '{a}');
-select is((select string_agg(queue, ' ' order by queue) from queen.log_recent_writes_v1('2026-01-02')), 'q two', 'distinct queues written since');
-select is((select count(*) from queen.log_recent_writes_v1(now() + interval '1 hour')), 0::bigint, 'none');
-select is((select string_agg(queue, ' ' order by queue) from queen.log_recent_writes_v2('2026-01-02')), 'q two', 'the same with digests');
+select is((select string_agg(queue, ' ' order by queue) from queen.log_recent_writes_v2('2026-01-02')), 'q two', 'distinct queues written since');
+select is((select count(*) from queen.log_recent_writes_v2(now() + interval '1 hour')), 0::bigint, 'none');
 create temp table seen as select * from queen.log_recent_writes_v2('2026-01-02');
 select pg_temp.push('q', 'p2', '{b}') \g /dev/null
 select is((select string_agg(queue, ' ') from (select * from queen.log_recent_writes_v2('2026-01-02') except table seen) as r), 'q',

@@ -42,13 +42,5 @@ analyze queen.log_dlq, queen.dlq_copies;
 select pg_temp.replay(52003);
 select is((select count(*) from queen.dlq_receipts), 6::bigint, 'each replay took the other group''s dead letter');
 
--- A host of 0.4.0 has planned a replay with onlyFailedGroup before the migration.
-select queen.log_group_register_v1(array[id], '{a}', '{all}', '{""}', '{f}') from queen.queues where name = 'q' \g /dev/null
-set local queen.jobs = '';
-select is((queen.dlq_move_v2(md5('a53000')::uuid, 'q', '__RETRY_' || g.id || '__p', pg_temp.hash('late'), '\x01', null, false,
-                             null, null, null, null, null, null, null, null, null, gen_random_uuid())).result, 'moved', 'a replay into a retry partition')
-from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = 'q' and g.consumer_group = 'a';
-select is(array(select j."offset" from queen.log_jobs j where j.partition_id = pg_temp.pid('q')), '{53000}', 'becomes a row of its group');
-
 select * from finish();
 rollback;

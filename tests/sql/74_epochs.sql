@@ -24,16 +24,9 @@ begin
 end $$;
 create function pg_temp.pending(p_queue text) returns bigint language sql as $$
     select pending from queen.queue_load_v1(array(select id from queen.queues where name = p_queue)) $$;
--- Deletes a group as a host of the last release does, from a queue that counts as large. p_between runs between its steps.
-create function pg_temp.remove(p_queue text, p_group text, p_between text default 'select 1') returns void language plpgsql as $$
-declare v_next text := '';
-begin
-    for i in 1 .. 9 loop
-        v_next := (queen.group_delete_v2(p_group, p_queue, true, v_next, 550)).next;
-        exit when v_next is null;
-        execute p_between;
-    end loop;
-end $$;
+-- Deletes a group from a queue that counts as large.
+create function pg_temp.remove(p_queue text, p_group text) returns void language sql as $$
+    select queen.group_delete_v3(p_group, p_queue, true, true, 550) $$;
 
 select pg_temp.push_wide('big', 600), pg_temp.upkeep() \g /dev/null
 update queen.log_partitions set last_write_at = now() - interval '1 minute';
@@ -69,10 +62,8 @@ select matches(pg_temp.pop('paused', 'w', p_partition => 'p'), '^wait', 'a pause
 select pg_temp.pop('gone', 'w', p_mode => 'new'), pg_temp.pop('gone', 'w', p_group => 'all'), pg_temp.push_wide('gone', 600) \g /dev/null
 select is(cardinality(pg_temp.drain('gone', 'g') || pg_temp.drain('gone', 'all', 'all')), 1200);
 select pg_temp.upkeep();
-create temp table received (messages text[]);
-select pg_temp.remove('gone', 'g', $$insert into received select pg_temp.drain('gone', 'g')$$);
-insert into received select pg_temp.drain('gone', 'g');
-select is((select sum(cardinality(messages)) from received), 0::bigint, 'a removed group in mode new receives no settled message again');
+select pg_temp.remove('gone', 'g');
+select is(pg_temp.drain('gone', 'g'), '{}', 'a removed group in mode new receives no settled message again');
 select pg_temp.remove('gone', 'all');
 select is(pg_temp.pop('gone', 'w', 1, 1, 'all', 'p1600', p_auto => true), 'p1600:old', 'a group in mode all starts over at once');
 select is(cardinality(pg_temp.drain('gone', 'all', 'all')), 599, 'and receives each message once');

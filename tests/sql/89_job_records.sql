@@ -1,4 +1,4 @@
--- The entries of jobs whose messages are gone: what their purge costs, and what earlier hosts see of them.
+-- The entries of jobs whose messages are gone: how they are found, and what their purge costs.
 \ir sessions.psql
 select no_plan();
 
@@ -41,26 +41,17 @@ vacuum queen.job_attempts, queen.log_jobs;
 select pg_temp.step() as small \gset
 select is(pg_temp.entries('small'), 500::bigint, 'the entries outlive their messages');
 
-create function pg_temp.find(p_id text, variadic p_records boolean[] default '{}') returns text language plpgsql as $$
-declare
-    v_state text;
-begin
-    execute format($q$select status::json ->> 'state' from queen.job_get_v1($1, 'g', $2::bytea, $2, pg_temp.hash($2), '', null, null %s)$q$,
-                   (select ', ' || r from unnest(p_records) as r))
-    into v_state using (pg_temp.grp('small')).queue_id, p_id;
-    return v_state;
-end $$;
-select is(pg_temp.find('j7', true), 'completed', 'a look-up finds the record');
-select is(pg_temp.find('j7'), null, 'a host of 0.6.0 finds no job');
-select is_empty($$select from queen.job_get_v1((pg_temp.grp('small')).queue_id, 'g', 'j7', 'j7', pg_temp.hash('j7'), '', 7,
-                                               pg_temp.pid('small', queen.job_partition_name_v1()))$$, 'not even at a place that it knows');
-select is((queen.job_wait_v1('small', '', 'j7', 'j7', pg_temp.hash('j7'), '', null, '', null, 0, -1)).ended, false, 'and its wait goes on');
+create function pg_temp.find(p_id text) returns text language sql as $$
+    select status::json ->> 'state'
+    from queen.job_get_v1((pg_temp.grp('small')).queue_id, 'g', p_id::bytea, p_id, pg_temp.hash(p_id), '', null, null)
+$$;
+select is(pg_temp.find('j7'), 'completed', 'a look-up finds the record');
 
 update queen.job_attempts set created_at = null where "offset" = 8;
-select is(pg_temp.find('j8', true), null, 'an entry of 0.6.0 has no push time, and goes with its message');
+select is(pg_temp.find('j8'), null, 'an entry of 0.6.0 has no push time, and goes with its message');
 
 select queen.queue_clear_v2('small', '', '', null, p_small => 0) \g /dev/null
-select is(pg_temp.find('j7', true), null, 'the clear of a large queue ends the records');
+select is(pg_temp.find('j7'), null, 'the clear of a large queue ends the records');
 select queen.jobs_purge_v1(1000) from generate_series(1, 2) \g /dev/null
 select is(pg_temp.entries('small'), 0::bigint, 'and they are deleted');
 

@@ -126,9 +126,8 @@ select queen.job_step_v1('run', pg_temp.queue('outage'), 'g', 'retrying', null, 
 select is(queen.job_counts_v2(pg_temp.queue('outage'), 'g', 100)::text, '(0,108,3,0,,0,0,{ready})', 'due retries have the limit too');
 
 select pg_temp.configure('held', '{"profile": "jobs", "delayedProcessing": 3600}'), pg_temp.add('held', 'h', 1) \g /dev/null
-select is(array(select (queen.job_act_v1('run', pg_temp.queue('held'), null, 'log', pg_temp.jobs('held'), 0, false, h)).state
-                from unnest(array[pg_temp.hash('h1'), null]) as h),
-          '{scheduled,ready}', 'a host of 0.6.0 hears that a job which delayedProcessing holds is ready');
+select is((queen.job_act_v1('run', pg_temp.queue('held'), null, 'log', pg_temp.jobs('held'), 0)).state,
+          'scheduled', 'a job that delayedProcessing holds stays scheduled');
 
 vacuum analyze;
 select pg_temp.compare('with statistics');
@@ -143,7 +142,7 @@ select is((select p.last_offset - c.committed from queen.log_partition_v1(pg_tem
 
 -- A cancel that waits for a pop's cursor loses.
 select pg_temp.make('race'), pg_temp.add('race', 'a', 1), pg_temp.pop('race', 'w'), pg_temp.add('race', 'b', 1) \g /dev/null
-select pg_temp.do('a', 'set queen.jobs = on'), pg_temp.do('a', 'begin') \g /dev/null
+select pg_temp.do('a', 'begin') \g /dev/null
 select pg_temp.on('a', $$select count(*)::text from queen.log_pop_multi_v1('{race}', '{null}', '{g}', '{1}', '{1}', '{600}',
                                                      '{w2}', '{false}', '{all}', '{""}')$$) \g /dev/null
 select pg_temp.send('b', format($$select (changed, state)::text from queen.job_act_v1('cancel', %L, 'g', 'log', %L, 1)$$,

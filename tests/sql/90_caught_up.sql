@@ -79,9 +79,8 @@ select pg_temp.pop('j', 'w', 100, 100, 'short') \g /dev/null
 select is((pg_temp.push_lease('j', :jobs, '{g}', 'short', null)).served, null, 'an older host gets no job from a push');
 select pg_temp.pop('j', 'w', p_group => 'streams.s', p_auto => true) \g /dev/null
 select is((pg_temp.push_lease('j', :jobs, '{h}', 'streams.s')).served, null, 'nor does a group that reads in order');
-select is(pg_temp.rows($$select cardinality(ready) from queen.log_pop_ready_v1('{j,j}', '{short,streams.s}', 10, null, true)
-                         union all select cardinality(ready) from queen.log_pop_ready_v1('{j}', '{short}', 10)$$),
-          '(1) () ()', 'the ready board serves neither');
+select is(pg_temp.rows($$select cardinality(ready) from queen.log_pop_ready_v1('{j,j}', '{short,streams.s}', 10, null, true)$$),
+          '(1) ()', 'the ready board does not serve that group');
 
 -- A job queue is looked at every second only while a job is open, or after many pushes.
 create function pg_temp.next_ms() returns int language sql as $$ select next_ms from queen.log_pop_ready_v1('{idle}', '{g}', 10, null, true) $$;

@@ -76,7 +76,7 @@ END
     run_sql -c 'vacuum (freeze, analyze) pg_attribute, pg_class, pg_depend, pg_index, pg_proc, pg_type'
 }
 
-export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen.jobs=on -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
+export PGTZ=UTC PGOPTIONS="-c client_min_messages=warning -c queen_test.soak=${QUEEN_TEST_SOAK:-}"
 if [ -n "${QUEEN_TEST_DATABASE_URL:-}" ]; then
     load_schema
 else

@@ -115,8 +115,7 @@ begin
     if v_signal is not null then
         select * into v_queue from queen.log_queue_of_v1(p_partition_id);
     end if;
-    -- A host of 0.4.0 cannot file the dead letters of rows, so its nacks are retried in order.
-    if v_queue.retry_mode = 'later' and queen.host_knows_jobs_v1() and not v_row.lease_conflated then
+    if v_queue.retry_mode = 'later' and not v_row.lease_conflated then
         v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
         if v_later is not null then
             return v_result || '{"leaseReleased":true}' || v_later;

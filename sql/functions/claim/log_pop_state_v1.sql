@@ -31,7 +31,7 @@ as $$
            and (p_queue.cleared_before is null or (c.committed < queen.log_cleared_upto_v1(p.id)) is not true)
     cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted, queen.lease_is_live_v1(row(c.*), p_now) as leased,
                                (p.last_offset > c.committed) is true as behind,
-                               case when c.jobs_floor < 'infinity' and queen.host_knows_jobs_v1() then c.jobs_floor end as retry_at,
+                               case when c.jobs_floor < 'infinity' then c.jobs_floor end as retry_at,
                                p.name = queen.job_partition_name_v1() and queen.job_cursor_is_v1(c.partition_id, p_group) as jobs) as w
     left join lateral (
         select x.created_at, x.end_offset from queen.log_head_v1(p.id, w.wanted) as x

@@ -68,9 +68,9 @@ begin
     v_sent := v_options;
     v_options := case when p_literal then v_options else queen.configure_meant_v1(v_options, v_profile #>> '{}') end
                  || jsonb_build_object('profile', v_profile);
-    v_spreads := case when v_old ->> 'profile' = 'jobs' then v_old -> 'lease_scope' = 'null' else not queen.host_knows_jobs_v1() end;
+    v_spreads := (v_old ->> 'profile' = 'jobs' and v_old -> 'lease_scope' = 'null') is true;
     v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
-    if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' and queen.host_knows_jobs_v1() then
+    if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' then
         v_spreads := false;
         v_options := '{"leaseScope": null}' || v_options;
     end if;

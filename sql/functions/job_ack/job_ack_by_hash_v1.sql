@@ -1,6 +1,6 @@
 -- job_ack_by_hash_v1: job_ack_v1 for one row, with the parameters and the answer of log_ack_by_hash_v1.
 --
--- It serves retries of ordered partitions, and hosts of 0.4.0.
+-- It serves retries of ordered partitions.
 -- Parameters: p_offset  NULL = the ids name no row
 -- Tables, Locks: those of job_ack_v1
 create or replace function queen.job_ack_by_hash_v1(p_partition_id uuid, p_offset bigint, p_group text, p_worker text, p_hashes bytea[],

@@ -23,6 +23,5 @@ as $$
         when p_status = 'completed' then 'completed'
         when p_status = 'retry' or (p_status = 'failed' and p_job.failures < p_queue.retry_limit) then 'postponed'
         when p_status <> 'dlq' and not (p_queue.dead_letter_queue or p_queue.dlq_after_max_retries) then 'dropped'
-        when p_job.blob is not null and not queen.host_knows_jobs_v1() then 'postponed' -- such a host cannot read the row's segment
         else 'dying' end;
 $$;

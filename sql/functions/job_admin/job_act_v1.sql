@@ -2,7 +2,6 @@
 --
 -- Parameters: p_source, p_id, p_number  its place, with any source
 --             p_hash  of its transaction id. A cancelled row that lacks it gets it, so that the id finds the job's record.
---                     NULL = the caller is a host of 0.6.0, which expects no scheduled job in the log.
 -- Returns:    changed, fired  as of job_change_v1; state  the job's state afterwards, or NULL if it has left that place
 --             ordered  it is in a partition that the group reads in order
 -- Tables, Locks: those of job_change_v1
@@ -26,8 +25,6 @@ begin
     state := (queen.job_status_v1(queen.job_group_v1(p_queue_id, p_group), p_source, p_id, p_number, clock_timestamp())).state;
     if state is null and changed > 0 then
         state := 'ready'; -- the timer has fired
-    elsif state = 'scheduled' and p_source = 'log' and p_hash is null then
-        state := 'ready';
     end if;
     ordered := p_source = 'log' and not queen.job_cursor_is_v1(p_id, p_group);
 end

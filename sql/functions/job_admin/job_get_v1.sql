@@ -43,7 +43,7 @@ begin
                (select j.progress from queen.job_row_v1(c_group.id, k.id, m."offset") as j)
         from queen.job_json_v1(c_group, source, id, number, c_now) as s (status), queen.job_message_v1(c_group, source, id, number) as m,
              queen.job_partition_v1(m.partition_id) as k (id)
-        where s.status is not null and (p_records or source <> 'log' or m.blob is not null);
+        where s.status is not null;
     end if;
 end
 $$;

@@ -1,6 +1,7 @@
 -- job_locate_v1: job_find_v1, but also among the jobs of which only a record is left (job_history/README.md).
 --
--- Parameters: p_records  false = as job_find_v1; p_scanned  the worker has searched the segments without hashes in vain
+-- Parameters: p_records  not used, but 0.7.0 passes it
+--             p_scanned  the worker has searched the segments without hashes in vain
 -- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter or a cancelled timer may be earlier.
 -- Tables:     job_attempts, queues, log_dlq, cancelled_timers, those of job_find_v1 (read)
 -- Locks:      none
@@ -19,7 +20,7 @@ declare
 begin
     select f.* into source, id, number from queen.job_find_v1(p_group, p_txn, p_key, p_hash, p_partition, p_offset) as f
     where not (p_scanned and f.source = 'unhashed');
-    if not p_records or p_partition not in ('', 'Default') or source in ('log', 'timer', 'unhashed') then
+    if p_partition not in ('', 'Default') or source in ('log', 'timer', 'unhashed') then
         return;
     elsif source = 'letter' then
         v_after := (select d.created_at from queen.log_dlq d where d.id = job_locate_v1.id);

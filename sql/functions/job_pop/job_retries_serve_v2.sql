@@ -22,9 +22,6 @@ declare
     v_seconds int;
     v_worker text;
 begin
-    if not queen.host_knows_jobs_v1() then
-        return;
-    end if;
     v_out.more := true;
     for v_out.claim, v_out.partition_id, v_group, v_out.rank in
         select u.* from unnest(p_claims, p_partition_ids, p_groups) with ordinality as u (claim, id, name, rank)

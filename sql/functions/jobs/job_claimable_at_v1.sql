@@ -27,6 +27,6 @@ begin
                          case when c.jobs_floor < 'infinity' then c_until end,
                          (select j.due_at from queen.jobs_open_v1(g.id, p.id, c.jobs_floor, c_until) as j limit 1)) as at
             offset 0) as d
-        where d.at is not null and queen.host_knows_jobs_v1());
+        where d.at is not null);
 end
 $$;

@@ -27,10 +27,7 @@ declare
     v_origin bigint; -- NULL if the dead letter is not in the target partition
     v_push queen.push_result;
 begin
-    -- A host of 0.4.0 may have read a target of onlyFailedGroup before the migration. Every group would receive the copy there.
-    if p_partition = '' or not queen.host_knows_jobs_v1()
-       and starts_with(p_partition, (select '__RETRY_' || queen.log_group_id_v1(d.queue_id, d.consumer_group) || '__'
-                                     from queen.log_dlq d where d.id = p_id)) then
+    if p_partition = '' then
         select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
     end if;

@@ -1,7 +1,7 @@
 -- dlq_retry_target_v1: checks that a replay with onlyFailedGroup has a reader.
 --
 -- Returns:    no row if the dead letter is gone. partition is '', which asks dlq_move_v2 for such a replay.
---             origin is NULL; only hosts of 0.4.0 read it.
+--             origin is always NULL.
 -- Raises:     22023 if its group has no subscription, so that nobody would receive the copy
 -- Tables:     log_dlq, log_catalog, queues, log_groups, consumer_groups_metadata (read)
 -- Locks:      none

@@ -10,7 +10,7 @@ returns void
 language plpgsql
 as $$
 declare
-    c_defaults constant jsonb := queen.profile_defaults_v1(queen.host_default_v1('profile'), not queen.host_knows_jobs_v1());
+    c_defaults constant jsonb := queen.profile_defaults_v1(queen.host_default_v1('profile'));
     v_ids uuid[];
 begin
     with created as (

@@ -1,11 +1,17 @@
 -- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message of the log, or a job waits under their key.
 --
 -- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used
---             p_timer_*, p_ids    as outbox_delay_v1
--- Returns:    the rows of log_push_multi_v1, each with the result of outbox_delay_v1 and the number of its postponements;
---             none if no row was moved. dropped: in its queue, a duplicate may have been meant to postpone a delayed message
--- Tables:     those of push_receipt_v1, push_fired_is_held_v1, outbox_delay_v1, log_push_multi_v1, push_repeats_settle_v1 and job_keys_merge_v1
--- Locks, in order: those of outbox_delay_v1, queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
+--             p_timer_*           a segment of one frame for each row
+--             p_ids               the rows; those that another keeper or an earlier try has moved are passed over
+-- Returns:    the rows of log_push_multi_v1, each with the number of its postponements; none if no row was moved
+--             wait_ms  until the first timer is due
+--             dropped  in its queue, a duplicate may have been meant to postpone a delayed message
+-- Algorithm:  queen.push cannot see every timer that will have its key, and its caller has committed by now.
+--             So a message whose key is taken gets another one.
+-- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, log_timer_push_v1, log_push_multi_v1,
+--             push_repeats_settle_v1 and job_keys_merge_v1
+-- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
+--             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
 create or replace function queen.outbox_delay_v2(
     p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
     p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
@@ -28,6 +34,9 @@ declare
         cross join lateral queen.push_receipt_v1(o.queue, queen.push_digest_v1(o.partition, o.transaction_id), now()) as r
         where case when r.in_window then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
     v_rows record;
+    v record;
+    v_key text;
+    v_first timestamptz;
     v_wait_ms bigint;
     v_row queen.push_result;
     v_postponed int;
@@ -39,7 +48,24 @@ begin
            array_agg(o.message_id) filter (where o.unique_key is not null) as ids
     into v_rows
     from unnest(p_ids, p_timer_hashes) as u (id, hash), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o;
-    v_wait_ms := queen.outbox_delay_v1(p_timer_counts, p_timer_hashes, p_timer_blobs, p_ids);
+    perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
+    for v in
+        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, u.hash, u.blob
+        from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
+        cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
+        order by o.queue collate "C", o.transaction_id collate "C", o.id
+    loop
+        v_first := least(v_first, v.deliver_at);
+        foreach v_key in array array[v.transaction_id,
+                                     'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
+                                     v.message_id::text] loop
+            exit when queen.log_timer_push_v1(v.queue, v_key, v.partition, greatest(v.deliver_at, now()),
+                                              convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
+                                              p_undelayed => v.undelayed) is not null;
+        end loop;
+    end loop;
+    delete from queen.outbox o where o.id = any (p_ids);
+    v_wait_ms := ceil(extract(epoch from v_first - clock_timestamp()) * 1000);
     if v_wait_ms is null then
         return;
     end if;

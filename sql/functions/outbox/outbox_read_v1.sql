@@ -1,6 +1,6 @@
 -- outbox_read_v1: the oldest messages of the outbox: at most p_most_rows, and no further one after p_most_bytes of payloads.
 --
--- Parameters: p_delayed  also those with a delay, which a keeper of an earlier release would deliver at once
+-- Parameters: p_delayed  also those with a delay
 -- Returns:    no rows during push maintenance; dedups: the queue has a dedup window
 -- Tables:     outbox, queues, system_state (read)
 -- Locks:      none

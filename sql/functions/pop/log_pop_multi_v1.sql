@@ -94,7 +94,7 @@ begin
         v_ids[1 : v_served] := array_fill(null::uuid, array[v_served]);
     end if;
 
-    if array_remove(v_job_ids, null) <> '{}' and queen.host_knows_jobs_v1() then
+    if array_remove(v_job_ids, null) <> '{}' then
         for v_jobs in
             select * from queen.pop_job_cursors_v1(v_job_ids, p_partitions, p_groups, v_registered, v_conflation, p_job_turns) as u
             order by u.id, u.name, u.named

@@ -4,8 +4,7 @@
 --             p_limit             partitions at most, each
 --             p_after             aligned: look only at the next p_limit rows of the work list, from here on
 --                                 ('-infinity' = the first); NULL = at all
---             p_jobs              the board can list a job cursor
---             p_limits            it can list a limited group
+--             p_jobs, p_limits    not used, but 0.7.0 passes them
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
 --             claims are undelayed (claim_is_undelayed_v1), and need no job partition that the board cannot list.
 --             A limited group is listed whole or not at all, and only if it has room for all its ready partitions.
@@ -62,11 +61,11 @@ begin
                                           coalesce(w.upto, 9223372036854775807)) as k
             where case when q.lease_scope = 'message' then not queen.job_group_is_idle_v1(q.id, g.id, u.consumer_group) else true end) as k
         where queen.claim_is_undelayed_v1(q, m) and g.cursors_from is not null
-          and case when a.limited then p_limits and (select x.reason is null from queen.group_room_v1(q, u.consumer_group, v_now) as x) else true end
+          and case when a.limited then (select x.reason is null from queen.group_room_v1(q, u.consumer_group, v_now) as x) else true end
           and case when a.limited and k.ids <> '{}'
                    then (select cardinality(k.ids) <= least(x.places, x.messages, c_offered - 1) from queen.group_room_v1(q, u.consumer_group, v_now) as x)
                    else true end
-          and (p_jobs and not queen.job_group_is_ordered_v1(u.consumer_group, g.keeps_state) or not queen.job_partition_is_read_v1(q, g.id))
+          and (not queen.job_group_is_ordered_v1(u.consumer_group, g.keeps_state) or not queen.job_partition_is_read_v1(q, g.id))
         offset 0
     ) as r on true;
 end

@@ -1,7 +1,7 @@
 -- push_waiting_v1: which pushed messages repeat a delayed push that still waits.
 --
 -- Parameters: as of log_push_multi_v1 and push_suspects_v2
--- Returns:    one row, with an element for each duplicate. Its offset is 2^62: workers of 0.4.0 would not survive a negative one.
+-- Returns:    one row, with an element for each duplicate. Its offset is 2^62.
 -- Tables:     log_timers (read)
 create or replace function queen.push_waiting_v1(p_ids uuid[], p_windows int[], p_queues text[], p_partitions text[],
                                                  p_counts int[], p_hashes bytea[])

@@ -1,6 +1,6 @@
 -- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still has.
 --
--- Its name could never be used again. A cleanup of 0.2.0 that has waited for the migration would do this.
+-- Its name could never be used again.
 -- Tables:     log_catalog (read)
 create or replace function queen.log_partition_deleted_v1()
 returns trigger

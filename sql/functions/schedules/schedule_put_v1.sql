@@ -5,7 +5,6 @@
 --             p_first_at  the first time of p_cron from now on
 --             p_if_match, p_if_none_match  as for schedule_meets_v1
 --             p_cron_syntax  the version of the grammar that p_cron needs (app/wire/cron.h)
---             p_skips_overlap  NULL = as before, for hosts that do not know the field
 -- Returns:    the row; none if a condition fails, or if p_first_at is needed and has passed. The caller then looks again.
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
@@ -15,7 +14,7 @@
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
                                                  p_partition text, p_payload bytea, p_first_at timestamptz,
                                                  p_if_match text default '', p_if_none_match text default '',
-                                                 p_cron_syntax int default 1, p_skips_overlap boolean default null)
+                                                 p_cron_syntax int default 1, p_skips_overlap boolean default false)
 returns setof queen.schedules
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off
@@ -45,14 +44,14 @@ begin
             set cron = p_cron, timezone = p_timezone, every_seconds = p_every_seconds, partition = p_partition,
                 payload = p_payload, next_at = v_next, updated_at = clock_timestamp(), cron_syntax = p_cron_syntax,
                 attempts = 0, last_error = null, retry_at = case when s.paused then s.retry_at end, awaits_key = false,
-                skips_overlap = coalesce(p_skips_overlap, s.skips_overlap),
-                last_job_id = case when p_skips_overlap is not false and p_partition = 'Default' then s.last_job_id end
+                skips_overlap = p_skips_overlap,
+                last_job_id = case when p_skips_overlap and p_partition = 'Default' then s.last_job_id end
             where s.queue = p_queue and s.key = p_key
             returning s.*;
         else
             return query
             insert into queen.schedules as s (queue, key, cron, timezone, every_seconds, partition, payload, next_at, cron_syntax, skips_overlap)
-            values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next, p_cron_syntax, p_skips_overlap is true)
+            values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next, p_cron_syntax, p_skips_overlap)
             on conflict do nothing
             returning s.*;
         end if;

@@ -1,4 +1,4 @@
--- retry_timers_v1: the waiting retries of a queue as timers, unordered. Hosts of 0.4.0 see none.
+-- retry_timers_v1: the waiting retries of a queue as timers, unordered.
 --
 -- Parameters: p_key  only this one; '' = all
 -- Returns:    job  the row of log_jobs
@@ -9,7 +9,7 @@ returns table (timer_key text, job queen.log_jobs)
 language sql stable
 as $$
     select concat_ws(':', 'retry', g.id, j.partition_id, j."offset"), row(j.*)::queen.log_jobs
-    from (select x.id from queen.queues x where x.name = p_queue collate "default" and queen.host_knows_jobs_v1() limit 1) as q
+    from (select x.id from queen.queues x where x.name = p_queue collate "default" limit 1) as q
     cross join lateral (select x.id, x.consumer_group from queen.log_groups x where x.queue_id = q.id offset 0) as g
     cross join lateral (
         select o.*

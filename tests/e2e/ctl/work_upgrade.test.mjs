@@ -1,25 +1,32 @@
-// queenctl work beside a host that knows no lists of queues, as during a rolling upgrade.
+// queenctl work with a host of 0.6.0, which knows no lists of queues, alone and during its rolling upgrade to 0.7.0.
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
-import { until, useQueen } from '../../lib/queen.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
 import { importRelease, skipWithout } from '../../lib/release.mjs';
 import { routeOf, startRelay } from '../docs/relay.mjs';
 import { finish } from './program.mjs';
 import { startHandler, startWorker } from './worker.mjs';
 
 const RELEASE = 'b02cbabf';
+const WITH_LISTS = '0d308695';
 
 describe(`queenctl work with a host of ${RELEASE}`, { concurrency: 4, skip: skipWithout(RELEASE, 'the test of the runner with an older host') }, () => {
-    const c = useQueen({ workers: 1 });
+    const c = {};
     /** @type {{url: string, stop: () => Promise<unknown>}} */
     let old;
     before(async () => {
-        const env = { QUEEN_BUILD_DIR: '', QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen` };
-        old = await (await importRelease(RELEASE)).startInstance({ workers: 1, env });
+        const start = async (commit, env) => (await importRelease(commit)).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '', ...env } });
+        c.instance = await start(WITH_LISTS);
+        c.queen = new Queen(c.instance);
+        old = await start(RELEASE, { QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen` });
     });
-    after(() => old?.stop());
+    after(async () => {
+        c.queen?.close();
+        await old?.stop();
+        await c.instance?.stop();
+    });
 
     /** A balancer that notes the paths of its pops.
      * @param {import('node:test').TestContext} t @param {(route: string) => boolean} choosesOld */

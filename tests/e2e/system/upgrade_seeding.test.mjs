@@ -36,14 +36,14 @@ it(`an upgrade from ${RELEASE} finishes seedings and deletions`, { skip: skipWit
     for (const [consumerGroup, subscriptionMode] of [['all', 'all'], ['new', 'new'], ['removed', 'all']]) {
         await queen.popPartition('q', 'none', { consumerGroup, subscriptionMode });
     }
-    const next = await psql("select next from queen.group_delete_v2('removed', 'q', true, '', 300)");
+    await psql("select next from queen.group_delete_v2('removed', 'q', true, '', 300)");
     await queen.push('q', ['before'], 'p99');
     assert.equal(await psql("select count(*) from queen.log_walks where next <> ''"), '2');
 
     await queen.instance.down();
     queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
     await queen.instance.up();
-    assert.equal(await psql(`select subscriptions, next is null from queen.group_delete_v2('removed', 'q', true, '${next}', 300)`), '1|t');
+    assert.equal(await psql("select subscriptions from queen.group_delete_v3('removed', 'q', true, true, 300)"), '1');
     await queen.push('q', ['after'], 'p98');
     assert.deepEqual(await receive('new', 2), ['after', 'before']);
     assert.deepEqual(await receive('all', PARTITIONS + 2), [...old, 'before', 'after'].sort());

@@ -8,9 +8,10 @@ export const spreadAsReleased = (instance, queue) => instance.psql(`update queen
 /* Makes a job queue one of 0.5.0, whose profile had no jobHistory. */
 export const unsetJobHistory = (instance, queue) => instance.psql(`update queen.queues set job_history = null where name = ${literal(queue)}`);
 
-/* Configures a queue as a host of 0.4.0 does. */
-export const configureAsReleased = (instance, queue, options) =>
-    instance.psql(`select queen.configure_v2(${literal(queue)}, ${literal(JSON.stringify(options))}, false)`);
+/* Configures a new queue as a host of 0.4.0 did. */
+export const configureAsReleased = (instance, queue, options) => instance.psql(`
+    select queen.configure_v2(${literal(queue)}, ${literal(JSON.stringify(options))}, false);
+    update queen.queues set spread = 1024, lease_scope = null, job_history = null where name = ${literal(queue)} and profile = 'jobs'`);
 
 export const countDueRetries = async (instance) =>
     Number(await instance.psql('select count(*) from queen.log_timers where deliver_at = created_at or deliver_at < now()'));
