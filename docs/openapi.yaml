@@ -715,7 +715,6 @@ paths:
         - All queues are created and all groups subscribed at once. One entry that the token may not use gives 403, and creates nothing.
         - `minPopWaitTime` holds only a list of one entry.
         - `Queen-Drained` covers the whole list. An empty answer is 204, unless the pop sends `conflation=true`.
-        - Hosts before 0.7.0 answer 404 `no_such_route`.
       tags: [Messaging]
       x-access: read-write
       parameters:
@@ -840,7 +839,7 @@ paths:
         With `next`, the call also pops for the same group, and answers `{"results": ..., "next": ...}`.
 
         - The pop never waits. `next` is null where a pop would get 204, and may be null after a fault has delayed the acks. Go on with a poll.
-        - With `queues` in place of `queue`, entries may name other groups, and `next` is null whenever the host knows of no work. Hosts before 0.7.0 apply the acks, and refuse that `next` with status 400.
+        - With `queues` in place of `queue`, entries may name other groups, and `next` is null whenever the host knows of no work.
         - It needs a pop's rights, and counts towards `QUEEN_TENANT_RATE_LIMIT`.
         - A refused or failed pop does not undo the acks, and a refused ack does not prevent the pop. If the whole call gets an error from the broker, it keeps no new lease.
         - A repeat of the call pops again. The messages of a lost answer return when their lease expires, or at once if the client disconnected before the answer was sent.
@@ -1118,7 +1117,6 @@ paths:
         - `override` may also stand among the `options`, where the client libraries can send it. It is not stored, and has no effect on other queues.
         - Protection covers the options only. An admin can still clear or delete the queue, and the next push then creates it with the defaults.
           Other roles keep their rights to its messages and groups. An ephemeral queue of the same name is a separate queue and cannot be protected.
-        - During a rolling upgrade, a host of an earlier release cannot change a protected queue, even for an admin.
 
         ## Weakened options
 

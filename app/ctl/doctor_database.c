@@ -128,7 +128,7 @@ static const struct query_check job_queues = {
     .name = "job queues",
     .severity = SEVERITY_WARNING,
     .sql = "select format('%s of them, such as %L, spread their jobs over 1,024 partitions, so a"
-           " long job holds up others. Once no host runs 0.4.0, run for each: queenctl configure"
+           " long job holds up others. Run for each: queenctl configure"
            " QUEUE spread=null', count(*), min(queen.name_qualified_v1(name))) from queen.queues"
            " where profile = 'jobs' and spread = 1024 and lease_scope is null having count(*) > 0",
     .fine = "none has the spread of 0.4.0",

@@ -44,25 +44,6 @@ describe('dashboard on a job queue', () => {
         assert.equal((await api(`jobs/${queue}/four`)).reason, 'replayed');
     });
 
-    it('replays only to the failed group on a host that does not know keepId', async () => {
-        const ids = ['one', 'two'], queue = await jobQueue(queen, ids), replays = /\/dlq\/.*replay$/, served = [];
-        await (await queen.take(queue, ids, wide(2))).ack(ids.map((id) => [id, 'dlq', 'broke']));
-        await ui.page.route(replays, (route) => {
-            const { keepId, ...body } = route.request().postDataJSON();
-            if (keepId && body.queue) return route.fulfill({ status: 400, json: { error: 'unknown field "keepId"' } });
-            if (!body.dryRun) served.push(body.onlyFailedGroup);
-            return route.continue({ postData: body });
-        });
-        await ui.visit('reason', { queue, reason: 'broke' });
-        await ui.press('Replay', ui.page.locator('tr', { has: ui.page.getByRole('link', { name: 'one', exact: true }) }));
-        await ui.confirm('under its own id', 'Replay', 'Replayed 1 dead letter');
-        assert.deepEqual(served, [true]);
-        await ui.press('Replay all');
-        await ui.confirm('under its own id', 'Replay', 'An older host');
-        await ui.page.unroute(replays);
-        assert.deepEqual(served, [true, true]);
-    });
-
     it('shows a count that was cut short with a plus sign', async () => {
         const queue = await jobQueue(queen, ['x']);
         await (await queen.take(queue, ['x'])).ack([['x', 'failed']], { delaySeconds: HOUR });

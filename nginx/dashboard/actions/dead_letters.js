@@ -1,5 +1,5 @@
 // Replay and purge. Both leave alone the dead letters that arrive after the count was shown.
-import { ApiError, get, path, post, remove } from '../core/api.js';
+import { get, path, post, remove } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
 import { leasesEachJob } from '../core/jobs.js';
 import { ask } from '../ui/dialog.js';
@@ -26,8 +26,7 @@ async function receivers(queue, forAll) {
     update();
     return {
         element: el('div', 'stack', forOne, forAll, el('label', 'tick', box, hasJobs ? 'To every group, under a new id' : 'Only to the group that failed')),
-        // A host of 0.6.0 knows only onlyFailedGroup.
-        choice: () => (hasJobs ? !box.checked && { keepId: true, onlyFailedGroup: true } : box.checked && { onlyFailedGroup: true }),
+        choice: () => (hasJobs ? !box.checked && { keepId: true } : box.checked && { onlyFailedGroup: true }),
     };
 }
 
@@ -45,19 +44,12 @@ export async function replayAll(filter) {
         body: [facts(describe(filter)), element],
         confirm: 'Replay',
         async run(_, progress) {
-            let step = plan, newIds = false;
+            let step = plan;
             do {
-                /** @type {object} */
-                const request = { ...filter, ...choice(), to: plan.to, startAt: step.next };
-                step = await post('dlq/replay', request).catch((error) => {
-                    if (!(error instanceof ApiError && error.status === 400 && error.message.includes('unknown field "keepId"'))) throw error;
-                    newIds = true;
-                    return post('dlq/replay', { ...request, keepId: undefined });
-                });
+                step = await post('dlq/replay', { ...filter, ...choice(), to: plan.to, startAt: step.next });
                 replayed += step.replayed;
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
-                + (newIds ? ' An older host has given jobs new ids.' : '')
                 + (step.remaining > 0 ? ` Left: ${number(Math.max(step.remaining, plan.remaining - replayed))}.` : '')
                 + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '');
         },

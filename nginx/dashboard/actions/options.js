@@ -120,7 +120,7 @@ export async function leaseEachJob(queue) {
     askToConfigure(queue, (await loadQueue(queue)).options, {
         title: `Set spread=null on ${queue}?`,
         body: 'New jobs are then leased one by one, in push order. Stored jobs drain from their partitions, and a repeated push of one '
-            + 'of them is no longer recognised. Wait until no host runs 0.4.0, because such a host cannot deliver the new jobs.',
+            + 'of them is no longer recognised.',
         confirm: 'Save',
         changes: () => ({ spread: null }),
         result: 'Saved the options.',
