@@ -7,6 +7,7 @@ import { blocksOf } from '../lib/markdown.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { sized } from '../lib/soak.mjs';
 import { runScript } from './lib/script.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
@@ -99,7 +100,9 @@ for (const granted of [false, true]) {
 
         it('a restore has the same privileges', async () => assertSame(await (await fresh.restored()).privileges(), expected));
 
-        for (const commits of [...RELEASES.map((commit) => [commit]), [BEFORE_UNIQUE, WITH_HOLE]]) {
+        // The quick form has the longest upgrade, and with a grant also the shortest one and the way through the hole.
+        const quick = granted ? [[RELEASES[1]], [RELEASES.at(-1)], [BEFORE_UNIQUE, WITH_HOLE]] : [[RELEASES[0]]];
+        for (const commits of sized(quick, [...RELEASES.map((commit) => [commit]), [BEFORE_UNIQUE, WITH_HOLE]])) {
             it(`an upgrade from ${commits.join(' through ')} has the same privileges`, { skip }, async () => {
                 const db = await database(), hasGrant = commits[0] !== RELEASES[0];
                 await db.released(commits[0], 'migrate');
