@@ -66,6 +66,7 @@ help:
 	@echo '  QUEEN_TEST_POSTGRES=17 runs the tests or the benchmark on that version'
 	@echo 'make test-container  build the container image and run it; needs root, but no engine or registry'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
+	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
 	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, flake8, phpcs and type checks; make cppcheck'

@@ -56,4 +56,11 @@ export const RACES = [
         ['after a batch that was completed in whatever way, nothing is claimed in vain', 'It reads counters while the last request still has statements under way.',
             ['ack', 'transaction', 'cycle'].flatMap((way) => [way, `${way} + actual - expected […]`])],
     ]).flatMap(([test, race, errors]) => errors.map((error) => ({ releases: ['3588317c'], file: 'pop/ready_board', test, error, race }))),
+    ...[
+        ['crashes the handler while other jobs keep flowing', 'did not happen within 60000 ms: 11 jobs end[…]'],
+        ...['breaks all connections', 'causes 502 for all'].map((fault) => [fault, "[ + […] 'x' ]"]),
+    ].map(([fault, error]) => ({
+        releases: ['0d308695'], file: 'ctl/work_faults', test: `lets only the job die that ${fault}`, error,
+        race: 'The runner must notice two broken connections within 250 ms.',
+    })),
 ];

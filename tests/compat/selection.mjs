@@ -6,8 +6,8 @@ import { isCrashTest } from '../pool/second_run.mjs';
 
 /** The released tests start the server from these folders, and learn from them how it stores its data. */
 export const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
-/** Released guards on whole loads use this. A background timer can add to their counts. */
-const COUNTS_LOADS = 'tests/lib/everyday.mjs';
+/** Released guards on whole loads call these. A background timer can add to their counts. */
+const COUNTS_LOADS = /\b(loadCost|messageCost|countLoad|countBetweenLooks)\(/;
 /** The start of a string, or what follows `${folder}/`. */
 const NAME = /(?:['"`]|\}\/)([\w.][\w./-]*)/g;
 
@@ -40,8 +40,7 @@ export function selectTests(tests, { checkout, release, tree }, { all, short }) 
     const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
     const unchanged = unchangedSince(checkout, release);
     return tests.filter((test) => {
-        const inputs = inputsOf(tree, test, files);
-        if (short && (isCrashTest(test) || inputs.includes(COUNTS_LOADS))) return false;
-        return all || !inputs.every((file) => unchanged.has(file));
+        if (short && (isCrashTest(test) || COUNTS_LOADS.test(fs.readFileSync(path.join(tree, test), 'utf8')))) return false;
+        return all || !inputsOf(tree, test, files).every((file) => unchanged.has(file));
     });
 }

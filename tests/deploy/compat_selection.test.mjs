@@ -13,10 +13,10 @@ const RELEASE = {
     'tests/e2e/ctl/work.test.mjs': "read(new URL('words.txt', import.meta.url)); read(`${checkout}/app/routes.c`);",
     'tests/e2e/recipes.test.mjs': 'read(`docs/recipes/${name}.md`);',
     'tests/e2e/system/standby.test.mjs': "import '../../lib/queen.mjs';",
-    'tests/e2e/cost.test.mjs': "import '../lib/everyday.mjs';",
+    'tests/e2e/cost.test.mjs': 'await loadCost(c, load);',
     'tests/lib/queen.mjs': "import './wait.mjs'; // see docs/api.md",
     'tests/lib/wait.mjs': "import './queen.mjs';",
-    ...Object.fromEntries(['tests/lib/everyday.mjs', 'tests/lib/internals/rows.mjs', 'tests/e2e/ctl/words.txt', 'app/routes.c', 'deploy/queen.sh', 'docs/api.md',
+    ...Object.fromEntries(['tests/lib/internals/rows.mjs', 'tests/e2e/ctl/words.txt', 'app/routes.c', 'deploy/queen.sh', 'docs/api.md',
         'docs/recipes/mail.md'].map((name) => [name, ''])),
 };
 const TESTS = Object.keys(RELEASE).filter((name) => name.endsWith('.test.mjs'));

@@ -1,6 +1,6 @@
 # The long forms of the tests (tests/lib/soak.mjs), and then the model test at length. That starts from a new seed and prints it; QUEEN_TEST_SEED repeats a run.
-# SHORT=1 runs two of the long forms, and three walks from a fixed seed.
-SOAK_TESTS := $(if $(SHORT),tests/e2e/transaction/transaction_failures.test.mjs tests/e2e/pop/long_poll.test.mjs,soak)
+# SHORT=1 runs three of the long forms, and three walks from a fixed seed.
+SOAK_TESTS := $(if $(SHORT),tests/e2e/transaction/transaction_failures.test.mjs tests/e2e/pop/long_poll.test.mjs tests/deploy/privileges.test.mjs,soak)
 .PHONY: soak
 soak: all test-tools
 	QUEEN_TEST_SOAK=1 $(POOL) $(SOAK_TESTS)

@@ -7,17 +7,17 @@ const SAMPLES = ['tests/e2e/system/queue_model.test.mjs', 'tests/chaos/kill.test
 /** The folders and files of tests/e2e that take longest, by how their names start. */
 const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/floods', 'ack/old_backlog', 'control/large_queue', 'core/auth_keys', 'core/encryption', 'core/identity',
     'core/openapi', 'core/tenant', 'jobs/history', 'jobs/records', 'jobs/retry_later', 'jobs/revived', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
-    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/everyday', 'pop/fresh_options', 'pop/labels', 'push/binary', 'push/push_failures',
+    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options', 'pop/labels', 'push/binary', 'push/push_failures',
     'sqs/audit', 'sqs/encryption', 'sqs/fifo_sends', 'sqs/receive_failures', 'sqs/redrive', 'sqs/roles', 'sqs/tenant',
     'status/parked_replicas', 'transaction/transaction_locks'];
 
 export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the tests of deployment, upgrades, queenctl, the manual and the benchmark, '
-    + 'the HTTP tests that kill, freeze, wait for a deadline, count the cost of a load or take long, and all but one crash test and one browser test; '
+    + 'the HTTP tests that kill, freeze, wait for a deadline or take long, and all but one crash test and one browser test; '
     + 'make test-slow runs these, and make test-all runs everything';
 
 /** @type {(job: Job) => boolean} */
 const isPlainHttp = (job) => job.name.startsWith('tests/e2e/') && !job.killsOrWaits && !job.needs && !job.startsPostgres
-    && !job.name.endsWith('_cost.test.mjs') && !SLOW.some((start) => job.name.startsWith(`tests/e2e/${start}`));
+    && !SLOW.some((start) => job.name.startsWith(`tests/e2e/${start}`));
 
 /** @type {(job: Job) => boolean} */
 export const isQuick = (job) => WHOLE_SUITES.includes(job.suite) || SAMPLES.includes(job.name) || isPlainHttp(job);

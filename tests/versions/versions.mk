@@ -1,5 +1,6 @@
 # What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of plans and row counts, and the backups.
 .PHONY: test-postgres-versions
 test-postgres-versions: deps
+	@$(if $(SHORT),,deploy/install-dependencies.sh clients)
 	@$(MAKE) -s $(JOBS) all test-tools
 	$(CONTAINED) tests/versions/run.sh
