@@ -93,7 +93,8 @@ describe('the pool of jobs', () => {
         Object.assign(process.env, SECOND_RUN);
         t.after(() => delete process.env.QUEEN_TEST_SECOND_RUN);
         const again = (name, output = '', background = false) => getsSecondRun({ job: { name, background }, output });
-        const files = ['e2e/system/queue_model', 'clients/sqs_ledger', 'chaos/kill', 'failover/patroni', 'e2e/system/frozen_host', 'e2e/ctl/work_faults', 'e2e/pop/pop'];
+        const files = ['e2e/system/queue_model', 'clients/sqs_ledger', 'chaos/kill', 'failover/patroni', 'e2e/system/frozen_host', 'e2e/ctl/work_faults',
+            'e2e/push/push_failures', 'e2e/system/rolling_upgrade', 'e2e/pop/pop'];
         assert.deepEqual(files.filter((name) => again(`tests/${name}.test.mjs`)), ['e2e/pop/pop']);
         assert.deepEqual(['tests/sql/71_work_model.sql', 'build/unit/board_model_test', 'build/unit/ctl_test'].map((name) => again(name)), [false, false, true]);
         assert.deepEqual([again('build/unit/ctl_test', '==1==ERROR: AddressSanitizer: heap-use-after-free'), again('eslint', '', true)], [false, false]);
