@@ -6,8 +6,9 @@ import { isCrashTest } from '../pool/second_run.mjs';
 
 /** The released tests start the server from these folders, and learn from them how it stores its data. */
 export const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
-/** Released guards on whole loads call these. A background timer can add to their counts. */
-const COUNTS_LOADS = /\b(loadCost|messageCost|countLoad|countBetweenLooks)\(/;
+/** A background timer can add to the counts of these released files. */
+const GUARDS_A_LOAD = /\/(pop|push|ctl|sqs)\/(everyday|\w+_cost)\./;
+
 /** The start of a string, or what follows `${folder}/`. */
 const NAME = /(?:['"`]|\}\/)([\w.][\w./-]*)/g;
 
@@ -40,7 +41,7 @@ export function selectTests(tests, { checkout, release, tree }, { all, short }) 
     const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
     const unchanged = unchangedSince(checkout, release);
     return tests.filter((test) => {
-        if (short && (isCrashTest(test) || COUNTS_LOADS.test(fs.readFileSync(path.join(tree, test), 'utf8')))) return false;
+        if (short && (isCrashTest(test) || GUARDS_A_LOAD.test(test))) return false;
         return all || !inputsOf(tree, test, files).every((file) => unchanged.has(file));
     });
 }

@@ -13,7 +13,7 @@ const RELEASE = {
     'tests/e2e/ctl/work.test.mjs': "read(new URL('words.txt', import.meta.url)); read(`${checkout}/app/routes.c`);",
     'tests/e2e/recipes.test.mjs': 'read(`docs/recipes/${name}.md`);',
     'tests/e2e/system/standby.test.mjs': "import '../../lib/queen.mjs';",
-    'tests/e2e/cost.test.mjs': 'await loadCost(c, load);',
+    'tests/e2e/push/paced_cost.test.mjs': '',
     'tests/lib/queen.mjs': "import './wait.mjs'; // see docs/api.md",
     'tests/lib/wait.mjs': "import './queen.mjs';",
     ...Object.fromEntries(['tests/lib/internals/rows.mjs', 'tests/e2e/ctl/words.txt', 'app/routes.c', 'deploy/queen.sh', 'docs/api.md',
@@ -31,7 +31,7 @@ for (const [what, change, expected, options = {}] of [
     ['source that a test reads', 'echo >>app/routes.c', ['ctl/work']],
     ['a deleted page of the manual', 'rm docs/recipes/mail.md', ['recipes']],
     ['files that no test takes from the release', 'echo | tee -a deploy/queen.sh tests/lib/internals/rows.mjs docs/api.md', []],
-    ['ALL=1', ':', ['push', 'ctl/work', 'recipes', 'system/standby', 'cost'], { all: true }],
+    ['ALL=1', ':', ['push', 'ctl/work', 'recipes', 'system/standby', 'push/paced_cost'], { all: true }],
     ['SHORT=1', 'rm -r tests', ['push', 'ctl/work', 'recipes'], { short: true }],
 ]) {
     it(`${what} selects ${expected.join(', ') || 'nothing'}`, (t) => {
