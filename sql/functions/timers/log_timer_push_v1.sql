@@ -40,8 +40,9 @@ begin
     elsif v_inserted then
         v_first := p_message_id;
     elsif v_first is null then
-        select t.message_id into v_first from queen.log_timers t
-        where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C" and t.push_digest = c_digest;
+        -- A condition on push_digest would admit the index log_timers_pushed, which would read all timers of the queue.
+        select case when t.push_digest = c_digest then t.message_id end into v_first from queen.log_timers t
+        where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C";
     end if;
     return v_first;
 end
