@@ -100,8 +100,8 @@ for (const granted of [false, true]) {
 
         it('a restore has the same privileges', async () => assertSame(await (await fresh.restored()).privileges(), expected));
 
-        // The quick form has the longest upgrade, and with a grant also the shortest one and the way through the hole.
-        const quick = granted ? [[RELEASES[1]], [RELEASES.at(-1)], [BEFORE_UNIQUE, WITH_HOLE]] : [[RELEASES[0]]];
+        // The quick form has the longest and the shortest upgrade, and with a grant also the way through the hole.
+        const quick = granted ? [[RELEASES[1]], [RELEASES.at(-1)], [BEFORE_UNIQUE, WITH_HOLE]] : [[RELEASES[0]], [RELEASES.at(-1)]];
         for (const commits of sized(quick, [...RELEASES.map((commit) => [commit]), [BEFORE_UNIQUE, WITH_HOLE]])) {
             it(`an upgrade from ${commits.join(' through ')} has the same privileges`, { skip }, async () => {
                 const db = await database(), hasGrant = commits[0] !== RELEASES[0];
