@@ -9,6 +9,7 @@ import { crash, finish } from './program.mjs';
 import { startHandler } from './worker.mjs';
 
 const RELEASE = 'f596b3d';
+const ON_ITS_OWN_SCHEMA = { workers: 1, env: { QUEEN_BUILD_DIR: '' } }; // or it starts from the pool's migrated cluster
 const WITHOUT_NEXT = '3588317c';
 const WITHOUT_JOB_LIST = '535af11d';
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 2 };
@@ -20,7 +21,7 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 't
 
     before(async () => {
         const release = await import(path.join(await buildRelease(RELEASE), 'tests/e2e/lib/instance.mjs'));
-        c.instance = await release.startInstance({ workers: 1 });
+        c.instance = await release.startInstance(ON_ITS_OWN_SCHEMA);
         c.queen = new Queen(c.instance);
         await c.queen.configure(queue, { leaseTime: 3600 });
         await c.queen.push(queue, ['a', 'b']);
@@ -68,7 +69,7 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 't
 
 it('queenctl work pops separately from a broker that ignores next', { skip: skipWithout(WITHOUT_NEXT, 'the test of queenctl work with a released broker') }, async (t) => {
     const release = await import(`${await buildRelease(WITHOUT_NEXT)}/tests/lib/instance.mjs`);
-    const instance = await release.startInstance({ workers: 1 }), queen = new Queen(instance), ids = jobIds(40), handler = await startHandler(t);
+    const instance = await release.startInstance(ON_ITS_OWN_SCHEMA), queen = new Queen(instance), ids = jobIds(40), handler = await startHandler(t);
     t.after(() => {
         queen.close();
         return instance.stop();
@@ -81,7 +82,7 @@ it('queenctl work pops separately from a broker that ignores next', { skip: skip
 
 it('queenctl work keeps its jobs with a broker whose renewals list none, and that ignores batchRetries', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl work with a released broker') }, async (t) => {
     const release = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
-    const instance = await release.startInstance({ workers: 1 }), queen = new Queen(instance), ids = jobIds(40);
+    const instance = await release.startInstance(ON_ITS_OWN_SCHEMA), queen = new Queen(instance), ids = jobIds(40);
     const handler = await startHandler(t, ({ id }, response) => setTimeout(() => response.end(), id === 'j2' ? 4000 : 0)); // beyond a renewal
     t.after(() => {
         queen.close();
@@ -95,7 +96,7 @@ it('queenctl work keeps its jobs with a broker whose renewals list none, and tha
 
 it('queenctl apply changes nothing on a broker without its route', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl apply with a released broker') }, async (t) => {
     const { startInstance } = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
-    const c = { instance: await startInstance({ workers: 1 }) };
+    const c = { instance: await startInstance(ON_ITS_OWN_SCHEMA) };
     t.after(() => c.instance.stop());
     for (const [leaseTime, ...flags] of [[5, '--dry-run'], ['soon'], [5]]) {
         const input = JSON.stringify({ queues: { a: {}, b: { options: { leaseTime } } } });
