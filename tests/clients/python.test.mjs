@@ -9,6 +9,9 @@ import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { SECRET, sign } from '../lib/tokens.mjs';
 import { pythonWith } from './venv.mjs';
 
+/* httpx parses a file of certificates for each client, which takes 0.1 s. It reads a directory only for TLS. */
+const LAZY_CERTIFICATES = { SSL_CERT_FILE: undefined, SSL_CERT_DIR: '/etc/ssl/certs' };
+
 async function tokensByRole() {
     const roles = ['admin', 'read-write', 'read-only', 'write-only'];
     return Object.fromEntries(await Promise.all(roles.map(async (role) => [role, await sign({ sub: `python-${role}`, role })])));
@@ -17,7 +20,7 @@ async function tokensByRole() {
 async function runScenarios(python, instance, abort) {
     const chosen = process.env.SCENARIOS?.split(' ') ?? [];
     const child = spawn(python, ['-B', path.join(checkout, 'tests/clients/python/run.py'), ...chosen], {
-        env: { ...process.env, NO_PROXY: '127.0.0.1', QUEEN_TEST_URL: instance.url, QUEEN_TEST_TOKENS: JSON.stringify(await tokensByRole()) },
+        env: { ...process.env, ...LAZY_CERTIFICATES, NO_PROXY: '127.0.0.1', QUEEN_TEST_URL: instance.url, QUEEN_TEST_TOKENS: JSON.stringify(await tokensByRole()) },
         stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
         signal: abort,
         killSignal: 'SIGKILL',

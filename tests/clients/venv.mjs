@@ -4,6 +4,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 
+/* The system's Python is optimised. One that a version manager has compiled can take twice as long. */
+const PYTHON = fs.existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3';
+
 /* Installs tests/clients/requirements/<name>.txt. Resolves to the path of the environment's python. */
 export async function pythonWith(name) {
     const requirements = path.join(checkout, 'tests/clients/requirements', `${name}.txt`);
@@ -12,7 +15,7 @@ export async function pythonWith(name) {
     fs.mkdirSync(path.dirname(venv), { recursive: true });
     // Test files run in parallel, and two may need the same environment.
     await run('flock', [`${venv}.lock`, 'sh', '-ec',
-        '[ -e "$1/installed" ] || { python3 -m venv --clear "$1"; "$1/bin/python" -m pip install --quiet --no-compile -r "$2"; touch "$1/installed"; }',
-        'sh', venv, requirements]);
+        '[ -e "$1/installed" ] || { "$3" -m venv --clear "$1"; "$1/bin/python" -m pip install --quiet --no-compile -r "$2"; touch "$1/installed"; }',
+        'sh', venv, requirements, PYTHON]);
     return path.join(venv, 'bin/python');
 }
