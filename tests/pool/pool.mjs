@@ -1,5 +1,6 @@
 // One pool for the jobs of all suites. Tests start longest first, as the CPU has time for them.
-// Builds and linters run beside them, in the given order. Linters have a low priority.
+// The builds that tests need come first, because beside many servers they would get little CPU time.
+// Other background jobs run beside the tests, in the given order. Linters have a low priority.
 import { execFileSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { Capacity, CORES, SAMPLE_MS } from './capacity.mjs';
@@ -20,6 +21,7 @@ import { useScratch } from './scratch.mjs';
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
  * @property {boolean} [killsOrWaits] it kills, freezes or waits for a deadline, which keeps it out of make test
+ * @property {boolean} [installs] it downloads or builds what it tests
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]
  *
@@ -28,7 +30,7 @@ import { useScratch } from './scratch.mjs';
  */
 
 const LIMIT_SECONDS = Number(process.env.QUEEN_TEST_JOB_SECONDS ?? 900);
-const BACKGROUND_LIMIT_SECONDS = 2 * LIMIT_SECONDS;
+const BUILD_LIMIT_SECONDS = 2 * LIMIT_SECONDS;
 
 function prepareEnvironment() {
     // Debian's psql is a Perl script that takes longer than most statements.
@@ -54,6 +56,7 @@ class Pool {
     #passed = new Map();
     /** @type {Job[]} */
     #secondRuns = [];
+    #builds;
     #waiting;
     #finished;
 
@@ -62,7 +65,8 @@ class Pool {
      * @param {Finished} finished
      */
     constructor(jobs, finished) {
-        const all = [...new Set([...jobs.flatMap((job) => job.needs ?? []), ...jobs])];
+        this.#builds = [...new Set(jobs.flatMap((job) => job.needs ?? []))];
+        const all = [...new Set([...this.#builds, ...jobs])];
         const tests = inStartOrder(all.filter((job) => !job.background));
         this.#waiting = new Set([...all.filter((job) => job.background), ...tests]);
         this.#finished = finished;
@@ -74,7 +78,7 @@ class Pool {
      * @returns {boolean}
      */
     #isReady(job) {
-        return !job.needs || this.#passed.has(job.needs);
+        return job.background || this.#builds.every((build) => this.#passed.has(build));
     }
 
     /**
@@ -88,7 +92,7 @@ class Pool {
         const run = (env = {}) => runCommand(job.command, {
             env: { ...process.env, QUEEN_TEST_SECOND_RUN: undefined, ...job.env, ...bare, ...sql, ...env },
             lowPriority: job.suite === 'lint' && [...this.#running.keys(), ...this.#waiting].some((other) => !other.background && this.#isReady(other)),
-            limitSeconds: job.background ? BACKGROUND_LIMIT_SECONDS : LIMIT_SECONDS,
+            limitSeconds: job.background || job.installs ? BUILD_LIMIT_SECONDS : LIMIT_SECONDS,
             signal: this.#interruption.signal,
         });
         return job.instance ? this.#instances.lend(job.instance, run) : run();

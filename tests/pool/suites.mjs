@@ -80,7 +80,7 @@ export const SUITES = {
     'test-extended': () => [
         PACKAGE,
         ...SUITES['test-slow'](''),
-        ...nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, env: CERTIFICATES })),
+        ...nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES })),
         ...nodeJobs(testsIn('tests/failover'), 'test-failover'),
     ],
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
