@@ -7,7 +7,7 @@ const SAMPLES = ['tests/e2e/system/queue_model.test.mjs', 'tests/chaos/kill.test
 /** The folders and files of tests/e2e that take longest, by how their names start. */
 const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/floods', 'ack/old_backlog', 'control/large_queue', 'core/auth_keys', 'core/encryption', 'core/identity',
     'core/openapi', 'core/tenant', 'jobs/history', 'jobs/records', 'jobs/retry_later', 'jobs/revived', 'jobs/rows', 'jobs/states', 'jobs/turns', 'jobs/unique',
-    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options', 'pop/labels', 'push/binary', 'push/push_failures',
+    'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options', 'pop/labels', 'pop/lists', 'push/binary', 'push/push_failures',
     'sqs/audit', 'sqs/encryption', 'sqs/fifo_sends', 'sqs/receive_failures', 'sqs/redrive', 'sqs/roles', 'sqs/tenant',
     'status/parked_replicas', 'transaction/transaction_locks'];
 
