@@ -9,7 +9,7 @@ import { testFileJob } from './test_files.mjs';
 
 /** @typedef {import('./pool.mjs').Job} Job */
 
-const MAIN_ROUTES = /\/(push|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
+const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
