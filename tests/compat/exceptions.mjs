@@ -14,6 +14,7 @@ const THIRD = ['6ce9280'];
 const FOURTH = ['3588317c'];
 const FIFTH = ['535af11d'];
 const SIXTH = ['b02cbabf'];
+const SEVENTH = ['0d308695'];
 const BOTH = [...FIRST, ...SECOND];
 
 /* The same exception for the first three releases. The third moved the files into folders. */
@@ -27,6 +28,10 @@ const unmatched = (pattern, text) => `The input did not match the regular expres
 const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
+    {
+        releases: SEVENTH, file: 'ctl/passwords', test: 'is hidden in the error of a command that prints its environment',
+        error: "[…]+ 'exit code 1: http://127.0.0.1:…' - 'exit code 1: http://user:[…]", corrects: "A job's command inherited the password in QUEENCTL_URL.",
+    },
     {
         releases: SIXTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
         error: 'seed […] dead letters -> […] the model expects […]', corrects: 'A job that had succeeded after a seek back, or by a late ack, kept its dead letter.',

@@ -5,6 +5,7 @@
 #include "ctl/remote/client.h"
 #include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
+#include "ctl/remote/url.h"
 #include "ctl/work/attributes.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/descendants.h"
@@ -210,8 +211,8 @@ static bool runner_probe(const struct handler *handler, struct err *err)
 
 static bool runner_passes_on(const char *variable)
 {
-    static const char *const starts[] = {ATTRIBUTE_VARIABLE_PREFIX,
-                                         "QUEENCTL_TOKEN=", "QUEENCTL_WORK_SECRET="};
+    static const char *const starts[] = {
+        ATTRIBUTE_VARIABLE_PREFIX, "QUEENCTL_URL=", "QUEENCTL_TOKEN=", "QUEENCTL_WORK_SECRET="};
     for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
         if (strncmp(variable, starts[i], strlen(starts[i])) == 0)
             return false;
@@ -241,23 +242,32 @@ static void runner_add_variable(struct runner *runner, const char *name, const c
     buf_put(&runner->inherited, &variable, sizeof variable);
 }
 
-/* What the worker's environment says about the broker is inherited anyway. */
+static void runner_add_url(struct runner *runner, const char *name, const char *url, bool whole)
+{
+    if (url == NULL)
+        return;
+    struct buf bare = {0};
+    url_put_shown(&bare, slice_of(url));
+    buf_putc(&bare, '\0');
+    runner_add_variable(runner, name, whole ? url : bare.p);
+    buf_free(&bare);
+}
+
+/* The tenant and the certificates in the worker's environment are inherited anyway. */
 static void runner_name_broker(struct runner *runner, const struct options *options)
 {
     const char *const *value = options->value;
-    char *bare_url = value[OPT_URL] != NULL ? secrets_strip_url(value[OPT_URL]) : NULL;
     char *directory = get_current_dir_name(); /* a command may leave it */
     const char *authorities = value[OPT_CACERT];
     if (authorities != NULL && *authorities != '/' && directory != NULL)
         authorities = answer_format(&runner->arena, "%s/%s", directory, authorities);
-    runner_add_variable(runner, PROGRESS_URL_VARIABLE,
-                        value[OPT_PASS_TOKEN] ? value[OPT_URL] : bare_url);
+    runner_add_url(runner, "QUEENCTL_URL", getenv("QUEENCTL_URL"), value[OPT_PASS_TOKEN]);
+    runner_add_url(runner, PROGRESS_URL_VARIABLE, value[OPT_URL], value[OPT_PASS_TOKEN]);
     runner_add_variable(runner, PROGRESS_TENANT_VARIABLE, value[OPT_TENANT]);
     runner_add_variable(runner, PROGRESS_CACERT_VARIABLE, authorities);
     if (value[OPT_PASS_TOKEN])
         runner_add_variable(runner, "QUEENCTL_TOKEN",
                             value[OPT_TOKEN] != NULL ? value[OPT_TOKEN] : getenv("QUEENCTL_TOKEN"));
-    curl_free(bare_url);
     free(directory);
 }
 

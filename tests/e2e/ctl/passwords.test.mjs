@@ -67,9 +67,19 @@ describe('a password in the URL', () => {
         assert.deepEqual([...sent], [`Basic ${btoa('user:private')}`]);
     });
 
-    it('is hidden in the error of a command that prints its environment', async (t) => {
+    it("is withheld from a job's command", async (t) => {
+        const url = withPassword(c.instance.url);
+        for (const args of [[], ['--url', url]]) {
+            const worker = startWorker(t, c, await jobQueue(c.queen, ['a']), [...args, '--', 'env'], { env: { QUEENCTL_URL: url } });
+            await worker.done(1);
+            assert.equal((await worker.says(/QUEENCTL_URL=(.*)\n/))[1], c.instance.url);
+            assert.doesNotMatch(worker.err, /private/);
+        }
+    });
+
+    it('is hidden in the error of a command that gets it by --pass-token', async (t) => {
         const env = { QUEENCTL_URL: withPassword(c.instance.url) };
-        const worker = startWorker(t, c, await jobQueue(c.queen, ['a'], { retryLimit: 0 }), ['--', 'sh', '-c', 'echo $QUEENCTL_URL; exit 1'], { env });
+        const worker = startWorker(t, c, await jobQueue(c.queen, ['a'], { retryLimit: 0 }), ['--pass-token', '--', 'sh', '-c', 'echo $QUEENCTL_URL; exit 1'], { env });
         assert.equal((await worker.done(1))[0].error, `exit code 1: ${withPassword(c.instance.url, '***')}`);
     });
 });
