@@ -31,11 +31,9 @@ static curl_socket_t channel_open_socket(void *context, curlsocktype purpose,
 {
     (void)purpose;
     struct channel *channel = context;
-    if (channel_awaits_answer(channel)) {
-        channel->repeated = channel->repeatable;
-        channel->dropped = !channel->repeatable;
-        if (channel->dropped)
-            return CURL_SOCKET_BAD;
+    if (channel_awaits_answer(channel) && !channel->repeatable) {
+        channel->dropped = true;
+        return CURL_SOCKET_BAD;
     }
     struct sockaddr_in start; /* an IPv6 address has its port in the same place */
     memcpy(&start, &address->addr, sizeof start);
@@ -68,7 +66,7 @@ void channel_open(struct channel *channel)
 void channel_begin(struct channel *channel, bool repeatable)
 {
     channel->repeatable = repeatable;
-    channel->opened = channel->dropped = channel->repeated = false;
+    channel->opened = channel->dropped = false;
 }
 
 CURLcode channel_result(const struct channel *channel, CURLcode result)

@@ -11,9 +11,8 @@ struct channel {
     long port; /* of the last attempt to connect */
 
     /* Of the latest request. */
-    bool opened;   /* it needed a new socket */
-    bool dropped;  /* a kept socket ended without an answer, and the request was not sent again */
-    bool repeated; /* the same, but libcurl went on to send it again */
+    bool opened;  /* it needed a new socket */
+    bool dropped; /* a kept socket ended without an answer, and the request was not sent again */
 
     /* Private. */
     CURLSH *pool;

@@ -268,6 +268,7 @@ static bool push_file(struct client *client, const struct options *options, stru
         .options = options,
         .ages = json_tree_new(),
         .batch = {.client = client,
+                  .options = options,
                   .wait = options->value[OPT_WAIT] ? wait : NULL,
                   .max_wait_s = options_number(options, OPT_MAX_WAIT, -1)},
         .from = {options_number(options, OPT_FROM_LINE, 1),

@@ -1,11 +1,15 @@
 /* A request that is refused with 4xx has stored nothing, so it can be split or sent again. One
- * that loses its kept connection is repeated too, because every item has an id. */
+ * that loses its kept connection is repeated too, while the queue deduplicates its items' ids. */
 #include "ctl/remote/push_batch.h"
 
+#include "base/exit_code.h"
+#include "ctl/remote/duration.h"
 #include "ctl/remote/interrupt.h"
+#include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 
 enum { DEFAULT_MAX_WAIT_S = 30 };
+enum { REPEAT_TAKES_S = 30 }; /* a broker with its default timeout stores a push no later */
 
 static const char *place_text(struct arena *arena, struct place place)
 {
@@ -13,16 +17,19 @@ static const char *place_text(struct arena *arena, struct place place)
                            : answer_format(arena, "%lld (item %lld)", place.line, place.item);
 }
 
+static const char *place_options(struct arena *arena, struct place place)
+{
+    return place.item == 1
+               ? answer_format(arena, "--from-line %lld", place.line)
+               : answer_format(arena, "--from-line %lld --from-item %lld", place.line, place.item);
+}
+
 static bool batch_report_stop(struct push_batch *batch, struct place place, const char *reason)
 {
     struct arena *arena = &batch->client->arena;
     terminal_error("line %s: %s", place_text(arena, place), reason);
-    if (place.item == 1)
-        return terminal_error(
-            "nothing from this line on was pushed; continue with --from-line %lld", place.line);
-    return terminal_error(
-        "nothing from this item on was pushed; continue with --from-line %lld --from-item %lld",
-        place.line, place.item);
+    return terminal_error("nothing from this %s on was pushed; continue with %s",
+                          place.item == 1 ? "line" : "item", place_options(arena, place));
 }
 
 /* The same for an item of the batch, which an earlier request may have stored. */
@@ -31,9 +38,27 @@ static bool batch_fail(struct push_batch *batch, const struct batch_item *item, 
     struct arena *arena = &batch->client->arena;
     if (item >= batch->items + batch->in_doubt)
         return batch_report_stop(batch, item->place, reason);
-    return terminal_error("lines %s to %s may or may not be stored: %s",
-                          place_text(arena, item->place),
-                          place_text(arena, batch->items[batch->in_doubt - 1].place), reason);
+    struct place last = batch->items[batch->in_doubt - 1].place;
+    terminal_error("lines %s to %s may or may not be stored: %s", place_text(arena, item->place),
+                   place_text(arena, last), reason);
+    struct place behind = batch->options->value[OPT_ITEMS]
+                              ? (struct place){last.line, last.item + 1}
+                              : (struct place){last.line + 1, 1};
+    return terminal_error("continue with %s if they are not, or else with %s",
+                          place_options(arena, item->place), place_options(arena, behind));
+}
+
+/* Until when items that were sent at that time may be sent again. 0 if the broker does not say. */
+static uint64_t batch_ask_dedup_end(struct push_batch *batch, uint64_t sent_ms)
+{
+    struct client *client = batch->client;
+    int64_t window_s;
+    client_path(client, "resources/queues/:?limit=1", batch->options->queue);
+    if (!client_send(client, "GET", SLICE_LITERAL("")) ||
+        !json_int64(queue_options_get(client->answer, "dedupWindowSeconds"), &window_s) ||
+        window_s < REPEAT_TAKES_S)
+        return 0;
+    return sent_ms + (uint64_t)(window_s - REPEAT_TAKES_S) * DURATION_SECOND_MS;
 }
 
 static bool batch_send(struct push_batch *batch, const struct batch_item *items, size_t count)
@@ -45,19 +70,17 @@ static bool batch_send(struct push_batch *batch, const struct batch_item *items,
     struct client *client = batch->client;
     arena_free(&client->arena);
     client_path(client, "push");
-    client_allow_repeat(client, true);
     bool sent = client_send(client, "POST", buf_slice(&body));
     buf_free(&body);
-    bool unexplained = client_may_have_acted(client) && client->answer.type != JSON_ARRAY;
     size_t end = (size_t)(items - batch->items) + count;
-    if ((client->channel.repeated || unexplained) && end > batch->in_doubt)
-        batch->in_doubt = end;
-    if (client->channel.repeated && client->status != 0)
+    if (items < batch->items + batch->in_doubt && sent)
         terminal_note("queenctl: warning: lines %s to %s were sent again after a lost answer; "
-                      "their duplicates count as pushed, and a queue without deduplication may "
-                      "have them twice",
+                      "their duplicates count as pushed",
                       place_text(&client->arena, items[0].place),
                       place_text(&client->arena, items[count - 1].place));
+    bool unexplained = (client_take_doubt(client) || sent) && client->answer.type != JSON_ARRAY;
+    if (unexplained && end > batch->in_doubt)
+        batch->in_doubt = end;
     return sent;
 }
 
@@ -129,9 +152,18 @@ static bool batch_send_all(struct push_batch *batch)
         const struct batch_item *items = &batch->items[first];
         if (interrupt_pending())
             return batch_fail(batch, items, "interrupted");
+        bool repeats = first < batch->in_doubt;
+        uint64_t now = clock_mono_ms();
+        if (repeats && now >= batch->repeat_until_ms) {
+            batch->client->exit_code = CTL_DEGRADED;
+            return batch_fail(batch, items,
+                              "the answer was lost, and the queue may not deduplicate a repeat");
+        }
         size_t count = step < batch->count - first ? step : batch->count - first;
         long status = batch_send(batch, items, count) ? 0 : batch->client->status;
-        if ((status == 400 || status == 413) && count > 1) {
+        if (batch->client->channel.dropped && !repeats) {
+            batch->repeat_until_ms = batch_ask_dedup_end(batch, now);
+        } else if ((status == 400 || status == 413) && count > 1) {
             step = most = count / 2;
         } else if (status == 429 && batch_wait(batch, items->place, &waited_s)) {
             step = (count + 1) / 2;

@@ -14,6 +14,7 @@ struct place {
 
 struct push_batch {
     struct client *client;
+    const struct options *options;
     struct push_wait *wait; /* gets each stored item; may be NULL */
     int64_t max_wait_s; /* for one request that the broker keeps refusing with 429; -1 = default */
     long long pushed, duplicates, buffered;
@@ -29,6 +30,7 @@ struct push_batch {
     } items[BATCH_ITEMS];
     size_t count;
     size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
+    uint64_t repeat_until_ms; /* so long the queue takes them for duplicates */
     bool has_waited;
 };
 

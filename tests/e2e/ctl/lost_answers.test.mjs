@@ -87,6 +87,25 @@ describe('queenctl without an answer', { concurrency: 4 }, () => {
         assert.equal((await finish(c, ['tail', queue, '-n', '5000', '--json'])).out.trim().split('\n').length, 2500);
     });
 
+    for (const [what, dedupWindowSeconds, readable] of [['has no deduplication', 0, true], ['forgets ids soon', 1, true], ['cannot be read', 3600, false]]) {
+        it(`does not repeat a batch of push to a queue that ${what}, and says where to resume`, async (t) => {
+            const queue = unique(), input = '1\n'.repeat(2500);
+            await c.queen.configure(queue, { dedupWindowSeconds });
+            let sent = 0;
+            const url = await startKeepingRelay(t, (request, response, forward) => {
+                if (request.method === 'GET' && !readable) answer(403, {})(response);
+                else if (request.method === 'POST' && ++sent === 2) loseAnswer(response, forward);
+                else return false;
+                return true;
+            });
+            const { err } = await finish(c, ['push', queue, '--url', url], { input, code: 3 });
+            assert.match(err, /lines 1001 to 2000 may or may not be stored/);
+            const [, behind] = /continue with --from-line 1001 if they are not, or else with (.*)/.exec(err);
+            await finish(c, ['push', queue, ...behind.split(' ')], { input });
+            assert.equal((await finish(c, ['tail', queue, '-n', '5000', '--json'])).out.trim().split('\n').length, 2500);
+        });
+    }
+
     for (const [what, fail, code] of [
         ['is lost too', (response) => response.destroy(), 3],
         ['gets a server error', answer(502, {}), 3],
