@@ -238,6 +238,8 @@ static void connection_notice(void *owner, const PGresult *r)
     const char *severity = PQresultErrorField(r, PG_DIAG_SEVERITY_NONLOCALIZED);
     if (text != NULL && severity != NULL && strcmp(severity, "FATAL") == 0)
         statement_text_copy(c->text, text);
+    if (c->job != NULL && c->job->noticed != NULL)
+        c->job->noticed(c->job, r);
     logger_debug(c->application_name, "server: %s", text != NULL ? text : "(no text)");
 }
 

@@ -59,6 +59,8 @@ struct pg_job {
      * connection broke before the whole statement was sent: nothing has happened then. */
     void (*build)(struct pg_job *job, struct pg_params *params);
     void (*done)(struct pg_job *job, const struct pg_outcome *outcome);
+    /* Gets each notice that the server sends while the statement runs; may be NULL. */
+    void (*noticed)(struct pg_job *job, const PGresult *notice);
     /* clock_mono_ms(); 0 = now + the lane's statement timeout. Once it runs, the statement
      * timeout bounds it too. */
     uint64_t deadline_ms;

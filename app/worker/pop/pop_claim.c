@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_encrypted.h"
 #include "worker/pop/pop_gather.h"
@@ -166,12 +167,30 @@ static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     claim_free(claim);
 }
 
+/* See pop_group_warn_v1. Only calls that search one queue share a statement. */
+static void claim_noticed(struct pg_job *job, const PGresult *notice)
+{
+    const struct pop_search *claim = TABLE_OWNER(job, struct pop_search, job);
+    const char *code = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
+    const char *queue = PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL);
+    const char *group = PQresultErrorField(notice, PG_DIAG_MESSAGE_HINT);
+    if (code == NULL || strcmp(code, "QP002") != 0 || queue == NULL || group == NULL)
+        return;
+    for (size_t i = 0; i < claim->count; i++) {
+        const struct pop_call *call = claim->calls[i];
+        if (call->r != NULL && (claim->count == 1 || (slice_is(call->at.queue, queue) &&
+                                                      slice_is(call->at.group, group))))
+            request_warn(call->r, "%s", PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
+    }
+}
+
 static struct pop_search *claim_new(struct pop_line *line, const struct pop_call *first)
 {
     struct pop_search *claim = mem_zalloc(sizeof *claim);
     claim->line = line;
     claim->asked_us = clock_mono_us();
     claim->job.done = claim_done;
+    claim->job.noticed = claim_noticed;
     pop_search_prepare(claim, first);
     pacer_started(&line->pacer);
     return claim;

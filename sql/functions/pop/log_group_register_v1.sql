@@ -82,6 +82,11 @@ begin
     from unnest(v_queue_ids, v_groups) as u (id, name)
     cross join lateral (select from queen.queues q where q.id = u.id for no key update skip locked) as held;
 
+    perform queen.pop_group_warn_v1(u.id, u.name, m.subscription_mode)
+    from unnest(p_queue_ids, p_groups, log_group_register_v1.conflation) as u (id, name, policy),
+         queen.group_metadata_v1(u.id, u.name) as m
+    where u.policy is null and m.conflation is not null;
+
     select array_agg(m.conflation is not null and g.cursors_from is not null order by u.ord), array_agg(m.conflation order by u.ord)
     into registered, conflation
     from unnest(p_queue_ids, p_groups) with ordinality as u (queue_id, consumer_group, ord)
