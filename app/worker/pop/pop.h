@@ -129,7 +129,9 @@ struct pop_call {
     bool jobs_backlog;  /* with that turn: as in struct board_turn */
     bool leaves_more;   /* messages may follow those that it has claimed */
     struct uuid job_partition;
-    enum pop_policy policy; /* what its own claim was told */
+    size_t skips_known;        /* skipped queues when its claim was queued: pop_skips.h */
+    const char *undecryptable; /* why it fails, once its leases are back; in the request's arena */
+    enum pop_policy policy;    /* what its own claim was told */
     struct uuid lease_id;
     char lease_text[UUID_TEXT_SIZE];
 
@@ -157,6 +159,7 @@ struct pop_engine {
     struct pop_refresh *ready;
     struct fair_queue piggybacks; /* by queue and group: pop_piggyback.c */
     struct table sets;            /* by key */
+    struct table skips;           /* pop_skips.c */
     struct pop_doubts *doubts;    /* pop_doubts.c */
     uint64_t waiting; /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */

@@ -8,6 +8,7 @@
 #include "worker/pop/pop_exhausted.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_return.h"
+#include "worker/pop/pop_skips.h"
 
 enum {
     POP_SOON_MS = 20,
@@ -157,6 +158,9 @@ void pop_call_empty(struct pop_call *call, int64_t retry_after_ms, enum pop_lack
         return;
     if (retry_after_ms == 0)
         retry_after_ms = POP_SOON_MS;
+    int64_t fallback_ms = call->w->settings.fallback_poll_ms;
+    if (call->skips_known > 0 && (retry_after_ms < 0 || retry_after_ms > fallback_ms))
+        retry_after_ms = fallback_ms; /* no wake-up tells of the end of a skip */
     struct pop_set *set = call->set;
     bool leaves = call->r == NULL || !call->wait || call->w->stopping ||
                   maintenance_is_on(call->w->shm, MAINTENANCE_POP) ||
@@ -285,6 +289,20 @@ static int64_t pop_call_next_ms(const struct pop_call *call, const PGresult *r, 
                                                                                                : ms;
 }
 
+static void pop_call_handed_back(struct pop_call *call)
+{
+    if (call->undecryptable != NULL) {
+        pop_tell(call,
+                 &(struct pop_result){.outcome = POP_UNDECRYPTABLE, .error = call->undecryptable});
+        pop_call_free(call);
+        return;
+    }
+    call->policy = POP_POLICY_UNKNOWN;
+    pop_call_change_lease(call);
+    pop_call_begin(call);
+    pop_call_again(call, POP_SEARCH_ALL);
+}
+
 void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int last)
 {
     if (pg_get_int4(r, first, POP_TAKE) == 0) {
@@ -301,11 +319,13 @@ void pop_call_deliver(struct pop_call *call, const PGresult *r, int first, int l
         return;
     }
     struct pop_result result = pop_result_of(call, POP_DELIVERED);
-    struct err err;
-    ssize_t messages = pop_deliver(call, r, first, last, &result, &err);
+    struct pop_fault fault;
+    ssize_t messages = pop_deliver(call, r, first, last, &result, &fault);
     if (messages < 0) {
-        pop_encrypted_undo(call, r, first, last, err.text);
-        pop_call_free(call);
+        if (!pop_skips_add(call, fault.queue, fault.err.text))
+            call->undecryptable = arena_cstr(request_arena(call->r), slice_of(fault.err.text));
+        pop_call_move(call, POP_CLAIMING, NULL, false);
+        pop_return_await(pop_call_leases(call, r, first, last), call, pop_call_handed_back);
         return;
     }
     if (messages == 0) { /* none can be read: nothing to acknowledge */

@@ -55,6 +55,7 @@ struct pop_delivery {
 
 struct pop_message {
     const struct pop_delivery *delivery;
+    bool first;        /* of its claim. A pop of several queues may give up a claim for another. */
     bool new_delivery; /* it may differ from that of the message before */
     struct uuid id, partition_id;
     struct slice transaction_id;

@@ -5,6 +5,7 @@
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_refresh.h"
+#include "worker/pop/pop_skips.h"
 
 enum { CHOOSE_PLENTY = 4 }; /* a call takes several partitions if so many times more are ready */
 
@@ -55,12 +56,15 @@ static void survey_ask_early(const struct pop_call *call)
 static struct survey choose_survey(struct pop_call *call)
 {
     struct survey s = {0};
+    const struct pop_skips *skips = pop_skips_of(call);
     bool asked = false;
     if (call->picks == NULL)
         call->picks = mem_alloc((call->count + 1) * sizeof *call->picks);
     call->pick_count = 0;
     for (size_t i = 0; i < call->count; i++) {
         const struct pop_entry *entry = &call->entries[i];
+        if (pop_skips_have(skips, entry->key.queue))
+            continue;
         struct board_turn turn =
             choose_ask(call, entry, (struct board_terms){.least = 1, .peek = true});
         asked |= turn.ask;

@@ -66,6 +66,7 @@ static bool unpack_message(struct unpacking *p, int row, const struct frame *fra
     message->new_delivery = p->hashes.n == 0 || !pg_is_null(p->r, row, POP_EXPIRIES);
     if (message->new_delivery)
         p->delivery = unpack_delivery(p, row, message->offset);
+    message->first = p->messages == 0;
     message->id = frame->message_id;
     message->partition_id =
         job_id_offset(&p->id) < 0 ? p->id : job_id_make(&p->id, message->offset);
@@ -175,9 +176,9 @@ static void note_autopilot(const struct unpacking *p, int row, struct pop_result
 }
 
 ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
-                    struct pop_result *result, struct err *err)
+                    struct pop_result *result, struct pop_fault *fault)
 {
-    struct unpacking p = {.call = call, .r = r, .err = err};
+    struct unpacking p = {.call = call, .r = r, .err = &fault->err};
     struct buf leased = {0}; /* struct uuid of each partition */
     bool jobs = pop_row_is_job(r, first);
     for (int row = first; row < last;) {
@@ -194,8 +195,10 @@ ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, i
                 break;
             unpack_segment(&p, row);
         }
-        if (p.undecryptable)
+        if (p.undecryptable) {
+            fault->queue = pg_get_bytes(r, begin, POP_QUEUE);
             break;
+        }
         pop_register(&p, begin);
         result->partitions += p.hashes.n > 0;
         if (p.lost.n > 0)

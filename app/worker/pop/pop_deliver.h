@@ -4,9 +4,14 @@
 
 #include "worker/pop/pop_sql.h"
 
-/* For rows [first, last). Returns the number of messages, or -1 with err if one of them cannot be
- * decrypted. Sets the partitions and autopilot's choices in *result. */
+struct pop_fault {
+    struct slice queue; /* its stored name, in the rows */
+    struct err err;
+};
+
+/* For rows [first, last). Returns the number of messages, or -1 with *fault if one of them cannot
+ * be decrypted. Sets the partitions and autopilot's choices in *result. */
 ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
-                    struct pop_result *result, struct err *err);
+                    struct pop_result *result, struct pop_fault *fault);
 
 #endif

@@ -6,9 +6,6 @@
 #include "worker/wait/wake.h"
 
 /* Parameters: partitions, group, lease, and each batch's last offset and size. */
-PG_STATEMENT(return_statement, "encrypted_undo", "select queen.log_pop_return_v1($1, $2, $3)",
-             PG_UUID_ARRAY, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_INT4_ARRAY);
-
 PG_STATEMENT(commit_statement, "encrypted_commit",
              "select ok from queen.log_ack_multi_v1($1, array_fill($2, array[cardinality($1)]), $4,"
              " array_fill($3, array[cardinality($1)]), $5)",
@@ -51,7 +48,7 @@ struct leased_batch {
     int32_t size;
 };
 
-/* Ends a claim's leases, by a commit or an undo, and then answers. In the request's arena. */
+/* Commits a claim's leases, and then answers. In the request's arena. */
 struct release {
     struct pg_call pg;
     struct worker *w;
@@ -118,15 +115,6 @@ static struct release *release_new(const struct pop_call *call, const PGresult *
     request_unpark(call->r);
     pop_cleanup_init(&release->pg, w);
     return release;
-}
-
-void pop_encrypted_undo(const struct pop_call *call, const PGresult *r, int first, int last,
-                        const char *reason)
-{
-    struct release *release = release_new(call, r, first, last);
-    release->result.outcome = POP_UNDECRYPTABLE;
-    release->result.error = arena_cstr(request_arena(call->r), slice_of(reason));
-    pg_call_run(&release->pg, &return_statement, release_build, release_done);
 }
 
 void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int first, int last,

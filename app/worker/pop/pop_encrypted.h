@@ -1,8 +1,9 @@
 /* Keeps messages that a worker cannot decrypt from being lost.
  *
- * Such a pop hands its leases back and fails. An autoAck claim would have nothing to hand back, so
- * PostgreSQL refuses it when it meets an encrypted message. From then on the worker leases for the
- * autoAck pops of that queue, and commits once it has decrypted the batch (commits_late). */
+ * Such a pop hands its leases back, and fails or skips the queue (pop_skips.h). An autoAck claim
+ * would have nothing to hand back, so PostgreSQL refuses it when it meets an encrypted message.
+ * From then on the worker leases for the autoAck pops of that queue, and commits once it has
+ * decrypted the batch (commits_late). */
 #ifndef WORKER_POP_ENCRYPTED_H
 #define WORKER_POP_ENCRYPTED_H
 
@@ -17,13 +18,8 @@ void pop_encrypted_remember(const struct pop_call *call);
 /* Before a claim: makes an autoAck pop commit late if its queue is remembered. */
 void pop_encrypted_choose(struct pop_call *call);
 
-/* The next two tell the caller when their statement has ended. The caller frees the call. */
-
-/* Undoes the claim in rows first to last - 1, which ends in POP_UNDECRYPTABLE. */
-void pop_encrypted_undo(const struct pop_call *call, const PGresult *r, int first, int last,
-                        const char *reason);
-
-/* Commits that claim, which ends in the result. */
+/* Commits the claim in rows first to last - 1, and then tells the result. The caller frees the
+ * call. */
 void pop_encrypted_commit(const struct pop_call *call, const PGresult *r, int first, int last,
                           const struct pop_result *result);
 

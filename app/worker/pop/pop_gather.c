@@ -2,6 +2,7 @@
 #include "worker/pop/pop_gather.h"
 
 #include "worker/pop/pop_encrypted.h"
+#include "worker/pop/pop_skips.h"
 #include "worker/wait/wake.h"
 
 bool pop_ready_serves(const struct pop_call *call)
@@ -73,6 +74,7 @@ void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list
 void pop_call_line_up(struct pop_call *call, struct pop_line *line, bool first)
 {
     pop_encrypted_choose(call);
+    pop_skips_apply(call);
     pop_call_move(call, POP_IDLE, NULL, false); /* leaving may free the list that it enters next */
     pop_call_move(call, POP_QUEUED, pop_line_place(line, call), first);
     pacer_arrived(&line->pacer, 1);

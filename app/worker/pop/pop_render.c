@@ -50,10 +50,12 @@ static void render_tail(struct buf *tail, const struct pop_delivery *d)
 void pop_render_message(struct pop_rendering *p, const struct pop_message *m)
 {
     struct buf *out = &p->body;
-    if (out->n == 0)
+    if (m->first) {
+        buf_clear(out);
         render_head(p, m);
-    else
+    } else {
         buf_putc(out, ',');
+    }
     if (m->new_delivery)
         render_tail(&p->tail, m->delivery);
     if (m->created_us != p->created_us || p->created[0] == '\0') {

@@ -20,6 +20,8 @@ struct pop_return {
     size_t count;
     struct uuid *partitions;
     uint64_t *queues; /* hashes, aligned */
+    struct pop_call *call;
+    void (*then)(struct pop_call *call); /* may be NULL */
     char text[];
 };
 
@@ -48,6 +50,8 @@ static void pop_return_done(struct pg_job *job, const struct pg_outcome *outcome
     struct pop_return *back = TABLE_OWNER(job, struct pop_return, pg.job);
     for (size_t i = 0; outcome->status == PG_DONE && i < back->count; i++)
         wake_released(back->w, back->queues[i], back->group, &back->partitions[i], true);
+    if (back->then != NULL)
+        back->then(back->call);
     pop_return_free(back);
 }
 
@@ -79,4 +83,13 @@ void pop_return_send(struct pop_return *back)
         pg_call_run(&back->pg, &pop_return_statement, pop_return_build, pop_return_done);
     else
         pop_return_free(back);
+}
+
+void pop_return_await(struct pop_return *back, struct pop_call *call,
+                      void (*then)(struct pop_call *call))
+{
+    back->call = call;
+    back->then = then;
+    back->leases = true;
+    pop_return_send(back);
 }

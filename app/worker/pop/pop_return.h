@@ -15,8 +15,11 @@ struct pop_return *pop_return_new(const struct pop_call *call, size_t most);
 /* `queue` is a hash. A partition that is added several times in a row counts once. */
 void pop_return_add(struct pop_return *back, uint64_t queue, const struct uuid *partition);
 
-/* Both take ownership of `back`. */
+/* These take ownership of `back`. */
 void pop_return_free(struct pop_return *back);
 void pop_return_send(struct pop_return *back);
+/* Sends it, and goes on with then(call) whatever the outcome. */
+void pop_return_await(struct pop_return *back, struct pop_call *call,
+                      void (*then)(struct pop_call *call));
 
 #endif

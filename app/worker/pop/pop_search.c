@@ -6,6 +6,7 @@
 #include "worker/core/queue_list.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_size.h"
+#include "worker/pop/pop_skips.h"
 
 #include <stdio.h>
 
@@ -32,9 +33,10 @@ PG_STATEMENT(list_statement, "claim_list",
 PG_STATEMENT(discover_statement, "discover",
              "select " DISCOVER_COLUMNS
              " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,"
-             " $13, $14, $15[1], $16, $17)",
+             " $13, $14, $15[1], $16, $17, $18)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
-             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY);
+             PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY);
 
 enum { FROM_SIZE = 32, FROM_ROUNDING_MS = 20 };
 
@@ -174,6 +176,7 @@ static void discover_build(struct pg_job *job, struct pg_params *params)
         PG_ARRAY(params, PG_TEXT, call->pick_count, call->entries[call->picks[i]].queue);
     else
         pg_param_null(params);
+    pop_skips_bind(call, params);
 }
 
 void pop_search_prepare(struct pop_search *search, const struct pop_call *first)

@@ -2,6 +2,7 @@
 --
 -- Parameters: p_namespace, p_task  '' = any; the rest as log_pop_multi_v1
 --             p_queues  names: the others have no work, and are not read; NULL = not known
+--             p_skipped  names of queues to leave out, unless no other is left
 -- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ.
 --             With p_queues, an empty result has a row for each of them where something is pending, with its place as claim.
 -- Algorithm:  registers the group on each matching queue, then claims as log_pop_multi_v1 does, from the
@@ -17,7 +18,8 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_conflate boolean default null,
                                                      p_width int default null, p_most_bytes int default null,
                                                      p_cut_bytes int default null, p_chosen text default null,
-                                                     p_retry_width int default 1, p_queues text[] default null)
+                                                     p_retry_width int default 1, p_queues text[] default null,
+                                                     p_skipped text[] default null)
 returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -49,6 +51,9 @@ begin
     if v_names is null or exists (select from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
                                   cross join lateral queen.group_metadata_v1(q.id, p_group) as m where m.conflation) then
         v_names := array(select l.name from queen.pop_labelled_queues_v1(p_namespace, p_task, null) as l);
+        if not v_names <@ p_skipped then
+            v_names := array(select u.name from unnest(v_names) as u (name) where u.name <> all (p_skipped));
+        end if;
     end if;
     select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority')),
            bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null)

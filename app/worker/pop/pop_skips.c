@@ -1,0 +1,131 @@
+/* The skipped queues of a list or of labels end together, a while after the last was added. */
+#include "worker/pop/pop_skips.h"
+
+#include "fcgi/request_input.h"
+#include "wire/input.h"
+
+enum { SKIP_MS = 5000 }; /* the Retry-After of a pop of one such queue */
+
+struct skip {
+    uint64_t queue;
+    struct slice name;
+    const char *reason;
+};
+
+struct pop_skips {
+    struct table_node node; /* in pop_engine.skips */
+    struct pop_engine *engine;
+    struct loop_timer end;
+    struct arena texts;
+    struct buf list; /* struct skip */
+};
+
+static size_t skips_count(const struct pop_skips *skips)
+{
+    return skips == NULL ? 0 : skips->list.n / sizeof(struct skip);
+}
+
+static const struct skip *skips_at(const struct pop_skips *skips, size_t i)
+{
+    return (const struct skip *)(const void *)skips->list.p + i;
+}
+
+/* skips_count() if it is not there. */
+static size_t skips_index(const struct pop_skips *skips, uint64_t queue)
+{
+    size_t i = 0;
+    while (i < skips_count(skips) && skips_at(skips, i)->queue != queue)
+        i++;
+    return i;
+}
+
+static uint64_t skips_key(const struct pop_call *call)
+{
+    uint64_t key = call->name + table_hash(call->task, call->scope);
+    for (size_t i = 0; i < (call->kind == POP_OF_LABELS ? 1 : call->count); i++)
+        key += table_hash(call->own[i].queue, call->own[i].group);
+    return key;
+}
+
+static struct pop_skips *skips_find(const struct pop_call *call)
+{
+    const struct table *all = &call->w->pop->skips;
+    struct table_node *node = all->count == 0 ? NULL : table_find(all, skips_key(call), NULL);
+    return node == NULL ? NULL : TABLE_OWNER(node, struct pop_skips, node);
+}
+
+bool pop_skips_have(const struct pop_skips *skips, uint64_t queue)
+{
+    return skips_index(skips, queue) < skips_count(skips);
+}
+
+const struct pop_skips *pop_skips_of(const struct pop_call *call)
+{
+    const struct pop_skips *skips = skips_find(call);
+    for (size_t i = 0; i < call->count; i++)
+        if (!pop_skips_have(skips, call->entries[i].key.queue))
+            return skips;
+    return call->count == 0 ? skips : NULL; /* only SQL knows the queues of these labels */
+}
+
+static void skips_end(struct loop_timer *timer)
+{
+    struct pop_skips *skips = TABLE_OWNER(timer, struct pop_skips, end);
+    table_remove(&skips->engine->skips, &skips->node);
+    arena_free(&skips->texts);
+    buf_free(&skips->list);
+    free(skips);
+}
+
+bool pop_skips_add(const struct pop_call *call, struct slice queue, const char *reason)
+{
+    if (pop_call_is_single(call))
+        return false;
+    struct pop_skips *skips = skips_find(call);
+    uint64_t hash = table_hash(queue, (struct slice){0});
+    if (pop_skips_have(skips, hash))
+        return skips_index(skips, hash) >= call->skips_known;
+    if (skips == NULL) {
+        skips = mem_zalloc(sizeof *skips);
+        skips->engine = call->w->pop;
+        skips->end.fire = skips_end;
+        table_insert(&skips->engine->skips, &skips->node, skips_key(call));
+    }
+    struct skip skip = {hash, arena_copy(&skips->texts, queue),
+                        arena_cstr(&skips->texts, slice_of(reason))};
+    buf_put(&skips->list, &skip, sizeof skip);
+    loop_timer_set(call->w->loop, &skips->end, loop_now_ms(call->w->loop) + SKIP_MS);
+    return true;
+}
+
+static void skips_pick_rest(struct pop_call *call, const struct pop_skips *skips)
+{
+    if (call->picks == NULL)
+        call->picks = mem_alloc(call->count * sizeof *call->picks);
+    call->step = POP_SEARCH_SOME;
+    call->pick_count = 0;
+    for (size_t i = 0; i < call->count; i++)
+        if (!pop_skips_have(skips, call->entries[i].key.queue))
+            call->picks[call->pick_count++] = (uint32_t)i;
+}
+
+void pop_skips_apply(struct pop_call *call)
+{
+    call->skips_known = skips_count(skips_find(call));
+    const struct pop_skips *skips = call->skips_known == 0 ? NULL : pop_skips_of(call);
+    for (size_t i = 0; i < skips_count(skips) && call->r != NULL; i++)
+        request_warn(call->r, "the queue \"%.*s\" was skipped: %s",
+                     INPUT_QUOTE(scope_plain_name(skips_at(skips, i)->name)),
+                     skips_at(skips, i)->reason);
+    if (skips != NULL && call->kind == POP_OF_LIST && call->step == POP_SEARCH_ALL)
+        skips_pick_rest(call, skips);
+}
+
+void pop_skips_bind(const struct pop_call *call, struct pg_params *params)
+{
+    const struct pop_skips *skips = pop_skips_of(call);
+    if (skips == NULL)
+        pg_param_null(params);
+    else
+        PG_ARRAY(params, PG_TEXT, skips_count(skips), skips_at(skips, i)->name);
+}
