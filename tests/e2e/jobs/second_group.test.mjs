@@ -25,7 +25,7 @@ describe('a further group', { concurrency: 8 }, () => {
         'a pop by namespace': ({ namespace }) => c.queen.get(`/api/v1/pop?namespace=${namespace}&${G}`),
         'the next of an ack': async ({ queue }) => {
             const [job] = (await c.queen.pop(await jobQueue(c.queen, ['other']))).json.messages;
-            return c.queen.post('/api/v1/ack/batch', { acknowledgments: [ackOf(job, 'completed')], next: { queues: [{ queue }] } });
+            return c.queen.post('/api/v1/ack/batch', { acknowledgments: [ackOf(job, 'completed', { consumerGroup: undefined })], next: { queues: [{ queue }] } });
         },
     })) {
         it(`warns ${way} that adds it, and no later one`, async () => {
