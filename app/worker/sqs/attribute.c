@@ -121,7 +121,7 @@ static bool attribute_read(struct arena *arena, struct json_value object,
                                         {"BinaryListValues", &binary_list}};
     bool sent = origin == SQS_ATTRIBUTES_SENT;
     if (out->name.n == 0 || out->name.n > MAX_NAME_BYTES || !sqs_text_is_name(out->name))
-        return err_set(err, "a name must have 1 to %d letters, digits, '_', '-' or '.'",
+        return err_set(err, "a name must have 1 to %d bytes of letters, digits, '_', '-' or '.'",
                        MAX_NAME_BYTES);
     if (!(sent ? json_field_pick : json_field_peek)(object, JSON_FIELDS(fields), err) ||
         !json_field_string(type, "DataType", arena, &out->type, err) ||

@@ -106,6 +106,8 @@ static void move_make_copy(struct move *move)
         message.source = call->queue->name;
         message.sent_ms = received->created_us / 1000;
     }
+    if (call->queue->fifo)
+        message.deduplication_id = received->transaction_id;
     message.receives += received->attempt - 1;
     sqs_message_store(call, &message, &payload.content, &payload.attributes);
     move->copy =

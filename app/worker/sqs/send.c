@@ -39,7 +39,7 @@ static void send_write_result(const struct sqs_batch *batch, size_t i, struct bu
     if (message->attribute_count > 0)
         send_write_md5("MD5OfMessageAttributes", message->attributes, message->attribute_count,
                        out);
-    if (trace.value.n > 0)
+    if (outgoing->has_system_attributes)
         send_write_md5("MD5OfMessageSystemAttributes", &trace, 1, out);
     if (outgoing->sequence.n > 0) {
         BUF_PUT_LITERAL(out, ",\"SequenceNumber\":");

@@ -11,8 +11,9 @@ struct sqs_outgoing {
     struct sqs_entry *entry; /* storing may still fail it */
     /* For a FIFO queue, it has a group and a deduplication id, which may be the body's SHA-256. */
     struct sqs_message message;
-    struct slice message_id; /* the item's transaction id; replace it for a duplicate */
-    struct slice sequence;   /* SequenceNumber; empty if there is none */
+    struct slice message_id;    /* the item's transaction id; replace it for a duplicate */
+    struct slice sequence;      /* SequenceNumber; empty if there is none */
+    bool has_system_attributes; /* the entry has given its trace header itself */
 };
 
 /* It lives in the request's arena. */

@@ -23,6 +23,8 @@ struct reading {
     struct sqs_fault *fault; /* InvalidParameterValue, unless a check names another error */
     int64_t delay_seconds;
     size_t bytes; /* as SQS counts them: the body, and each attribute's name, type and value */
+    bool has_system_attributes;
+    bool fails_batch; /* its fault refuses the whole request */
 };
 
 static bool read_body(struct reading *in, struct json_value value)
@@ -82,9 +84,23 @@ static bool read_system_attributes(struct reading *in, struct json_value value)
         return err_set(err, "MessageSystemAttributes may only have " SQS_TRACE_HEADER
                             ", with the DataType String");
     in->message->trace_header = trace.value;
+    in->has_system_attributes = true;
     return trace.value.n <= SQS_MAX_MARK_BYTES ||
            err_set(err, SQS_TRACE_HEADER " has %zu bytes, the limit is %d", trace.value.n,
                    SQS_MAX_MARK_BYTES);
+}
+
+/* The trace header of each entry that has none. Proxies set it too, so it fails no send. */
+static struct slice read_trace_id(struct sqs_call *call)
+{
+    struct slice id = request_header(call->r, "X-Amzn-Trace-Id");
+    if (id.n == 0)
+        return id;
+    if (id.n <= SQS_MAX_MARK_BYTES && sqs_text_check("", id, NULL))
+        return arena_copy(request_arena(call->r), id);
+    sqs_warn(call, "X-Amzn-Trace-Id was ignored: it must be text of up to %d bytes",
+             SQS_MAX_MARK_BYTES);
+    return (struct slice){0};
 }
 
 static bool read_id(struct reading *in, const char *field, struct json_value value,
@@ -128,6 +144,8 @@ static bool check_fifo(struct reading *in)
     if (!in->call->queue->fifo)
         return message->deduplication_id.n == 0 ||
                err_set(err, "MessageDeduplicationId is valid only for a FIFO queue");
+    bool lacks_id = message->deduplication_id.n == 0 && !in->call->queue->content_deduplication;
+    in->fails_batch = lacks_id || message->group.n == 0;
     if (message->group.n == 0)
         return sqs_fail(in->fault, SQS_MISSING_PARAMETER,
                         "MessageGroupId is required for a FIFO queue");
@@ -135,7 +153,7 @@ static bool check_fifo(struct reading *in)
         return err_set(err, "DelaySeconds must be 0 for a FIFO queue; set the queue's attribute");
     if (message->deduplication_id.n > 0)
         return true;
-    if (!in->call->queue->content_deduplication)
+    if (lacks_id)
         return err_set(err, "MessageDeduplicationId is required, because the queue does not have "
                             "ContentBasedDeduplication");
     struct buf digest = {0};
@@ -195,15 +213,23 @@ bool sqs_send_read(struct sqs_call *call, struct sqs_send *send)
     size_t bytes = 0;
     if (!sqs_batch_read(call, batch))
         return false;
+    struct slice trace_id = read_trace_id(call);
     send->count = 0;
     send->outgoing = arena_zarray(arena, batch->count, sizeof *send->outgoing);
     send->items = arena_zarray(arena, batch->count, sizeof *send->items);
     for (struct sqs_entry *entry = batch->entries; entry < batch->entries + batch->count; entry++) {
         struct sqs_outgoing *outgoing = &send->outgoing[send->count];
         struct push_item *item = &send->items[send->count];
-        struct reading in = {call, arena, &outgoing->message, &entry->fault, 0, 0};
-        *outgoing = (struct sqs_outgoing){.entry = entry};
+        struct reading in = {
+            .call = call, .arena = arena, .message = &outgoing->message, .fault = &entry->fault};
+        *outgoing = (struct sqs_outgoing){.entry = entry, .message.trace_header = trace_id};
         entry->failed = !read_entry(&in, batch, entry) || !make_item(&in, item);
+        if (in.fails_batch && !batch->single) {
+            (void)err_prefix(&entry->fault.err, "entry %.*s", SLICE_ARGS(entry->id));
+            sqs_refuse(call, &entry->fault);
+            return false;
+        }
+        outgoing->has_system_attributes = in.has_system_attributes;
         outgoing->message_id = item->message.transaction_id;
         send->count += !entry->failed;
         bytes += in.bytes;

@@ -54,11 +54,12 @@ struct slice sqs_text_clean(struct arena *arena, struct slice text)
 bool sqs_text_is_name(struct slice text)
 {
     for (size_t i = 0; i < text.n; i++) {
-        char c = text.p[i];
-        if (!isalnum((unsigned char)c) && c != '_' && c != '-' && c != '.')
+        unsigned char c = (unsigned char)text.p[i];
+        bool beyond_ascii = c >= 0x80 && c != 0xc2; /* that byte begins U+0080 to U+00BF */
+        if (!beyond_ascii && !isalnum(c) && c != '_' && c != '-' && c != '.')
             return false;
     }
-    return true;
+    return text_span(text) == text.n;
 }
 
 bool sqs_text_begins(struct slice text, const char *prefix)

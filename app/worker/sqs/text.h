@@ -11,7 +11,7 @@ MUST_CHECK bool sqs_text_check(const char *field, struct slice text, struct err 
 /* The text itself, or a copy with U+FFFD for each such character and each byte that is no UTF-8. */
 struct slice sqs_text_clean(struct arena *arena, struct slice text);
 
-/* Whether the text has only ASCII letters, digits, '_', '-' and '.'. */
+/* Whether the text has only ASCII letters, digits, '_', '-', '.' and characters from U+00C0. */
 bool sqs_text_is_name(struct slice text);
 
 /* Whether the text begins with the prefix, in any letter case. */

@@ -15,7 +15,7 @@ as $$
            ('MaximumMessageSize', 'integer', 1024, 1048576, null, '1048576', false, false),
            ('ReceiveMessageWaitTimeSeconds', 'integer', 0, 20, null, '0', false, false),
            ('RedrivePolicy', 'redrive', 0, 1024, null, null, false, false),
-           ('FifoQueue', 'choice', null, null, '{true,false}', null, false, false),
+           ('FifoQueue', 'choice', null, null, '{true,false}', null, true, false),
            ('ContentBasedDeduplication', 'choice', null, null, '{true,false}', 'false', true, false),
            ('DeduplicationScope', 'choice', null, null, '{queue,messageGroup}', 'queue', true, false),
            ('FifoThroughputLimit', 'choice', null, null, '{perQueue,perMessageGroupId}', 'perQueue', true, false),

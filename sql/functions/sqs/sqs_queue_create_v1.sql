@@ -11,6 +11,7 @@ as $$
 declare
     c_name constant text := queen.name_plain_v1(p_queue);
     c_fifo constant boolean := c_name like '%.fifo';
+    c_asks_fifo constant boolean := lower(p_attributes ->> 'FifoQueue') = 'true';
     v_queue queen.queues;
     v_given jsonb;
     v_differing text;
@@ -45,7 +46,7 @@ begin
     if v_queue.sqs_closed_until > now() then
         raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
     end if;
-    v_given := queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue));
+    v_given := queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue) or c_asks_fifo is true);
     select string_agg(g.key, ', ') into v_differing
     from jsonb_each_text(v_given) as g
     join queen.sqs_attributes_v1() as a on a.name = g.key

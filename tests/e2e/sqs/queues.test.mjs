@@ -107,7 +107,7 @@ describe('queues over SQS', { concurrency: true }, () => {
         }
         const queue = { name: QueueName, QueueUrl: c.sqs.url(QueueName) }, before = await options(queue);
         pick(await attributes(queue, 'All'), Attributes);
-        for (const same of [{}, { DelaySeconds: '05', FifoQueue: 'false', MaximumMessageSize: 1048576, KmsMasterKeyId: '' },
+        for (const same of [{}, { DelaySeconds: '05', MaximumMessageSize: 1048576, KmsMasterKeyId: '' },
             { Policy: '{"b": 2, "a": 1}', RedrivePolicy: redrive(target, '3').replace('us-east-1', 'eu-west-1') }]) {
             await c.sqs.ok('CreateQueue', { QueueName, Attributes: same });
         }

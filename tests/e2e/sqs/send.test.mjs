@@ -73,7 +73,7 @@ describe('a send', () => {
             [{ MessageBody: 'é'.repeat(513) }, INVALID, /1026 bytes.*MaximumMessageSize is 1024/],
             [{ MessageBody: 'x'.repeat(1017), ...attribute(text) }, INVALID, /1025 bytes/],
             ...[-1, 901, 1.5, 'soon'].map((DelaySeconds) => [{ DelaySeconds }, INVALID, /DelaySeconds/]),
-            ...['', 'a b', 'é', 'x'.repeat(257), '.a', 'a.', 'a..b', 'AWS.x', 'aws.attributes', 'amazon.x'].map((name) => [attribute(text, name), INVALID, /MessageAttributes: .*name/]),
+            ...['', 'a b', '§', '\uffff', 'x'.repeat(257), '.a', 'a.', 'a..b', 'AWS.x', 'aws.attributes', 'amazon.x'].map((name) => [attribute(text, name), INVALID, /MessageAttributes: .*name/]),
             ...[undefined, 'string', 'Strings', 'String.', `String.${'x'.repeat(250)}`, 'String.\0'].map((DataType) => [attribute({ DataType, StringValue: 'v' }), INVALID, /"a": DataType/]),
             ...['', 'a\x01'].map((value) => [attribute(stringAttribute(value)), INVALID, /StringValue/]),
             ...['x', '-', '.', '1e', '1.2.3', ' 1', 'NaN', '1'.repeat(39), '2e126', '9e-129', '1e99999999999999999999'].map((value) => [attribute(stringAttribute(value, 'Number.x')), INVALID, /38 digits/]),

@@ -31,3 +31,10 @@ export async function holdSqsLookups(server) {
         },
     };
 }
+
+/* As if the queue had been created that interval ago. */
+export const ageQueue = (server, queue, interval) =>
+    server.psql(`update queen.queues set created_at = now() - interval ${literal(interval)} where name = ${literal(queue)}`);
+
+/* How many hosts CreateQueue knows of. */
+export const reportingHosts = async (server) => Number(await server.psql('select count(*) from queen.metrics_last where queue_defaults is not null'));
