@@ -1,7 +1,7 @@
 // Creating, finding, listing and changing queues over SQS, and the queue option that holds their attributes.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertError, unique } from '../../lib/queen.mjs';
+import { unique } from '../../lib/queen.mjs';
 import { useSqs } from '../../lib/sqs.mjs';
 
 const c = useSqs();
@@ -207,7 +207,7 @@ describe('queues over SQS', { concurrency: true }, () => {
         assert.deepEqual(await attributes(queue, 'VisibilityTimeout', 'DelaySeconds'), { VisibilityTimeout: '9', DelaySeconds: '5' });
     });
 
-    it('configure refuses a bad option sqs', async () => {
+    it('configure ignores a bad option sqs, and says why', async () => {
         const queue = await native({ sqs: { attributes: { MaximumMessageSize: 2048 } } });
         for (const [sqs, error] of [
             ['text', /^sqs must be an object/], [{ tag: {} }, /only have the objects/], [{ tags: [] }, /only have the objects/], [{ tags: { a: 1 } }, /must be a string/],
@@ -216,7 +216,7 @@ describe('queues over SQS', { concurrency: true }, () => {
             [{ attributes: { RedrivePolicy: redrive('a').replace(':a"', ':%ff"') } }, /^sqs of queue/],
             [{ attributes: { DeduplicationScope: 'queue' } }, /only to a FIFO/],
             [{ attributes: { VisibilityTimeout: '5' } }, /leave it out/], [{ attributes: { DelaySeconds: '5' } }, /leave it out/],
-        ]) assertError(await configure(queue, { sqs }), 400, error);
+        ]) assert.match((await configure(queue, { sqs })).headers['queen-warning'].split('option sqs was ignored: ')[1], error);
         assert.deepEqual(await attributes(queue, 'MaximumMessageSize'), { MaximumMessageSize: '2048' });
     });
 });
