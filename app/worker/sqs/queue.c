@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/named_timer.h"
 #include "pg/result.h"
+#include "shm/board.h"
 #include "worker/admission/admission.h"
 #include "worker/call/admin.h"
 
@@ -51,11 +52,12 @@ struct entry {
     struct pg_call pg;
     struct waiters waiters;
     bool asking;
-    bool known;        /* queue is filled */
-    bool overdue;      /* a request has waited for the running statement in vain */
-    bool changed;      /* this worker has changed the queue since that statement was sent */
-    uint64_t tries;    /* statements sent */
-    uint64_t asked_ms; /* when the last one was sent */
+    bool known;         /* queue is filled */
+    bool overdue;       /* a request has waited for the running statement in vain */
+    bool changed;       /* this worker has changed the queue since that statement was sent */
+    uint64_t tries;     /* statements sent */
+    uint64_t asked_ms;  /* when the last one was sent */
+    uint64_t deletions; /* of any queue on this host, until then */
     uint64_t trusted_until_ms;
     struct sqs_queue queue;
     struct buf target; /* the bytes of queue.dead_letter_queue */
@@ -131,6 +133,12 @@ static const struct sqs_queue *entry_copy(const struct entry *e, struct request 
     return copy;
 }
 
+static bool entry_is_trusted(const struct entry *e)
+{
+    return loop_now_ms(e->w->loop) < e->trusted_until_ms &&
+           e->deletions == board_deletions(e->w->shm);
+}
+
 /* `answered`: PostgreSQL has told whether the queue exists. */
 static void waiter_end(struct waiter *waiter, bool answered)
 {
@@ -155,6 +163,8 @@ static void entry_build(struct pg_job *job, struct pg_params *params)
     struct entry *e = TABLE_OWNER(job, struct entry, pg.job);
     e->tries++;
     e->asked_ms = clock_mono_ms();
+    e->deletions = board_deletions(e->w->shm);
+    e->trusted_until_ms = 0;
     e->changed = false;
     pg_param_text(params, e->queue.stored);
 }
@@ -182,7 +192,7 @@ static void entry_answered(struct pg_job *job, const struct pg_outcome *outcome)
             entry_read(e, outcome->result);
     }
     /* A waiter's done() may ask again, and then joins the end of the list. */
-    bool trusted = loop_now_ms(e->w->loop) < e->trusted_until_ms;
+    bool trusted = entry_is_trusted(e);
     bool closing = pg_lane_closing(e->pg.lane);
     uint64_t tries = e->tries;
     e->tries += !answered;
@@ -207,7 +217,7 @@ static void queue_find(struct sqs_call *call, struct slice stored, bool refreshe
     struct entry *e = entry_find(stored);
     if (e == NULL)
         e = entry_add(w, stored);
-    bool trusted = now < e->trusted_until_ms;
+    bool trusted = entry_is_trusted(e);
     if (!trusted && !e->asking) {
         e->asking = true;
         TAILQ_REMOVE(&resting, e, link);

@@ -82,6 +82,9 @@ void sqs_send_message(struct sqs_call *call)
     struct sqs_send *send = &state->send;
     if (!sqs_send_read(call, send))
         return;
+    if (call->queue->ordered && send->count > 0 && send->outgoing->message.group.n == 0)
+        sqs_warn(call, "the queue is ordered, with one message in flight for each partition; for a "
+                       "standard queue, configure it with profile jobs");
     if (send->count == 0) {
         sqs_send_answer(send);
     } else if (call->queue->fifo) {

@@ -112,7 +112,8 @@ begin
         v_new := v_old;
         changed := '{}';
     else
-        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = $2',
+        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
+                       ' unconfigured = null where id = $2',
                        (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
         using v_new, v_id;
         perform queen.queue_change_add_v1(p_queue)

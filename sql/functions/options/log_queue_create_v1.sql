@@ -14,9 +14,10 @@ declare
     v_ids uuid[];
 begin
     with created as (
-        insert into queen.queues (id, name, namespace, task, made_by_schedule)
+        insert into queen.queues (id, name, namespace, task, made_by_schedule, unconfigured)
         select queen.uuid_v7_v1(), n.name,
-               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task'), nullif(p_adoptable, false)
+               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task'),
+               nullif(p_adoptable, false), true
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''
           and (select true from queen.queues q where q.name = n.name) is null

@@ -18,7 +18,8 @@ declare
     v_resets jsonb;
 begin
     select * into v_old from queen.queues q where q.name = p_queue;
-    if not p_is_new and v_old.made_by_schedule is null and queen.queue_own_options_v1(v_old)::jsonb = p_options then
+    if not p_is_new and v_old.made_by_schedule is null and v_old.unconfigured is null
+       and queen.queue_own_options_v1(v_old)::jsonb = p_options then
         return;
     end if;
     -- What mode "replace" would keep, which includes the spread of a job queue of 0.4.0.

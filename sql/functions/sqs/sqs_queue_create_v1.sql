@@ -1,4 +1,4 @@
--- sqs_queue_create_v1: CreateQueue. A queue that exists is only compared with the given attributes.
+-- sqs_queue_create_v1: CreateQueue. A queue that has been configured is only compared with the given attributes.
 --
 -- Returns:    as configure_v2
 -- Algorithm:  the rules for names apply only to a new queue, so that a client can "create" any native one.
@@ -24,27 +24,27 @@ begin
         elsif c_fifo <> queen.sqs_attribute_value_v1('FifoQueue', coalesce(p_attributes ->> 'FifoQueue', 'false'))::boolean then
             raise exception 'QueueName must end in .fifo if FifoQueue is true, and only then' using errcode = '22Q03';
         end if;
-    end if;
-    if v_queue.id is null or (v_queue.made_by_schedule and (v_queue.sqs_closed_until > now()) is not true) then
-        v_queue.name := p_queue;
-        v_queue.lease_scope := case when c_fifo then 'partition' else 'message' end;
-        v_given := (select jsonb_object_agg(a.name, a.usual) from queen.sqs_attributes_v1() as a where a.name in ('VisibilityTimeout', 'MessageRetentionPeriod'))
-                   || queen.sqs_attributes_given_v1(p_attributes, c_fifo);
         begin
-            select * into answer, warnings, changed, weakened from queen.configure_v2(p_queue, jsonb_build_object('mode', 'create', 'options',
-                jsonb_build_object('profile', case when c_fifo then 'none' else 'jobs' end, 'maxDeliveries', 0, 'dedupWindowSeconds', 0)
-                || queen.sqs_queue_options_v1(v_queue, v_given, p_tags)), false, p_literal => true);
+            v_queue.name := p_queue;
+            select * into answer, warnings, changed, weakened
+            from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags);
             return;
         exception when duplicate_object then
-            select * into v_queue from queen.queues q where q.name = p_queue;
-            if not found then
-                raise serialization_failure using message = 'the queue was created and deleted meanwhile';
-            end if;
+            null; -- another call has created it meanwhile
         end;
+    end if;
+    if v_queue.id is null or v_queue.unconfigured or v_queue.made_by_schedule then
+        select * into v_queue from queen.queues q where q.name = p_queue for update;
+        if not found then
+            raise serialization_failure using message = 'the queue was deleted meanwhile';
+        end if;
     end if;
 
     if v_queue.sqs_closed_until > now() then
         raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
+    elsif (v_queue.unconfigured or v_queue.made_by_schedule) and coalesce(c_asks_fifo, c_fifo) = c_fifo then
+        select * into answer, warnings, changed, weakened from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags);
+        return;
     end if;
     v_given := queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue) or c_asks_fifo is true);
     select string_agg(g.key, ', ') into v_differing
@@ -53,7 +53,7 @@ begin
     cross join lateral (select ('{"FifoQueue": "false"}' || queen.sqs_queue_attributes_v1(v_queue)) ->> g.key as value) as s
     where case a.type when 'json' then g.value::jsonb is distinct from s.value::jsonb
                       when 'redrive' then exists (select * from queen.sqs_redrive_policy_v1(g.value) except select * from queen.sqs_redrive_policy_v1(s.value))
-                      when 'choice' then g.value is distinct from queen.sqs_attribute_value_v1(g.key, s.value)
+                      when 'choice' then s.value is null or g.value is distinct from queen.sqs_attribute_value_v1(g.key, s.value)
                       else g.value is distinct from s.value end;
     if v_differing is not null then
         raise exception 'the queue "%" exists with another value for %', left(c_name, 80), v_differing using errcode = '22Q06';
@@ -61,6 +61,12 @@ begin
     perform queen.sqs_tags_check_v1(p_tags), queen.await_standby_v1();
     answer := '{"options": {"encryptionEnabled": false}}';
     warnings := case when coalesce(v_queue.sqs -> 'tags', '{}') @> p_tags then '[]' else '["tags were ignored, because the queue exists; use TagQueue"]' end;
+    if c_fifo and not queen.sqs_is_ordered_v1(v_queue) then
+        warnings := warnings || to_jsonb(text 'the queue exists as a job queue, which keeps no order');
+    elsif not c_fifo and queen.sqs_is_ordered_v1(v_queue) then
+        warnings := warnings || to_jsonb(text 'the queue exists and is ordered, with one message in flight for each '
+                                              'partition; for a standard queue, configure it with profile jobs');
+    end if;
     changed := '{}';
     weakened := '{}';
 end

@@ -1,0 +1,2 @@
+-- schema.sql describes it.
+alter table queen.queues add column unconfigured boolean;
