@@ -71,6 +71,8 @@ struct wake_record {
 };
 /* To a worker that waits for its turn to push (turn.h); not about pops. */
 #define WAKE_TURN UINT64_MAX
+/* In place of the group too: the worker reads its lists of queues now. */
+#define WAKE_LISTS (UINT64_MAX - 1)
 /* In place of the partition that messages were stored in, if that is not known. */
 #define WAKE_SOME_PARTITION UINT64_MAX
 

@@ -34,6 +34,8 @@ struct slot_cell {
     _Atomic uint32_t generation;
     _Atomic uint64_t start_time;   /* of the process, in clock ticks since boot: see process.h */
     _Atomic uint64_t heartbeat_ms; /* clock_mono_ms() */
+    /* See list_reads.h. It lies in padding, and a process that never writes it is waited for. */
+    _Atomic uint64_t lists_asked_ms;
     _Alignas(SHM_ALIGN) struct slot_counters counters;
 };
 

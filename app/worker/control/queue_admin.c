@@ -62,7 +62,7 @@ static void configure_audit(struct admin_call *call, const PGresult *r)
     audit_done(call->audit, count);
 }
 
-int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
+struct slice configure_report(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
@@ -80,7 +80,12 @@ int configure_render(struct admin_call *call, const PGresult *r, struct buf *bod
         (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))
         pending = SLICE_LITERAL("{}");
     buf_put_slice(body, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
-    return confirm_changes(call, pending, body);
+    return pending;
+}
+
+static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    return confirm_changes(call, configure_report(call, r, body), body);
 }
 
 /* Reads the queue's name, and the JSON that SQL takes the options from. */

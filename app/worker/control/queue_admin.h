@@ -8,7 +8,7 @@
 void configure_handle(const struct route_call *c);
 void queue_handle_delete(const struct route_call *c);
 
-/* What configure_render() reads from the results of configure_v2. $1 is the queue. */
+/* What configure_report() reads from the results of configure_v2. $1 is the queue. */
 #define CONFIGURE_COLUMNS                                                                          \
     "answer::text, warnings::text, cardinality(changed)"                                           \
     ", array_to_string(changed, ','), array_to_string(weakened, '; ')"                             \
@@ -18,9 +18,10 @@ void queue_handle_delete(const struct route_call *c);
     " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"                        \
     ", coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"
 
-/* The render() of a call that has configured the queue in text[0]. It wakes pops, warns, ends the
- * audit record, and waits until every worker knows the change. */
-MUST_CHECK int configure_render(struct admin_call *call, const PGresult *r, struct buf *body);
+/* For the render() of a call that has configured the queue in text[0]. It wakes pops, warns and
+ * ends the audit record. Returns the changes for confirm_changes(). */
+MUST_CHECK struct slice configure_report(struct admin_call *call, const PGresult *r,
+                                         struct buf *body);
 
 /* The audited call that deletes a queue (a stored name), for admin_call_start(). */
 struct admin_call *queue_delete_call(struct worker *w, struct request *r, struct slice queue);

@@ -6,6 +6,7 @@
 #include "pg/periodic.h"
 #include "pg/result.h"
 #include "pg/retry.h"
+#include "shm/list_reads.h"
 
 #include <stdlib.h>
 
@@ -35,6 +36,7 @@ struct list_poll {
 };
 
 struct queue_lists {
+    const struct slot *slot;
     struct pg_step step;
     struct list_poll regular, urgent;
     bool wanted; /* a request waits for the urgent poll */
@@ -119,6 +121,7 @@ static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
         poll_update_list(&all->lists[which], which, outcome->result);
         all->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
     }
+    list_reads_record(all->slot, poll->asked_ms);
     all->wanted = false;
     return POLL_MS;
 }
@@ -137,6 +140,7 @@ void queue_lists_start(struct worker *w)
         worker_has_key(w) ? &keyed_statement : &keyless_statement;
     struct queue_lists *all = w->queue_lists = mem_alloc(sizeof *all);
     *all = (struct queue_lists){
+        .slot = &w->slot,
         .step = {statement, poll_build, poll_done, NULL},
         .regular = {.periodic.first = &all->step, .all = all},
         .urgent = {.periodic = {.first = &all->step, .skip = urgent_skip}, .all = all}};
@@ -146,6 +150,12 @@ void queue_lists_start(struct worker *w)
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
     pg_periodic_start(&all->urgent.periodic, w->loop, w->push_lane);
+}
+
+/* In the next millisecond, so that the clock shows the poll to be later than its cause. */
+void queue_lists_refresh(const struct worker *w)
+{
+    pg_periodic_wake(&w->queue_lists->regular.periodic, clock_mono_ms() + 1);
 }
 
 bool queue_lists_cover(const struct worker *w, const struct request *r)

@@ -14,6 +14,9 @@ enum { QUEUE_LIST_TRUST_MS = 1000 };
 /* Sets w->limited_queues, w->spread_queues and w->encrypted_queues. */
 void queue_lists_start(struct worker *w);
 
+/* Polls now, instead of at the usual time. */
+void queue_lists_refresh(const struct worker *w);
+
 /* Whether the lists have every change that configure had answered when the request arrived. If not,
  * the worker also asks on the push lane, because the regular poll may be stuck behind acks. */
 bool queue_lists_cover(const struct worker *w, const struct request *r);

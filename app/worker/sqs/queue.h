@@ -3,9 +3,11 @@
 #ifndef WORKER_SQS_QUEUE_H
 #define WORKER_SQS_QUEUE_H
 
+#include "worker/core/queue_list.h"
 #include "worker/sqs/call.h"
 
-enum { SQS_QUEUE_TRUST_MS = 1000 };
+/* So one wait outlasts both a copy and the lists (call/confirm.h). */
+enum { SQS_QUEUE_TRUST_MS = QUEUE_LIST_TRUST_MS };
 
 struct sqs_queue {
     struct uuid id;

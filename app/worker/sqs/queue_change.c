@@ -3,12 +3,15 @@
 
 #include "base/logger.h"
 #include "worker/access/audit.h"
+#include "worker/call/confirm.h"
 #include "worker/control/queue_admin.h"
 #include "worker/sqs/answer.h"
 #include "worker/sqs/queue.h"
 #include "worker/sqs/queue_call.h"
+#include "worker/wait/wake.h"
 
-#define COLUMNS CONFIGURE_COLUMNS ", queen.sqs_unused_v1($2::jsonb)"
+#define COLUMNS                                                                                    \
+    CONFIGURE_COLUMNS ", queen.sqs_unused_v1($2::jsonb), queen.sqs_local_changes_v1($1)::text"
 
 PG_STATEMENT(create_statement, "sqs_queue_create",
              "select " COLUMNS " from queen.sqs_queue_create_v1($1, $2::jsonb, $3::jsonb)", PG_TEXT,
@@ -23,7 +26,8 @@ enum { QUEUE, ATTRIBUTES, TAGS, UNTAG };
 
 static int change_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
-    struct slice unused = pg_get_bytes_or_empty(r, 0, PQnfields(r) - 1);
+    struct slice unused = pg_get_bytes_or_empty(r, 0, PQnfields(r) - 2);
+    struct slice local = pg_get_bytes_or_empty(r, 0, PQnfields(r) - 1);
     if (unused.n > 0) {
         sqs_warn(sqs_call_of(admin->r),
                  "%.*s: stored without effect; tokens limit access, and the option "
@@ -32,7 +36,12 @@ static int change_render(struct admin_call *admin, const PGresult *r, struct buf
         LOGGER_EVENT(LOGGER_WARN, "sqs", "attributes are stored, but protect nothing",
                      {"queue", admin->text[QUEUE]}, {"attributes", unused});
     }
-    return configure_render(admin, r, body);
+    struct slice pending = configure_report(admin, r, body);
+    if (local.n == 0)
+        return confirm_changes(admin, pending, body);
+    int status = confirm_local_changes(admin, local, body);
+    wake_lists(admin->w);
+    return status;
 }
 
 static struct admin_call *change_new(struct sqs_call *call, const struct pg_statement *statement,
@@ -76,20 +85,11 @@ void sqs_create_queue(struct sqs_call *call)
         change_start(admin);
 }
 
-static void change_end(struct admin_call *admin)
-{
-    sqs_answer(sqs_call_of(admin->r), NULL);
-}
-
-/* Workers remember attributes, and no tags. */
 static void change_answer(struct admin_call *admin, int status, struct buf *body)
 {
     (void)status;
     (void)body;
-    if (slice_is(admin->text[ATTRIBUTES], "{}"))
-        change_end(admin);
-    else
-        sqs_queue_await_workers(admin, change_end);
+    sqs_answer(sqs_call_of(admin->r), NULL);
 }
 
 /* Runs an action whose one field goes to text[place]. */

@@ -6,6 +6,7 @@
 #include "shm/board_hosts.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
+#include "worker/core/queue_list.h"
 #include "worker/wait/waiters.h"
 
 #include <errno.h>
@@ -51,6 +52,8 @@ static void wake_read(struct loop_io *io, uint32_t events)
     for (size_t i = 0; i < count; i++)
         if (records[i].group == WAKE_TURN)
             wake->on.turn(wake->w);
+        else if (records[i].group == WAKE_LISTS)
+            queue_lists_refresh(wake->w);
         else
             waiters_wake(wake->w, records[i].queue, records[i].partition, records[i].group);
     /* The switch was set before the wake-up was sent. */
@@ -123,6 +126,16 @@ void wake_turn(struct worker *w, uint64_t slots)
             wake->writers[slot] = -1;
         }
     }
+}
+
+void wake_lists(struct worker *w)
+{
+    const struct wake_list list = {.records = {{WAKE_LISTS, 0, WAKE_LISTS}}, .count = 1};
+    uint32_t slots[SLOT_MOST_WORKERS];
+    size_t count = slot_workers(w->shm, &w->slot, slots, SLOT_MOST_WORKERS);
+    for (size_t i = 0; i < count; i++)
+        wake_write(w->wake, slots[i], &list);
+    queue_lists_refresh(w);
 }
 
 static void wake_flush(struct wake_out *wake)

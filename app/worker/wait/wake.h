@@ -35,5 +35,7 @@ void wake_untaken(struct worker *w, struct board_key key);
 
 /* Tells workers that it may be their turn to push; slots as turn_end() returns them. At once. */
 void wake_turn(struct worker *w, uint64_t slots);
+/* Makes every worker of this host read its lists of queues now. */
+void wake_lists(struct worker *w);
 
 #endif

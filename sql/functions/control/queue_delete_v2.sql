@@ -19,6 +19,7 @@ as $$
 declare
     v_id uuid;
     v_spread int;
+    v_unlisted boolean; -- sqs_queue_close_v1 took it off the workers' lists at least a second ago
     v_schedules bigint;
 begin
     perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
@@ -28,14 +29,17 @@ begin
     delete from queen.schedules s where s.queue = p_queue and queen.storage_pace_v1(length(s.payload));
     get diagnostics v_schedules = row_count;
     timers := timers + v_schedules;
-    delete from queen.queues q where q.name = p_queue returning q.id, queen.spread_in_effect_v1(q.spread, q.lease_scope) into v_id, v_spread;
+    delete from queen.queues q where q.name = p_queue
+    returning q.id, queen.spread_in_effect_v1(q.spread, q.lease_scope),
+              q.sqs_closed_until - clock_timestamp() between '1 s' and '9 s' into v_id, v_spread, v_unlisted;
     existed := v_id is not null or timers > 0;
     if v_id is null then
         perform queen.await_standby_v1();
         messages := 0;
         return;
     end if;
-    perform queen.queue_change_add_v1(p_queue) where v_spread <> queen.spread_default_v1(); -- a push may create it again
+    perform queen.queue_change_add_v1(p_queue) -- a push may create it again
+    where v_spread <> queen.spread_default_v1() and v_unlisted is not true;
     insert into queen.queue_deletions (queue_id, queue, subject, address, request_id)
     select v_id, p_queue, coalesce(p_subject, ''), coalesce(p_address, ''), p_request_id where p_request_id is not null;
     if not exists (select from queen.log_catalog_page_v1(v_id, '', 1, 100)) then

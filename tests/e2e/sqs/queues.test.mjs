@@ -1,6 +1,7 @@
 // Creating, finding, listing and changing queues over SQS, and the queue option that holds their attributes.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ageQueue } from '../../lib/internals/sqs_queues.mjs';
 import { unique } from '../../lib/queen.mjs';
 import { useSqs } from '../../lib/sqs.mjs';
 
@@ -134,11 +135,12 @@ describe('queues over SQS', { concurrency: true }, () => {
         const sends = () => Promise.all(Array.from({ length: 8 }, async () => (await c.sqs.call('SendMessage', { QueueUrl, MessageBody: 'x'.repeat(1025) })).status));
         const Attributes = { VisibilityTimeout: '1', MessageRetentionPeriod: '60', MaximumMessageSize: '1024', RedrivePolicy: redrive(target.name) };
         assert.deepEqual(await sends(), Array(8).fill(200));
+        await ageQueue(c.instance, queue.name, '1 minute');
         await set(Attributes);
         assert.deepEqual(await sends(), Array(8).fill(400));
         const all = await attributes(queue, 'All');
         pick(all, { ...Attributes, ReceiveMessageWaitTimeSeconds: '3' });
-        assert.ok(all.LastModifiedTimestamp > all.CreatedTimestamp, 'CreateQueue has waited a second for the workers');
+        assert.ok(all.LastModifiedTimestamp > all.CreatedTimestamp);
         pick(await options(queue), { leaseTime: 1, retentionSeconds: 60 });
 
         await refused('SetQueueAttributes', { QueueUrl, Attributes: { DelaySeconds: '9', RedrivePolicy: redrive(fifo.name) } }, 'InvalidAttributeValue', /standard queue too/);

@@ -7,6 +7,8 @@ import path from 'node:path';
 export const SQS_TRUST = 'sqs-trust';
 /** A request waits for that look-up before it uses the old copy. */
 export const SQS_PATIENCE = 'sqs-patience';
+/** A call that has changed a queue waits until no worker trusts what it knew before. */
+export const QUEUE_CONFIRM = 'queue-confirm';
 /** A worker tries to give up the unique keys of a push that stored nothing. */
 export const KEY_ABANDON = 'key-abandon';
 /** A scrape waits for the database's figures. */
