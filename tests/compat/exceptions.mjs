@@ -37,6 +37,21 @@ const WRONG_RESULTS = [
         error: 'seed […] dead letters -> […] the model expects […]', corrects: 'A job that had succeeded after a seek back, or by a late ack, kept its dead letter.',
     },
     ...[
+        {
+            file: 'sqs/queues', test: 'CreateQueue compares only the given attributes with an existing queue',
+            error: 'CreateQueue: […]the attribute FifoQueue applies only to a FIFO queue"} 400 !== 200', corrects: 'A standard queue accepted FifoQueue, which Amazon refuses.',
+        },
+        {
+            file: 'sqs/queues', test: 'SetQueueAttributes changes only what it names, and every worker obeys it at once', sometimes: true,
+            error: 'CreateQueue has waited a second for the workers', corrects: 'CreateQueue waited although every worker knew the queue.',
+        },
+        {
+            file: 'sqs/fifo_sends', test: 'stores the rest of a batch in order, beside duplicates and a bad entry',
+            error: 'SendMessageBatch: […]entry e3: MessageGroupId is required for a FIFO queue"} 400 !== 200',
+            corrects: 'A FIFO batch was stored in part although an entry lacked its group and its deduplication id.',
+        },
+    ].map((exception) => ({ releases: ['0d308695'], ...exception })),
+    ...[
         ['jobs/routes', 'counts the deliveries of a job that crashed its consumers, or was set aside before its turn', "[ + 'aside' - 'crash' ]"],
         ['jobs/rows', 'drains the job partition after leaseScope has changed', "[ [ 'j0' ], [ + 'o0', + 'o1' + ], + [ + 'j1' - 'j1' - ], - [ - 'o0', - 'o1' ] ]"],
         ['jobs/retry_later', 'takes no ack of another message for that of a running retry', "[ + 'm2' - 'm0' ]"],
@@ -220,6 +235,13 @@ const RUNNER = [
 ].map((exception) => ({ releases: SIXTH, file: 'ctl/work_faults', ...exception }));
 
 const WRONG_REFUSALS = [
+    ...[
+        ['sqs/queues', 'configure refuses a bad option sqs', served('{"task": […]'), 'configure refused a foreign value of sqs, which 0.6.0 had ignored.'],
+        ['docs/queue_options', 'postponeByPush: boolean', served('{"task": […]'), 'configure refused a foreign value of postponeByPush, which 0.6.0 had ignored.'],
+        ['sqs/send', 'refuses bad input with the error of SQS, and stores nothing',
+            `{"MessageAttributes":{"é":{"DataType":"String","StringValue":"v"}}} + actual - expected [ + 200, + undefined - 400, - 'InvalidParameterValue' ]`,
+            "An attribute's name could have only ASCII letters."],
+    ].map(([file, test, error, corrects]) => ({ releases: ['0d308695'], file, test, error, corrects })),
     {
         releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing',
         error: served('{"success":false,"query_id":"…","partition_id":"…","queueName":null,"state_ops_applied":0,"push_results":[],"ack_result":null,"error":"source_gone"}'),
