@@ -15,7 +15,7 @@
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
-             "select " CONFIGURE_COLUMNS " from queen.configure_request_v1($1, $2::jsonb, $3)",
+             "select " CONFIGURE_COLUMNS " from queen.lenient_configure_v1($1, $2::jsonb, $3)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,

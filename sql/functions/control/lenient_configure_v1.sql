@@ -1,10 +1,10 @@
--- configure_request_v1: POST /api/v1/configure.
+-- lenient_configure_v1: POST /api/v1/configure.
 --
 -- Parameters, Returns: as configure_v2
 -- Algorithm:  configure ignores unknown options, so a program may use a name that has become an option since.
 --             An invalid value of such an option is left out with a warning. A lack of access stays an error.
 -- Tables, Locks: those of configure_v2
-create or replace function queen.configure_request_v1(
+create or replace function queen.lenient_configure_v1(
     p_queue text, p_body jsonb, p_admin boolean,
     out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
 language plpgsql
@@ -24,7 +24,7 @@ exception when invalid_parameter_value then
     if v_option <> all (c_lenient) or v_constraint = 'access' or v_rest = p_body then
         raise;
     end if;
-    select * into answer, warnings, changed, weakened from queen.configure_request_v1(p_queue, v_rest, p_admin);
+    select * into answer, warnings, changed, weakened from queen.lenient_configure_v1(p_queue, v_rest, p_admin);
     warnings := warnings || to_jsonb(format('option %s was ignored: %s', v_option, sqlerrm));
 end
 $$;
