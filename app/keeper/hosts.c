@@ -4,6 +4,7 @@
 
 #include "base/table.h"
 #include "keeper/hint_list.h"
+#include "pg/pooler.h"
 #include "pg/result.h"
 #include "shm/board.h"
 #include "wire/hex.h"
@@ -30,6 +31,7 @@ struct hosts {
     struct loop_io in;    /* from workers, while hosts_waiting is set */
     struct loop_timer look_timer, send_timer;
     struct pg_job announce, send;
+    struct pooler_probe probe;
     uint64_t waiting_until_ms;           /* polls wait on other hosts */
     uint64_t announce_at_ms, send_at_ms; /* not before */
     uint64_t hears_until_ms;             /* they know that polls wait here */
@@ -159,6 +161,7 @@ static void look_tick(struct loop_timer *timer)
     struct shm *shm = h->keeper->shm;
     uint64_t now = loop_now_ms(h->keeper->loop), parked = 0;
     loop_timer_set(h->keeper->loop, timer, now + LOOK_MS);
+    pooler_probe(&h->probe);
     if (now >= h->waiting_until_ms)
         atomic_store(&h->keeper->slot.counters->hosts_waiting, 0);
     for (uint32_t slot = 0; slot < slot_keeper(shm); slot++)
@@ -193,6 +196,7 @@ struct hosts *hosts_new(struct keeper *keeper, hosts_heard *heard, void *owner, 
                                   .notified = hosts_notified,
                                   .owner = h};
     h->lane = pg_lane_new(keeper->loop, &lane);
+    h->probe = (struct pooler_probe){.lanes = {h->lane, keeper->lane}};
     h->look_timer.fire = look_tick;
     h->send_timer.fire = send_tick;
     if (!loop_watch(keeper->loop, &h->in, fd, EPOLLIN, hosts_read, err))

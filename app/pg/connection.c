@@ -8,6 +8,7 @@
 #include "pg/cancel.h"
 #include "pg/conninfo.h"
 #include "pg/limit.h"
+#include "pg/pooler.h"
 #include "pg/primary.h"
 #include "pg/statement.h"
 
@@ -198,6 +199,8 @@ static void session_end(struct connection *c)
     c->state = CONN_IDLE;
     c->up_since_ms = loop_now_ms(c->loop);
     c->session = session;
+    if (session.pooled)
+        pooler_note_connection(c);
     primary_reached(c);
     if (c->renewing)
         lane_connection_renewed(c->lane);

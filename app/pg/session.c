@@ -9,24 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
-
-enum { CHANNELS_MAX = 8 };
+enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED, COLUMN_BACKEND };
 
 static const struct settings *queue_defaults;
 static bool creates_job_queues;
-static const char *channels[CHANNELS_MAX]; /* on which this process has listened */
-static size_t channel_count;
-
-static void channel_note(const char *channel)
-{
-    for (size_t i = 0; i < channel_count; i++)
-        if (strcmp(channels[i], channel) == 0)
-            return;
-    if (channel_count == CHANNELS_MAX)
-        die("more than %d channels in one process", CHANNELS_MAX);
-    channels[channel_count++] = channel;
-}
 
 void session_use_default_profile(const struct settings *settings)
 {
@@ -70,7 +56,7 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
     buf_printf(sql,
                "select (extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pooled,"
                " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
-               " not pooled and %s < %d,"
+               " not pooled and %s < %d, pg_backend_pid(),"
                " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
                " set_config('client_min_messages', 'warning', pooled),"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
@@ -93,10 +79,9 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
 int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra)
 {
     struct buf sql = {0};
-    if (channel != NULL) {
-        channel_note(channel);
-        buf_printf(&sql, "listen %s; ", channel);
-    }
+    if (channel != NULL)
+        buf_printf(&sql, "do 'begin if pg_backend_pid() = %d then listen %s; end if; end'; ",
+                   PQbackendPID(pg), channel);
     session_sql(&sql, pg, lock_timeout_ms, extra);
     int accepted = PQsendQuery(pg, sql.p);
     buf_free(&sql);
@@ -108,30 +93,30 @@ static bool pipeline_add(PGconn *pg, const char *sql)
     return PQsendQueryParams(pg, sql, 0, NULL, NULL, NULL, NULL, 0) == 1;
 }
 
-static bool pipeline_unlisten(PGconn *pg, const char *own_channel)
+static bool pipeline_listen(PGconn *pg, const char *channel, enum session_listening listening)
 {
-    bool accepted = true;
-    for (size_t i = 0; i < channel_count && accepted; i++) {
-        if (own_channel != NULL && strcmp(channels[i], own_channel) == 0)
-            continue;
-        struct buf sql = {0};
-        buf_printf(&sql, "unlisten %s", channels[i]);
-        buf_putc(&sql, '\0');
-        accepted = pipeline_add(pg, sql.p);
-        buf_free(&sql);
-    }
+    if (listening == SESSION_UNLISTEN)
+        return pipeline_add(pg, "unlisten *");
+    if (listening == SESSION_SILENT || channel == NULL)
+        return true;
+    struct buf sql = {0};
+    buf_printf(&sql, "listen %s", channel);
+    buf_putc(&sql, '\0');
+    bool accepted = pipeline_add(pg, sql.p);
+    buf_free(&sql);
     return accepted;
 }
 
 /* Everything before a pipeline's sync is one implicit transaction. SET TRANSACTION would log a
  * warning there; assigning the variable does the same without one. */
-bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel)
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel,
+                         enum session_listening listening)
 {
     struct buf sql = {0};
     session_sql(&sql, pg, lock_timeout_ms, false);
     bool accepted = PQenterPipelineMode(pg) == 1 &&
                     pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
-                    pipeline_unlisten(pg, channel) && pipeline_add(pg, sql.p);
+                    pipeline_listen(pg, channel, listening) && pipeline_add(pg, sql.p);
     buf_free(&sql);
     return accepted;
 }
@@ -139,6 +124,7 @@ bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *chann
 struct session session_read(const PGresult *rows)
 {
     return (struct session){.server = strtoll(PQgetvalue(rows, 0, COLUMN_SERVER), NULL, 10),
+                            .backend = (int)strtol(PQgetvalue(rows, 0, COLUMN_BACKEND), NULL, 10),
                             .pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't',
                             .read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't',
                             .crowded = *PQgetvalue(rows, 0, COLUMN_CROWDED) == 't'};

@@ -14,6 +14,7 @@
 struct session {
     /* Identifies the running server by its start time, in microseconds. */
     int64_t server;
+    int backend; /* the id of the server process */
     bool pooled;
     bool read_only;
     bool crowded; /* an extra connection has taken one of the spare ones; see sizing.h */
@@ -25,17 +26,22 @@ void session_use_queue_defaults(const struct settings *settings);
 /* The same for the profile alone, which applies when a queue is created. */
 void session_use_default_profile(const struct settings *settings);
 
-/* Sends the set-up of a new connection; channel is for LISTEN and may be NULL. Returns as
+/* Sends the set-up of a new connection; a direct one listens on channel, if any. Returns as
  * PQsendQuery() does. Only an extra one is checked for `crowded`.
  * The last result is for session_read(). */
 int session_send(PGconn *pg, unsigned lock_timeout_ms, const char *channel, bool extra);
 
+/* What a pooled transaction does about notifications; pooler.h decides. */
+enum session_listening {
+    SESSION_SILENT,
+    SESSION_LISTEN,
+    SESSION_UNLISTEN, /* the pool has begun to share sessions after this process listened */
+};
+
 /* Starts a pipeline with the set-up of one transaction. The caller adds its statement and a sync.
- * The first result with rows is for session_read().
- *
- * A client cannot tell a pooler's mode, so it listens in any case. A server session that listens on
- * another channel of this process than `channel` has changed hands, and is told to stop. */
-bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel);
+ * The first result with rows is for session_read(). */
+bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel,
+                         enum session_listening listening);
 
 struct session session_read(const PGresult *rows);
 

@@ -2,6 +2,7 @@
 #include "pg/statement.h"
 
 #include "base/err.h"
+#include "pg/pooler.h"
 
 #include <string.h>
 
@@ -96,7 +97,8 @@ static bool statement_send(struct connection *c, const char *const *values, cons
     statement_types(s, types);
     c->setup_pending = pooled;
     c->scope_pending = false;
-    if ((pooled && !session_send_pooled(c->pg, c->lock_timeout_ms, c->channel)) ||
+    if ((pooled &&
+         !session_send_pooled(c->pg, c->lock_timeout_ms, c->channel, pooler_listening())) ||
         (scoped && !statement_send_scope(c)))
         return false;
     int accepted =
@@ -238,7 +240,9 @@ static bool pipeline_note(struct connection *c, const PGresult *r)
     if (c->setup_pending && status == PGRES_COMMAND_OK)
         return true;
     if (c->setup_pending && status == PGRES_TUPLES_OK) {
-        c->session.server = session_read(r).server; /* a pooler outlives its server */
+        struct session session = session_read(r);
+        pooler_note_transaction(c, session.backend);
+        c->session.server = session.server; /* a pooler outlives its server */
         c->setup_pending = false;
         return true;
     }
