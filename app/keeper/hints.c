@@ -1,9 +1,9 @@
 /* Hints: wakes this host's parked pops for what other hosts tell (hosts.h), and for the queues that
- * were written to lately or have got room under a limit, which PostgreSQL is asked for. A lost hint
- * costs one interval, a superfluous one a claim that comes back empty. */
+ * log_recent_changes_v1 names. A lost hint costs one interval, a superfluous one a claim that comes
+ * back empty. */
 #include "keeper/hints.h"
 
-#include "base/clock.h"
+#include "base/buf.h"
 #include "base/table.h"
 #include "keeper/hosts.h"
 #include "pg/periodic.h"
@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 enum {
-    OVERLAP_MS = 2000, /* last_write_at is a whole second, and a commit comes after its stamp */
     LOOK_TIMEOUT_MS = 5000,
     WAKES_MAX = PIPE_BUF / sizeof(struct wake_record), /* one write; more queues: "every queue" */
 };
@@ -26,23 +25,23 @@ struct hints {
     struct hosts *hosts;
     struct pg_periodic look;
     uint64_t looked_ms; /* everything written before this was told */
+    struct buf mark;    /* where the next look continues; empty = nowhere */
     bool everything;    /* something may have been missed: the next hint names every queue */
     uint64_t lost;      /* pg_lane_lost() so far */
     uint32_t generations[SLOT_MOST_WORKERS]; /* of the workers seen last, by slot */
     int writers[SLOT_MOST_WORKERS];          /* wake FIFOs by slot; -1 = not open */
     struct wake_record noted[WAKES_MAX];     /* see hints_note_push() */
     size_t noted_count;
-    int64_t *digests; /* of the writes that the last look found, ascending */
+    int64_t *digests; /* of what the last look found, ascending */
     size_t digest_count;
 };
 
-PG_STATEMENT(look_statement, "recent_writes",
-             "select queue, null::text, not is_new, digest from queen.log_recent_writes_v2("
-             "clock_timestamp() - $1 * interval '1 millisecond')"
-             " union all select queue, consumer_group, false, 0 from queen.log_recent_room_v1("
-             "clock_timestamp() - $1 * interval '1 millisecond') where $2",
-             PG_INT8, PG_BOOL);
-enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED, LOOK_DIGEST };
+PG_STATEMENT(look_statement, "recent_changes",
+             "select queue, consumer_group, only_pushed, digest, mark::text"
+             " from queen.log_recent_changes_v1(nullif($1, '')::jsonb, $2)",
+             PG_TEXT, PG_BOOL);
+enum { LOOK_QUEUE, LOOK_GROUP, LOOK_ONLY_PUSHED, LOOK_DIGEST, LOOK_MARK };
+enum { ROW_MARK, ROW_FINDINGS };
 
 static bool wake_write(struct hints *h, uint32_t slot, const struct wake_record *records,
                        size_t count)
@@ -130,14 +129,18 @@ void hints_wake_stored(struct hints *h, const struct store_segment *segments, si
     hints_wake_noted(h);
 }
 
-static struct wake_record look_record(const PGresult *r, int row)
+static uint64_t look_hash(const PGresult *r, int row, int column)
 {
     const struct slice none = {0};
+    return pg_is_null(r, row, column) ? 0 : table_hash(pg_get_bytes(r, row, column), none);
+}
+
+static struct wake_record look_record(const PGresult *r, int row)
+{
     return (struct wake_record){
-        .queue = table_hash(pg_get_bytes(r, row, LOOK_QUEUE), none),
+        .queue = look_hash(r, row, LOOK_QUEUE),
         .partition = pg_get_bool(r, row, LOOK_ONLY_PUSHED) ? WAKE_SOME_PARTITION : 0,
-        .group =
-            pg_is_null(r, row, LOOK_GROUP) ? 0 : table_hash(pg_get_bytes(r, row, LOOK_GROUP), none),
+        .group = look_hash(r, row, LOOK_GROUP),
     };
 }
 
@@ -150,6 +153,8 @@ static int digest_compare(const void *left, const void *right)
 /* Looks overlap, so several find the same writes. The ready board hears of them once. */
 static bool look_repeats(const struct hints *h, const PGresult *r, int row)
 {
+    if (pg_is_null(r, row, LOOK_DIGEST))
+        return false;
     int64_t digest = pg_get_int8(r, row, LOOK_DIGEST);
     return h->digest_count > 0 &&
            bsearch(&digest, h->digests, h->digest_count, sizeof digest, digest_compare) != NULL;
@@ -157,10 +162,13 @@ static bool look_repeats(const struct hints *h, const PGresult *r, int row)
 
 static void look_remember(struct hints *h, const PGresult *r)
 {
-    h->digest_count = (size_t)PQntuples(r);
-    h->digests = mem_realloc(h->digests, (h->digest_count + 1) * sizeof *h->digests);
-    for (int row = 0; row < PQntuples(r); row++)
-        h->digests[row] = pg_get_int8(r, row, LOOK_DIGEST);
+    struct slice mark = pg_get_bytes(r, ROW_MARK, LOOK_MARK);
+    buf_put(&h->mark, mark.p, mark.n);
+    h->digest_count = 0;
+    h->digests = mem_realloc(h->digests, (size_t)PQntuples(r) * sizeof *h->digests);
+    for (int row = ROW_FINDINGS; row < PQntuples(r); row++)
+        if (!pg_is_null(r, row, LOOK_DIGEST))
+            h->digests[h->digest_count++] = pg_get_int8(r, row, LOOK_DIGEST);
     qsort(h->digests, h->digest_count, sizeof *h->digests, digest_compare);
 }
 
@@ -170,12 +178,15 @@ static void hints_tell(struct hints *h, const PGresult *r)
     struct wake_record records[WAKES_MAX] = {{.partition = WAKE_SOME_PARTITION}};
     bool many = PQntuples(r) > WAKES_MAX;
     size_t count = many;
-    for (int row = 0; row < PQntuples(r) && !h->everything; row++) {
+    for (int row = ROW_FINDINGS; row < PQntuples(r) && !h->everything; row++) {
         struct wake_record record = look_record(r, row);
         bool pushed = wake_is_push(record.partition, record.group);
+        bool repeats = look_repeats(h, r, row);
+        if (!pushed && repeats)
+            continue;
         if (!pushed)
             board_doubt(h->keeper->shm, (struct board_key){record.queue, record.group});
-        else if (!look_repeats(h, r, row))
+        else if (!repeats)
             board_written(h->keeper->shm, record.queue);
         if (many && pushed)
             continue;
@@ -196,29 +207,26 @@ static void hints_tell(struct hints *h, const PGresult *r)
 static void look_build(struct pg_job *job, struct pg_params *params)
 {
     struct hints *h = TABLE_OWNER(job, struct hints, look.job);
-    /* An age, not a time: the clocks of this host and of the server need not agree. */
-    uint64_t age = clock_mono_ms() - h->looked_ms + OVERLAP_MS;
-    pg_param_int8(params, (int64_t)age);
+    pg_param_text(params, (struct slice){h->mark.p, h->mark.n});
     pg_param_bool(params, slot_polls_are_limited(h->keeper->shm));
 }
 
 static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct hints *h = TABLE_OWNER(job, struct hints, look.job);
+    h->mark.n = 0; /* after a failure, the next look names every queue */
     if (outcome->status == PG_DONE) {
         slot_count(&h->keeper->slot.counters->keeper_looks, 1);
         hints_tell(h, outcome->result);
         look_remember(h, outcome->result);
         board_watched(h->keeper->shm, h->looked_ms * 1000, h->look.began_ms * 1000);
         h->looked_ms = h->look.began_ms;
-    } else {
-        h->everything = true;
     }
     return pg_periodic_every(&h->look, (uint64_t)h->keeper->settings.fallback_poll_ms);
 }
 
 static const struct pg_step look_step = {&look_statement, look_build, look_done,
-                                         "cannot look for recent writes"};
+                                         "cannot look for recent changes"};
 
 /* Workers that were not there at the last look may have missed hints of an earlier one. Returns how
  * many pops wait on this host. */
@@ -244,8 +252,9 @@ static uint64_t look_skip(struct pg_job *job)
     uint64_t now = loop_now_ms(k->loop), lost = pg_lane_lost(k->lane);
     h->everything |= lost != h->lost;
     h->lost = lost;
-    if (hints_count_parked(h) == 0 && !board_needs_watch(k->shm)) {
-        /* A pop that parks later looks for itself first. */
+    if (hints_count_parked(h) == 0 && !board_needs_watch(k->shm) && !board_keeps_labels(k->shm)) {
+        /* A pop that parks later looks for itself first. The mark stays, because a writer that
+         * begins now may commit after that. */
         h->looked_ms = now;
         slot_count(&k->slot.counters->keeper_looks, 1);
         return (uint64_t)k->settings.fallback_poll_ms;
@@ -263,7 +272,6 @@ struct hints *hints_new(struct keeper *keeper, struct err *err)
         return NULL;
     }
     h->keeper = keeper;
-    h->everything = true;
     h->looked_ms = loop_now_ms(keeper->loop);
     h->look = (struct pg_periodic){.first = &look_step, .component = "hints", .skip = look_skip};
     for (size_t i = 0; i < SLOT_MOST_WORKERS; i++)
@@ -284,6 +292,7 @@ void hints_free(struct hints *hints)
     for (size_t i = 0; i < SLOT_MOST_WORKERS; i++)
         if (hints->writers[i] >= 0)
             (void)close(hints->writers[i]);
+    buf_free(&hints->mark);
     free(hints->digests);
     free(hints);
 }

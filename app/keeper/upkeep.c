@@ -127,6 +127,13 @@ static void upkeep_add_work(struct upkeep *u)
                       .statement = {.name = "walks", .sql = "select queen.log_walks_v1($1, $2)"},
                       .arguments = {10, 20},
                       .interval_ms = 1000});
+    upkeep_add(u,
+               (struct upkeep_task){.what = "old wake-ups purged",
+                                    .statement = {.name = "wakeups_purge",
+                                                  .sql = "select queen.log_wakeups_purge_v1($1)"},
+                                    .arguments = {10000},
+                                    .interval_ms = 60000,
+                                    .routine = true});
 }
 
 struct upkeep *upkeep_new(struct keeper *keeper)

@@ -96,7 +96,6 @@ struct pop_set {
     struct fair_entry entry; /* by labels: in the list of pop_doubts.c */
     struct pop_labelled *labelled; /* NULL: not known, or too many */
     bool labels_doubted;           /* they must be resolved before the next claim */
-    uint64_t resolved_ms;          /* when that was last done */
     struct slice key;              /* owned */
 };
 

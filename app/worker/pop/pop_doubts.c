@@ -10,38 +10,18 @@ struct pop_doubts {
     void (*wake)(struct pop_set *set);
     struct fair_list sets;
     struct waiter waiter; /* while there are sets */
-    struct loop_timer timer;
-    struct table heard; /* of queues, by hash */
-    struct arena nodes; /* of that table */
-    uint64_t deletions; /* board_deletions() when it was emptied: such a queue may come back */
+    struct table heard;   /* of queues, by hash */
+    struct arena nodes;   /* of that table */
+    uint64_t deletions;   /* board_deletions() when it was emptied: such a queue may come back */
 };
 
-static void doubts_later(struct pop_doubts *doubts)
+static void doubts_raise(struct pop_doubts *doubts)
 {
-    struct loop *loop = doubts->w->loop;
-    if (!loop_timer_armed(&doubts->timer))
-        loop_timer_set(loop, &doubts->timer,
-                       loop_now_ms(loop) + (uint64_t)doubts->w->settings.fallback_poll_ms);
-}
-
-/* Unless `all`, a set whose list is still trusted is left for later. */
-static void doubts_raise(struct pop_doubts *doubts, bool all)
-{
-    uint64_t now = loop_now_ms(doubts->w->loop);
     struct pop_set *set = FAIR_FIRST(&doubts->sets, struct pop_set);
     for (; set != NULL; set = FAIR_NEXT(set, struct pop_set)) {
-        if (!all && now < set->resolved_ms + pop_idle_trust_ms(doubts->w, set->watch_count)) {
-            doubts_later(doubts);
-            continue;
-        }
         set->labels_doubted = true;
         doubts->wake(set);
     }
-}
-
-static void doubts_due(struct loop_timer *timer)
-{
-    doubts_raise(TABLE_OWNER(timer, struct pop_doubts, timer), false);
 }
 
 /* Returns whether the queue was heard of before. */
@@ -67,16 +47,13 @@ static void doubts_hear(struct waiter *waiter, uint64_t queue, uint64_t partitio
     if (group != 0)
         return;
     if (queue == 0 || !wake_is_push(partition, group) || !doubts_remember(doubts, queue))
-        doubts_raise(doubts, true);
-    else
-        doubts_later(doubts);
+        doubts_raise(doubts);
 }
 
 void pop_doubts_start(struct pop_engine *engine, void (*wake)(struct pop_set *set))
 {
     struct pop_doubts *doubts = engine->doubts = mem_alloc(sizeof *doubts);
-    *doubts = (struct pop_doubts){
-        .w = engine->w, .wake = wake, .waiter.wake = doubts_hear, .timer.fire = doubts_due};
+    *doubts = (struct pop_doubts){.w = engine->w, .wake = wake, .waiter.wake = doubts_hear};
     fair_list_init(&doubts->sets);
 }
 
@@ -93,8 +70,6 @@ void pop_doubts_remove(struct pop_set *set)
 {
     struct pop_doubts *doubts = set->engine->doubts;
     fair_remove(&set->entry);
-    if (doubts->sets.length > 0)
-        return;
-    waiter_remove(doubts->w, &doubts->waiter);
-    loop_timer_cancel(doubts->w->loop, &doubts->timer);
+    if (doubts->sets.length == 0)
+        waiter_remove(doubts->w, &doubts->waiter);
 }

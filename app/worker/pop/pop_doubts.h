@@ -1,8 +1,8 @@
 /* Decides when the lists of queues that labels resolve to are doubted.
  *
- * A wake-up has only the hash of its queue. A push doubts the lists at once if this worker has
- * never heard of its queue, which may be new, and otherwise after pop_idle_trust_ms(), in case the
- * news of a changed label was lost. Any other wake-up of all groups may be that news. */
+ * A wake-up has only the hash of its queue. A push doubts the lists if this worker has never heard
+ * of its queue, which may be new. Any other wake-up of all groups may be the news of a new queue or
+ * a changed label, which the keeper brings if nobody else does. */
 #ifndef WORKER_POP_DOUBTS_H
 #define WORKER_POP_DOUBTS_H
 

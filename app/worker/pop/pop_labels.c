@@ -86,7 +86,6 @@ void pop_labels_resolve(struct pop_line *line, struct pop_call *call)
                                       .line = line,
                                       .call = call};
     call->set->labels_doubted = false;
-    call->set->resolved_ms = loop_now_ms(call->w->loop);
     pop_call_move(call, POP_CLAIMING, NULL, false);
     pacer_started(&line->pacer);
     pg_lane_submit(call->w->pop_lane, &resolution->job);

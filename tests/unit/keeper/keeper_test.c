@@ -38,7 +38,7 @@ static bool wake_comes(uint64_t queue)
             return false;
         ssize_t n = read(wake_fd, records, sizeof records);
         for (size_t i = 0; n > 0 && i < (size_t)n / sizeof *records; i++) {
-            assert_int_equal(records[i].partition, 0);
+            assert_true(records[i].partition == 0 || records[i].partition == WAKE_SOME_PARTITION);
             assert_int_equal(records[i].group, 0);
             if (records[i].queue == queue)
                 return true;
@@ -97,7 +97,7 @@ static void hints(void **state)
 static bool keeper_asked_lately(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity where application_name ="
-                            " 'queen-keeper' and query ~ 'recent_writes'"
+                            " 'queen-keeper' and query ~ 'recent_changes'"
                             " and state_change > clock_timestamp() - interval '500 ms'");
 }
 
