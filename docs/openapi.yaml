@@ -709,9 +709,7 @@ paths:
       description: |
         The first entry with work supplies the whole answer. An entry overrides the parameters of the query.
 
-        - A pop without `wait` asks the database about each entry. With `wait`, the order is that of the work which this host knows of, and another host's push may be up to `QUEEN_FALLBACK_POLL_MS` late.
-        - In a list of n queues, a new poll reads an idle queue again after n/4 times `QUEEN_FALLBACK_POLL_MS`, or after a minute if that is sooner. Pushes do not wait for that.
-          Another host's seek or replay does, if its notification is lost, as behind a transaction pooler. So may its push, if the commit also takes over a second.
+        - A pop without `wait` asks the database about each entry. With `wait`, the order is that of the work which this host knows of, and another host's push, seek or replay may be up to `QUEEN_FALLBACK_POLL_MS` late.
         - All queues are created and all groups subscribed at once. One entry that the token may not use gives 403, and creates nothing.
         - `minPopWaitTime` holds only a list of one entry.
         - `Queen-Drained` covers the whole list. An empty answer is 204, unless the pop sends `conflation=true`.
