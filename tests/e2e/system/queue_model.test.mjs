@@ -6,11 +6,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { CLOCK_SETTINGS } from '../../lib/internals/clock.mjs';
+import { floorViolations, watchFloors } from '../../lib/internals/job_floors.mjs';
 import { REQUIRED_CASES, REQUIRED_JOB_CASES, REQUIRED_LIST_CASES } from '../../lib/model/coverage.mjs';
 import { runJobWalks } from '../../lib/model/jobs/walk.mjs';
 import { runListWalks } from '../../lib/model/lists/walk.mjs';
 import { FALLBACK_POLL_MS } from '../../lib/model/options.mjs';
 import { runWalks } from '../../lib/model/walk.mjs';
+import { startPooledHost } from '../../lib/pooled_host.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { SOAK } from '../../lib/soak.mjs';
 
@@ -40,21 +42,28 @@ const SETTINGS = Object.entries({
         { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0', QUEEN_DEDUP_CACHE: '0' },
 });
 
-// The same for the walks over several queues. In the first, no fallback poll hides a lost wake-up.
+// The same for the walks over several queues. In the first, no fallback poll hides a lost wake-up. The last gets no notifications.
 const LIST_SETTINGS = Object.entries({
     'without the fallback poll': { QUEEN_FALLBACK_POLL_MS: '60000' },
     'with the fallback poll': { QUEEN_FALLBACK_POLL_MS: '500' },
     'without the ready board': { QUEEN_FALLBACK_POLL_MS: '60000', QUEEN_READY_BOARD: '0' },
+    'with a host behind a transaction pooler': { QUEEN_FALLBACK_POLL_MS: '500', pooler: 'transaction' },
 });
 
-async function withTwoHosts(env, action) {
+async function withTwoHosts({ pooler, ...env }, action) {
     const hosts = [];
+    let pooled;
     try {
-        hosts.push(new Queen(await startInstance({ env })));
-        const QUEEN_DATABASE_URL = `host=${hosts[0].instance.runDir}/postgres user=queen dbname=queen`;
-        hosts.push(new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } })));
-        await action(hosts);
+        const instance = await startInstance({ env });
+        hosts.push(new Queen(instance));
+        await watchFloors(instance);
+        const QUEEN_DATABASE_URL = `host=${instance.runDir}/postgres user=queen dbname=queen`;
+        if (pooler) pooled = await startPooledHost(instance, pooler, env);
+        else hosts.push(new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } })));
+        await action(pooled ? [...hosts, pooled.queen] : hosts);
+        assert.equal(await floorViolations(instance), '', "open rows that were due before their cursor's floor");
     } finally {
+        await pooled?.stop();
         for (const host of hosts.reverse()) {
             host.close();
             await host.instance.stop();
@@ -62,7 +71,7 @@ async function withTwoHosts(env, action) {
     }
 }
 
-const seedsOf = (settings) => Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === settings);
+const seedsOf = (settings) => Array.from({ length: WALKS }, (_, i) => FIRST_SEED + i).filter((seed) => seed % SETTINGS.length === settings % SETTINGS.length);
 
 function count(counts, { failures, seen }) {
     for (const name of seen) counts[name] = (counts[name] ?? 0) + 1;
