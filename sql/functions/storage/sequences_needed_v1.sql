@@ -24,6 +24,7 @@ as $$
                  (select max(x.epoch) from (select * from queen.consumer_groups_metadata limit p_rows) as x),
                  (select max(x.cleared_before) from (select * from queen.queues limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_work limit p_rows) as x),
+                 (select max(x.group_id) from (select * from queen.log_wakeups limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_totals limit p_rows) as x),
                  (select max(g.id) from (select * from queen.log_catalog limit p_rows) as x, unnest(x.group_ids) as g (id)))),
              ('queen.log_cursor_changes', c.change),
