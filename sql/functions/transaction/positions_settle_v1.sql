@@ -1,9 +1,8 @@
--- positions_settle_v1: applies the positions that directly follow a consumer's own job. To its consumer, that job is a partition of its own.
+-- positions_settle_v1: applies the positions that directly follow a leased job. To its consumer, that job is a partition of its own.
 --
 -- Parameters: p_leases  the lease ids that the transaction names
 -- Returns:    the other positions
--- Algorithm:  the job is the consumer's own if its lease is one of p_leases. If none of them holds a job of this group, it is enough
---             that the lease is live and every earlier one ended in a failure, so that no other consumer still has the job in hand.
+-- Algorithm:  the job's lease must be live, or one of p_leases.
 --             The position then completes the jobs up to it that this lease still holds. Moving the cursor would repeat those of other consumers.
 --             Leases count as of the statement's start, so one that transaction_lock_v1 has found live is live here too.
 -- Tables:     queues, log_groups, log_catalog, log_jobs (read), those of job_ack_v1
@@ -25,10 +24,7 @@ begin
         cross join lateral queen.log_group_v1(q.id, e.entry ->> 'group') as g
         cross join lateral queen.job_row_v1(g.id, k.id, (e.entry ->> 'offset')::bigint - 1) as j
         where e.entry ->> 'partition' = 'Default' and j.leased_at is not null
-          and (j.worker_id = any (p_leases)
-               or (j.due_at >= c_now and j.attempts = j.failures + 1
-                   and not exists (select from unnest(p_leases) as l (id), lateral (select * from queen.jobs_leased_v1(l.id) limit 1) as h
-                                   where h.group_id = g.id)))
+          and (j.worker_id = any (p_leases) or j.due_at >= c_now)
         group by 1, 2, 3
     loop
         perform from (select array_agg(j."offset") as offsets, array_agg('completed'::text) as statuses

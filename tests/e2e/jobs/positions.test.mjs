@@ -74,22 +74,28 @@ describe('a position on a job queue', { concurrency: 4 }, () => {
         assert.deepEqual(await metadata(queue), ['settles']);
     });
 
-    it('does not complete the job of a lease other than those that the transaction names', async () => {
+    it('completes its job beside another lease of the group', async () => {
         const queue = await jobQueue(c.queen, jobIds(2));
         await take(queue, ['j0']);
         assert.ok(await commits(queue, [{ offset: 1 }], [await take(queue, ['j1'])]));
-        assert.equal(await unfinished(queue), 'j0 j1');
+        assert.equal(await unfinished(queue), 'j1');
     });
 
-    it('is a seek after an expired lease, also when another consumer has the job by then', async () => {
-        const queue = await jobQueue(c.queen, jobIds(3));
-        await take(queue, ['j0']);
-        await (await take(queue, ['j1', 'j2'])).complete();
-        await expire(queue);
-        await take(queue, ['j0']);
-        assert.ok(await commits(queue, [{ offset: 1 }]));
-        assert.equal(await unfinished(queue), 'j0 j1 j2');
-    });
+    for (const [past, end] of Object.entries({
+        'was postponed': (queue, batch) => batch.ack([['j0', 'retry']], { delaySeconds: 0 }),
+        'has failed': (queue, batch) => batch.ack([['j0', 'failed']]),
+        'had an expired lease': expire,
+        'had its lease ended': (queue) => endLease(queue, {}),
+    })) {
+        it(`completes a running job that ${past}, and repeats no other`, async () => {
+            const queue = await jobQueue(c.queen, jobIds(3)), first = await take(queue, ['j0']);
+            await (await take(queue, ['j1', 'j2'])).ack([['j1', 'completed'], ['j2', 'dlq']]);
+            await end(queue, first);
+            await take(queue, ['j0']);
+            assert.ok(await commits(queue, [{ offset: 1 }]));
+            assert.equal(await unfinished(queue), '');
+        });
+    }
 
     it("completes its job beside another queue's lease", async () => {
         const [queue, other] = [await jobQueue(c.queen, jobIds(3)), await jobQueue(c.queen, jobIds(1))];

@@ -103,12 +103,12 @@ export class JobQueueModel extends QueueModel {
         });
     }
 
-    /* named: the transaction's lease, or null. A position that follows a consumer's own job completes its jobs up to there. Any other is a seek. */
+    /* named: the transaction's lease, or null. A position that follows a running job, or one of that lease, completes its lease's jobs up to there. Any other is a seek. */
     position(cursor, next, named) {
         const { rows } = cursor, row = cursor instanceof JobCursor ? rows.all.get(next - 1) : undefined;
-        if (!row?.leased || !(named ? row.lease === named : rows.stateOf(row) === 'running' && row.attempts === row.failures + 1)) {
+        if (!row?.leased || !((named && row.lease === named) || rows.stateOf(row) === 'running')) {
             this.seek([cursor], () => next);
-            this.saw(`position: seek ${row?.leased ? `after ${named ? 'the job of another' : 'an expired'}` : 'without a'} lease`);
+            this.saw(`position: seek ${row?.leased ? 'after an expired' : 'without a'} lease`);
             return;
         }
         for (const { offset, id } of rows.heldBy(row.lease).filter((job) => job.offset < next)) rows.ack(null, { offset, id, status: 'completed' });
