@@ -23,9 +23,9 @@ declare
     v_places record;
 begin
     select c.changed into changed
-    from (select array_agg(t.message_id) as ids, array_agg(queen.job_number_v1(t.deliver_at)) as numbers from queen.log_timers t
-          where t.queue = (select q.name from queen.queues q where q.id = p_queue_id) collate "C" and t.hash = p_hash
-            and t.push_digest is not null and t.partition = p_partition) as w,
+    from (select array_agg(t.message_id) as ids, array_agg(queen.job_number_v1(t.deliver_at)) as numbers
+          from queen.queues q, queen.log_timers_pushed_v1(q.name, p_hash) as t
+          where q.id = p_queue_id and t.partition = p_partition) as w,
          queen.job_timers_change_v1('cancel', p_queue_id, w.ids, w.numbers) as c;
     select p.txns_start into scan_below from queen.log_partition_v1(c_jobs) as p;
     for v_name in

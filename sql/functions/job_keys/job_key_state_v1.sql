@@ -21,9 +21,8 @@ declare
 begin
     select q.id, queen.job_age_limit_v1(q) / 10 into v_queue_id, v_slack from queen.queues q where q.name = p_key.queue;
     -- Another push may have used the id. A timer that was set again has a new message id.
-    select t.visible_at into v_at from queen.log_timers t
-    where t.queue = p_key.queue collate "C" and t.hash = p_key.hash and t.push_digest is not null and t.partition = 'Default'
-      and (t.message_id = p_key.message_id or t.updated_at > t.created_at);
+    select t.visible_at into v_at from queen.log_timers_pushed_v1(p_key.queue, p_key.hash) as t
+    where t.partition = 'Default' and (t.message_id = p_key.message_id or t.updated_at > t.created_at);
     if found then -- a delay counts from a moment after its claim
         return case when p_due_at > greatest(v_at, c_now) + v_slack then 'apart'
                     when v_at <= p_due_at or (p_key.due_at <= p_due_at and v_at < p_key.due_at + interval '1 second') then 'waiting'

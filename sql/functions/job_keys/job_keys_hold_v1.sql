@@ -17,7 +17,10 @@ begin
         left join queen.job_keys k on k.digest = u.digest and k.message_id = u.id
         order by k.queue
     loop
-        perform from queen.log_timers t where t.queue = v_key.queue collate "C" and t.hash = v_key.hash and t.push_digest is not null for share;
+        perform from queen.log_timers_waiting_v1(v_key.queue, null, v_key.hash) as w
+        cross join lateral (select from queen.log_timers x
+                            where x.queue = v_key.queue collate "C" and x.timer_key = w.timer_key collate "C"
+                              and x.hash = v_key.hash for share) as t;
         if not found then
             perform from queen.queues q where q.name = v_key.queue for key share;
             perform queen.log_cursors_lock_v1(array_agg(queen.job_partition_of_v1(q.id)), array_agg(g.consumer_group))

@@ -11,16 +11,14 @@ declare
     v record;
 begin
     for v in
-        select u.*, t.place, t.txn, t.deliver_at
+        select u.*, t.timer_key, t.txn, t.deliver_at
         from unnest(p_queues, p_keys, p_hashes, p_message_ids) with ordinality as u (queue, key, hash, id, ord)
-        cross join lateral (select x.ctid as place, x.txn, x.deliver_at from queen.log_timers x
-                            where x.queue = u.queue collate "C" and x.hash = u.hash and x.push_digest is not null
-                              and x.message_id = u.id and x.created_at = now() limit 1) as t
-        where queen.queue_spread_v1(u.queue) < 0
+        cross join lateral queen.log_timers_pushed_v1(u.queue, u.hash) as t
+        where t.message_id = u.id and t.created_at = now() and queen.queue_spread_v1(u.queue) < 0
         order by u.ord
     loop
         if (queen.job_key_claim_v1(v.queue, convert_to(v.key, 'UTF8'), v.hash, v.txn, v.id, v.deliver_at, false)).message_id <> v.id then
-            delete from queen.log_timers t where t.ctid = v.place;
+            delete from queen.log_timers t where t.queue = v.queue collate "C" and t.timer_key = v.timer_key;
         end if;
     end loop;
 end

@@ -1,6 +1,6 @@
 -- log_timers_waiting_v1: the delayed pushes that wait for a partition and have one of these transaction ids.
 --
--- Parameters: p_partition  after the option spread
+-- Parameters: p_partition  after the option spread; NULL = any
 --             p_hashes     16 bytes for each id
 -- Returns:    the index of the hash, from 0, and the timer
 -- Algorithm:  the range and its order force the index log_timers_pushed. With an equality, a plan that was made
@@ -22,6 +22,6 @@ begin
                         where x.queue = p_queue collate "C" and x.hash between h.hash and h.hash
                           and x.push_digest is not null
                         order by x.hash) as t
-    where queen.spread_partition_v1(p_queue, t.partition, t.hash) = p_partition;
+    where p_partition is null or queen.spread_partition_v1(p_queue, t.partition, t.hash) = p_partition;
 end
 $$;
