@@ -269,13 +269,18 @@ static uint64_t drain_skip(struct pg_job *job)
     return o->keeper->space.exhausted ? FAILED_PAUSE_MS : 0;
 }
 
+void outbox_wake(struct outbox *o)
+{
+    if (pg_periodic_pausing(&o->drain) && !o->drain.failing)
+        pg_periodic_wake(&o->drain, pace_begin_ms(&o->pace, loop_now_ms(o->keeper->loop)));
+}
+
 void outbox_notified(void *keeper, const char *payload)
 {
     (void)payload;
     struct outbox *o = ((struct keeper *)keeper)->outbox;
     o->notified = true;
-    if (pg_periodic_pausing(&o->drain) && !o->drain.failing)
-        pg_periodic_wake(&o->drain, pace_begin_ms(&o->pace, loop_now_ms(o->keeper->loop)));
+    outbox_wake(o);
 }
 
 struct outbox *outbox_new(struct keeper *keeper, struct hints *hints)

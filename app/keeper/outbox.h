@@ -9,6 +9,9 @@
 /* Drains on the keeper's lane: when notified, and every QUEEN_FALLBACK_POLL_MS. */
 struct outbox *outbox_new(struct keeper *keeper, struct hints *hints);
 
+/* Begins a round as soon as the pace allows, unless one is running. */
+void outbox_wake(struct outbox *o);
+
 /* The lane's callback for OUTBOX_CHANNEL; its owner is the keeper. */
 void outbox_notified(void *keeper, const char *payload);
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/table.h"
+#include "keeper/outbox.h"
 #include "keeper/pace.h"
 #include "keeper/ticks.h"
 #include "pg/periodic.h"
@@ -106,6 +107,10 @@ static void timers_read(struct loop_io *io, uint32_t events)
     ssize_t n = read(io->fd, records, sizeof records);
     for (ssize_t i = 0; i < n / (ssize_t)sizeof *records; i++) {
         uint64_t due_ms = records[i].due_ms;
+        if (due_ms == TIMER_RECORD_OUTBOX) {
+            outbox_wake(t->keeper->outbox);
+            continue;
+        }
         t->late |= due_ms + LATE_MS <= clock_mono_ms();
         bool paced = timer_record_is_paced(records[i]);
         pg_periodic_wake(&t->fire, paced ? pace_begin_ms(&t->pace, due_ms) : due_ms);

@@ -102,6 +102,9 @@ struct timer_record {
     uint64_t due_ms; /* clock_mono_ms(); odd if the timer is paced */
 };
 
+/* As due_ms: a request waits for the outbox. */
+enum { TIMER_RECORD_OUTBOX = 0 };
+
 /* paced: it is a delayed push, which may wait for others (keeper/pace.h). The time is rounded up.
  */
 static inline struct timer_record timer_record_of(uint64_t due_ms, bool paced)

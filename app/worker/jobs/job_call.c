@@ -2,6 +2,7 @@
 #include "worker/jobs/job_call.h"
 
 #include "base/clock.h"
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
@@ -78,6 +79,8 @@ bool job_call_init(struct job_call *call, const struct route_call *c,
         request_answer_error(c->r, status, "%s", err.text);
         return false;
     }
+    call->outbox.queue = call->queue;
+    call->outbox.transaction_id = c->names[1];
     return job_call_read_text(call, all[0], &call->asked_group);
 }
 
@@ -143,6 +146,15 @@ int job_call_refuse_ambiguous(const struct job_call *call, struct buf *body)
     return 400;
 }
 
+int job_call_refuse_pending(struct job_call *call, struct buf *body)
+{
+    job_call_write_error(body, "job_in_outbox",
+                         "a job of queen.push is still in the outbox; try again");
+    buf_putc(body, '}');
+    call->admin.headers = SLICE_LITERAL("Retry-After: 1\r\n");
+    return 503;
+}
+
 static int queue_refuse(struct slice obstacle, int spread, struct buf *body)
 {
     if (slice_is(obstacle, "spread"))
@@ -164,6 +176,8 @@ static int queue_render(struct admin_call *admin, const PGresult *r, struct buf 
     struct job_call *call = TABLE_OWNER(admin, struct job_call, admin);
     struct arena *arena = request_arena(admin->r);
     if (PQntuples(r) == 0) {
+        if (!call->outbox.drained)
+            return job_call_refuse_pending(call, body);
         BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\",\"code\":\"no_such_queue\"}");
         return 404;
     }
@@ -191,9 +205,16 @@ static void queue_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->asked_group);
 }
 
+static void queue_start(struct admin_call *admin)
+{
+    if (!TABLE_OWNER(admin, struct job_call, admin)->outbox.drained)
+        request_warn(admin->r, OUTBOX_WAIT_WARNING);
+    admin_call_next(admin, &queue_statement, queue_build, queue_render);
+}
+
 void job_call_resolve(struct admin_call *admin)
 {
-    admin_call_next(admin, &queue_statement, queue_build, queue_render);
+    outbox_wait_run(&TABLE_OWNER(admin, struct job_call, admin)->outbox, admin, queue_start);
 }
 
 void job_call_bind(const struct job_call *call, struct pg_params *params)

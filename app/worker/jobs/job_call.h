@@ -5,6 +5,7 @@
 #include "wire/json.h"
 #include "worker/call/admin.h"
 #include "worker/core/route_call.h"
+#include "worker/timers/outbox_wait.h"
 
 /* Embedded in a zeroed object of the request's arena. Its slices live as long as the request. */
 struct job_call {
@@ -20,6 +21,7 @@ struct job_call {
     struct slice named;        /* the same for a message */
     struct job_replay *replay; /* of job_replay.c */
     struct job_scan *scan;     /* of job_scan.c */
+    struct outbox_wait outbox;
 };
 
 /* Reads the queue, consumerGroup and the route's other fields. A GET has them in the query. A POST
@@ -35,8 +37,8 @@ MUST_CHECK bool job_call_read_text(struct job_call *call, struct json_field fiel
 MUST_CHECK bool job_call_read_int(struct job_call *call, struct json_field field, int64_t *out);
 MUST_CHECK bool job_call_read_bool(struct job_call *call, struct json_field field, bool *out);
 
-/* Finds the queue and the group, and calls resolved() unless it refuses the request. It may be
- * called again if what was found has changed. */
+/* Waits for the outbox, finds the queue and the group, and calls resolved() unless it refuses the
+ * request. It may be called again if what was found has changed. */
 void job_call_resolve(struct admin_call *admin);
 
 /* Binds the queue's id and the group. */
@@ -51,6 +53,9 @@ void job_call_write_error(struct buf *body, const char *code, const char *fmt, .
 
 /* Writes the refusal of an ambiguous call, and returns its status. */
 int job_call_refuse_ambiguous(const struct job_call *call, struct buf *body);
+
+/* The same in place of a 404, if the outbox is not drained. */
+int job_call_refuse_pending(struct job_call *call, struct buf *body);
 
 /* After jobs were made due. `fired` timers are stored already, and the keeper fires the others. */
 void job_call_wake(const struct job_call *call, bool timers, int64_t fired);

@@ -12,6 +12,8 @@ static int find_refuse(struct job_find *find, struct buf *body)
 {
     if (find->scan_missed && find->missing != NULL && find->missing(find))
         return 0;
+    if (!find->call.outbox.drained)
+        return job_call_refuse_pending(&find->call, body);
     job_call_write_error(body, "no_such_job", "Job not found%s",
                          find->scan_missed && job_scan_gave_up(&find->scan)
                              ? " among the newer jobs; give the offset of an older one"

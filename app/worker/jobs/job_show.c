@@ -91,9 +91,9 @@ static void wait_ended(struct long_poll *poll)
     job_call_resolve(admin);
 }
 
-static void wait_start(struct job_show *show)
+static void wait_start(struct admin_call *admin)
 {
-    const struct admin_call *admin = &show->find.call.admin;
+    struct job_show *show = TABLE_OWNER(admin, struct job_show, find.call.admin);
     uint64_t now = loop_now_ms(admin->w->loop);
     show->poll = (struct long_poll){.render = wait_render, .restart = wait_ended};
     admin_call_init(&show->poll.call, admin->w, admin->r, &wait_statement, wait_build);
@@ -112,7 +112,7 @@ static bool show_missing(struct job_find *find)
     if (!wait_is_interrupted(show))
         return false;
     show->source = SLICE_LITERAL("");
-    wait_start(show);
+    wait_start(&find->call.admin);
     return true;
 }
 
@@ -123,7 +123,7 @@ static int show_found(struct job_find *find, const PGresult *r, struct buf *body
     struct segment_iter segment = {0};
     if (wait_is_interrupted(show)) {
         show_follow(show, r);
-        wait_start(show);
+        wait_start(&find->call.admin);
         return 0;
     }
     buf_putc(body, '{');
@@ -171,7 +171,7 @@ void job_handle_get(const struct route_call *c)
         return;
     show->until_ms = show->began_ms + (uint64_t)show_read_timeout(&c->w->settings);
     if (show->until_ms > show->began_ms)
-        wait_start(show);
+        outbox_wait_run(&show->find.call.outbox, &show->find.call.admin, wait_start);
     else
         job_call_resolve(&show->find.call.admin);
 }

@@ -416,6 +416,8 @@ void timer_op_audit_result(const struct timer_op *op, struct slice status)
 
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params)
 {
+    if (ops->bound_ms != 0 && ops->count > ops->pushed)
+        timer_ask_for_outbox(w); /* the last try may have found its timer there */
     ops->bound_ms = clock_mono_ms();
     const struct timer_op *op = ops->list;
     PG_ARRAY(params, PG_TEXT, ops->count, op[i].name);
@@ -490,6 +492,11 @@ void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
         if (earliest[paced] != INT64_MAX)
             timer_record_send(
                 w, timer_record_of(ops->bound_ms + (uint64_t)earliest[paced] / 1000, paced == 1));
+}
+
+void timer_ask_for_outbox(struct worker *w)
+{
+    timer_record_send(w, (struct timer_record){TIMER_RECORD_OUTBOX});
 }
 
 void timer_tell_keeper(struct worker *w, uint64_t due_ms)

@@ -72,5 +72,7 @@ void timer_op_write(const struct timer_op *op, struct slice status, int64_t deli
 void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops);
 /* The same for anything that is due at this clock_mono_ms() time. */
 void timer_tell_keeper(struct worker *w, uint64_t due_ms);
+/* Asks the keeper to read the outbox, of which it may have had no notification. */
+void timer_ask_for_outbox(struct worker *w);
 
 #endif

@@ -2,6 +2,7 @@
 #include "worker/timers/timers.h"
 
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -10,6 +11,7 @@
 #include "worker/admission/admission.h"
 #include "worker/access/key_guard.h"
 #include "worker/core/payload.h"
+#include "worker/timers/outbox_wait.h"
 #include "worker/timers/timer_ops.h"
 
 enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES = 128 };
@@ -57,6 +59,7 @@ enum {
 struct timers_call {
     struct admin_call admin;
     struct timer_ops ops;
+    struct outbox_wait outbox;
     bool single; /* one timer in the path: the answer is the result itself */
 };
 
@@ -305,6 +308,19 @@ static void timers_write_row(struct buf *body, struct slice queue, const PGresul
     json_write_time(body, pg_get_time_us(r, row, TIMER_UPDATED_AT));
 }
 
+static void read_run(struct admin_call *admin)
+{
+    if (!timers_call_of(admin)->outbox.drained)
+        request_warn(admin->r, OUTBOX_WAIT_WARNING);
+    admin_call_start(admin);
+}
+
+static void read_start(struct timers_call *call)
+{
+    call->outbox.queue = call->admin.text[0];
+    outbox_wait_run(&call->outbox, &call->admin, read_run);
+}
+
 static void get_build(struct pg_job *job, struct pg_params *params)
 {
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
@@ -357,7 +373,8 @@ void timers_handle_get(const struct route_call *c)
     struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
     call->admin.text[1] = key;
-    admin_call_start(&call->admin);
+    call->outbox.transaction_id = key;
+    read_start(call);
 }
 
 static void list_build(struct pg_job *job, struct pg_params *params)
@@ -417,7 +434,7 @@ static void timers_count_start(struct request *r)
         timers_call_new(count->w, r, &count_statement, get_build, count_render);
     call->admin.text[0] = count->queue;
     call->admin.text[1] = count->prefix;
-    admin_call_start(&call->admin);
+    read_start(call);
 }
 
 /* ?mode=count&prefix= */
@@ -473,6 +490,6 @@ void timers_handle_list(const struct route_call *c)
         if (prefix.n > 0)
             input_warn("prefix applies only to mode=count and was ignored");
         call->admin.number[0] = input_clamp("limit", limit, 1, TIMERS_MAX_LIMIT);
-        admin_call_start(&call->admin);
+        read_start(call);
     }
 }

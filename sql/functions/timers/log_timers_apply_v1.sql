@@ -12,10 +12,11 @@
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
 -- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes; QS001
---             timers_disabled when the switch for scheduling is off (cancels alone still work)
+--             timers_disabled when the switch for scheduling is off (cancels alone still work);
+--             40001 for a schedule or cancel whose timer is still in the outbox, so that the worker tries again
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), system_state (read), those of log_timer_push_v1 and retry_timer_change_v1
+-- Tables:     log_timers (read, insert, update, delete), outbox, system_state (read), those of log_timer_push_v1 and retry_timer_change_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
@@ -59,6 +60,14 @@ begin
                            then greatest(v_now, case when v_op.delay_us < 0 then timestamptz 'epoch' else v_now end
                                                 + abs(v_op.delay_us) * interval '1 microsecond') end;
         txn := null;
+        if v_op.op <> 'push' then
+            perform from queen.outbox o
+            where o.queue = v_op.queue collate "C" and o.transaction_id = v_op.key collate "C"
+              and o.deliver_at is not null limit 1;
+            if found then
+                raise exception 'a delayed push from SQL is still in the outbox' using errcode = '40001';
+            end if;
+        end if;
         if v_op.op = 'push' then
             v_first := queen.log_timer_push_v1(v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
                                                v_op.message_id, v_op.hash, v_op.blob, true);

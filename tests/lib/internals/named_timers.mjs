@@ -11,6 +11,8 @@ export const SQS_PATIENCE = 'sqs-patience';
 export const QUEUE_CONFIRM = 'queue-confirm';
 /** A worker tries to give up the unique keys of a push that stored nothing. */
 export const KEY_ABANDON = 'key-abandon';
+/** A job or timer route waits for the keeper to move a push from SQL. */
+export const OUTBOX_PATIENCE = 'outbox-patience';
 /** A scrape waits for the database's figures. */
 export const SCRAPE = 'scrape';
 /** After a job's crash, the runner waits for other jobs to crash with it. This timer also ends when its hold does. */
