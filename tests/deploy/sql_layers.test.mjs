@@ -21,6 +21,7 @@ const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursi
         parameters: head.match(/(?<!\bout )\bp_\w+/g) ?? [],
         settings: head.match(/(?<=set )(enable_(?!\w*sort)\w+|plan_cache_mode) = \w+/g) ?? [],
         sorts: head.includes('language plpgsql') && !head.includes('enable_sort = off'),
+        compiles: !head.includes('jit = off'),
         calls: new Set(namedInSql(body)),
     };
 });
@@ -59,7 +60,8 @@ test('a function that reads job rows in the order of an index turns off sorts', 
     assert.deepEqual(names((f) => f.sorts && ['open', 'counted', 'cancelled'].some((kind) => f.calls.has(`jobs_${kind}_v1`))), []);
 });
 
-test('queen.push changes no planner setting in the session of its user', () => {
-    const inPush = (f, seen = new Set()) => !seen.has(f) && (!/_v\d+$/.test(f.name) || f.callers.some((caller) => inPush(caller, seen.add(f))));
+test('queen.push changes no planner setting in the session of its user, unless jit is off', () => {
+    const inPush = (f, seen = new Set()) => !seen.has(f) && f.compiles
+        && (!/_v\d+$/.test(f.name) || f.callers.some((caller) => inPush(caller, seen.add(f))));
     assert.deepEqual(names((f) => f.settings.length > 0 && inPush(f)), []);
 });

@@ -32,7 +32,8 @@ declare
         from unnest(p_ids, p_timer_hashes) as u (id, hash)
         cross join lateral (select * from queen.outbox x where x.id = u.id and x.deliver_at > x.pushed_at limit 1) as o
         cross join lateral queen.push_receipt_v1(o.queue, queen.push_digest_v1(o.partition, o.transaction_id), now()) as r
-        where case when r.in_window then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
+        where case when r.in_window and r.undelayed_hash is null
+                   then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
     v_rows record;
     v record;
     v_key text;
@@ -42,6 +43,7 @@ declare
     v_postponed int;
 begin
     select coalesce(array_agg(o.message_id) filter (where o.deliver_at > o.pushed_at), '{}') as ahead,
+           coalesce(array_agg(o.message_id) filter (where o.original_held), '{}') as held,
            array_agg(o.queue) filter (where o.unique_key is not null) as queues,
            array_agg(o.unique_key) filter (where o.unique_key is not null) as keys,
            array_agg(u.hash) filter (where o.unique_key is not null) as hashes,
@@ -76,7 +78,9 @@ begin
                                               p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
     loop
         select count(*) into v_postponed
-        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, case when v_row.dup_index is not null then array[v_row] end, v_rows.ahead) as r
+        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes,
+                                          case when v_row.dup_index is not null then array[v_row] end,
+                                          v_rows.ahead, v_rows.held) as r
         where r.postponers <> '{}';
         return query select v_row.*, v_wait_ms, v_postponed, p_queues[v_row.ordinal] = any (c_dropped_in);
     end loop;

@@ -31,7 +31,7 @@ begin
     v_now := clock_timestamp();
     select r.message_id, r.fired_at, r.queue_id into v_first, v_fired_at, v_queue_id
     from queen.push_receipt_v1(p_queue, c_digest, v_now) as r
-    where r.message_id = p_message_id or r.in_window;
+    where r.message_id = p_message_id or (r.in_window and r.undelayed_hash is null);
     if v_first <> p_message_id and p_may_postpone and p_deliver_at > now() then
         v_first := case when not queen.push_fired_is_held_v1(v_queue_id, p_queue, p_partition, p_hash, v_fired_at) then v_first end;
     end if;

@@ -46,6 +46,7 @@ declare
     v_receipt_queues text[];
     v_digests bytea[];
     v_message_ids uuid[];
+    v_undelayed bytea[];
 begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
@@ -66,7 +67,7 @@ begin
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
                       t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
-                      case when t.undelayed is not true then t.push_digest end as digest
+                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,
@@ -74,9 +75,11 @@ begin
             from taken k
             group by k.queue, k.partition
         )
-        select s.*, r.* into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_receipt_queues, v_digests, v_message_ids
+        select s.*, r.*
+        into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_receipt_queues, v_digests, v_message_ids, v_undelayed
         from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob) from segments) as s,
-             (select array_agg(queue), array_agg(digest), array_agg(message_id) from taken where digest is not null) as r;
+             (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash)
+              from taken where digest is not null) as r;
         select t.visible_at into v_next from queen.log_timers t
         where t.visible_at between v_first and v_until order by t.visible_at limit 1;
         perform set_config('queen.timers_turn', case when v_next <= v_now then '<' || v_below else '' end, false);
@@ -88,7 +91,7 @@ begin
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
     end if;
     if v_digests is not null then
-        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids);
+        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed);
     end if;
     if v_next <= v_now then
         v_prompt := v_next;

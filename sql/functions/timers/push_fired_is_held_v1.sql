@@ -6,6 +6,7 @@
 create or replace function queen.push_fired_is_held_v1(p_queue_id uuid, p_queue text, p_partition text, p_hash bytea, p_fired_at timestamptz)
 returns boolean
 language plpgsql stable strict
+set jit = off -- queen.push calls it in a session with the server's settings
 as $$
 begin
     return exists (

@@ -1,7 +1,7 @@
 -- push_postponers_v1: the groups whose consumer could be postponing a stored message by pushing its id again (README.md).
 --
 -- Parameters: p_offset  NULL = the message is gone
---             p_fired   the message was itself a delayed push
+--             p_fired   the message has a receipt, so only a live lease counts
 -- Returns:    never NULL; empty if the queue's postponeByPush is false
 -- Tables:     queues, log_partitions, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none

@@ -3,12 +3,14 @@
 --
 -- Parameters: p_queues, p_partitions, p_hashes  as of log_push_multi_v1; p_probes  its rows for the probes with duplicates
 --             p_overdue  messages whose time was in the future at their push, and may have come since
+--             p_held     messages whose undelayed original had a live lease at their push
 -- Returns:    a row for each such timer: its segment and item, and the place of the message that it repeats.
---             fired and postponers are as of push_postponers_v1; no postponers = it was deleted.
+--             fired: that message had a delay. postponers: as of push_postponers_v1; none = it was deleted.
 -- Tables:     log_timers (read, delete), those of push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
 -- Locks:      the caller holds the timers
 create or replace function queen.push_repeats_settle_v1(p_queues text[], p_partitions text[], p_hashes bytea[],
-                                                        p_probes queen.push_result[], p_overdue uuid[] default '{}')
+                                                        p_probes queen.push_result[], p_overdue uuid[] default '{}',
+                                                        p_held uuid[] default '{}')
 returns table (segment int, item int, message_id uuid, partition_id uuid, "offset" bigint, fired boolean, postponers text[])
 language plpgsql strict
 as $$
@@ -18,9 +20,12 @@ declare
 begin
     return query
     with repeats as materialized (
-        select m.ordinal, m.dup_index[w.item + 1] as item, t.message_id, m.partition_id, o.off, r.fired_at is not null as fired, t.place,
+        select m.ordinal, m.dup_index[w.item + 1] as item, t.message_id, m.partition_id, o.off, t.place,
+               r.fired_at is not null and r.undelayed_hash is null as fired,
                case when t.deliver_at > now() or t.message_id in (select unnest(p_overdue))
-                    then queen.push_postponers_v1(m.partition_id, o.off, r.fired_at is not null) else '{}' end as postponers
+                    then queen.push_postponers_v1(m.partition_id, o.off,
+                                                  r.fired_at is not null and t.message_id <> all (p_held))
+                    else '{}' end as postponers
         -- The concatenation reads a long value once and not once for each hash.
         from (select x.*, p_hashes[x.ordinal] || ''::bytea as hashes from unnest(p_probes) as x offset 0) as m
         cross join lateral queen.log_timers_waiting_v1(p_queues[m.ordinal], p_partitions[m.ordinal], (

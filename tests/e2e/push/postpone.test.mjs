@@ -159,7 +159,7 @@ describe('repeats of a transactionId', () => {
             it(state, async () => {
                 for (const [name, push, ways] of [
                     ['over HTTP', (queue) => c.queen.pushItems([item(queue, { uniqueKey: 'key' })]), plain],
-                    ['without a time', fromSql('null'), plain],
+                    ['without a time', fromSql('null'), state === 'is leased' ? ALL : []],
                     ['with a delay', fromSql(HOUR), delayed],
                     ['with a past time', fromSql(`null, '${PASSED.deliverAt}'`), delayed],
                 ]) {
@@ -248,6 +248,26 @@ describe('repeats of a transactionId', () => {
             await fire(queue);
             await take(queue);
             await until(() => [c, far].some(({ instance }) => /stored again as a postponement.*postponeByPush=false/.test(instance.log('keeper'))), 'a keeper warns');
+        });
+
+        it('of a unique job from queen.push is kept if the ack comes before a keeper reads it', async (t) => {
+            const queue = unique(), maintenance = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
+            const pushUnique = (delay) => c.instance.psql(`select queen.push_unique('${queue}', 'key', '1', 'x', ${delay})`);
+            await c.queen.configure(queue, { profile: 'jobs' });
+            await pushUnique(null);
+            await drained();
+            await fire(queue);
+            const batch = await take(queue);
+            t.after(() => maintenance(false));
+            await maintenance(true);
+            await pushUnique(HOUR);
+            await batch.complete();
+            await maintenance(false);
+            await drained();
+            assert.equal((await jobRoutes(c.queen, queue).cancel('x')).json.changed, true);
+            await pushUnique(HOUR);
+            await drained();
+            assert.equal(await timerCount(c.instance, queue), 0, 'a repeat after the ack');
         });
 
         it('from queen.push is logged if it is dropped while a lease holds the delayed original', async () => {
