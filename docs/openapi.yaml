@@ -5621,7 +5621,7 @@ components:
       additionalProperties: true
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
-    AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 31,536,000 is moved into that range.'}
+    AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 315,360,000 is moved into that range.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
@@ -5679,7 +5679,7 @@ components:
         transactionId: {type: string}
     DelaySeconds:
       type: [number, 'null']
-      maximum: 7776000
+      maximum: 315360000
       description: >-
         Makes the item a timer whose key is its transactionId. 0 or less is no delay.
         QUEEN_TIMERS_MAX_HORIZON_S sets the maximum. With the id of a delivered message, the item may be stored as a postponement,

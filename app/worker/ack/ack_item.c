@@ -5,7 +5,7 @@
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 
-enum { DELAY_MAX_SECONDS = 365 * 86400, RESULT_MAX_BYTES = 64 << 10 };
+enum { DELAY_MAX_SECONDS = 3650 * 86400, RESULT_MAX_BYTES = 64 << 10 };
 
 bool ack_item_takes_delay(const struct ack_item *item)
 {

@@ -44,5 +44,5 @@ class Timers(Scenario):
     async def test_a_timer_beyond_the_horizon_raises_the_clients_error(self):
         self.allowed_statuses.add(403)
         with self.assertRaises(queen.TimerError) as raised:
-            await self.client.timers.schedule(self.name, "k", 0, delay=timedelta(days=91))
+            await self.client.timers.schedule(self.name, "k", 0, delay=timedelta(days=3651))
         self.assertEqual(raised.exception.code, "timer_horizon_exceeded")

@@ -148,10 +148,10 @@ describe('delayed pushes', () => {
         const queue = unique();
         for (const [more, status, pattern] of [
             [{ delaySeconds: 'soon' }, 400, /items\[1\].*delaySeconds must be a number/],
-            [{ delaySeconds: 1e30 }, 400, /delaySeconds: the limit is 7776000 s/],
+            [{ delaySeconds: 1e30 }, 400, /delaySeconds: the limit is 315360000 s/],
             [{ deliverAt: 'soon' }, 400, /deliverAt/],
             [{ delaySeconds: true }, 400, /delaySeconds must be a number/],
-            [{ deliverAt: '9000-01-01' }, 400, /deliverAt: the limit is 7776000 s/],
+            [{ deliverAt: '9000-01-01' }, 400, /deliverAt: the limit is 315360000 s/],
             [{ delaySeconds: 1, deliverAt: '2020-01-01' }, 400, /not both/],
             [{ ...HOUR, transactionId: 'a\0' }, 400, /transactionId of a delayed item/],
             [{ ...HOUR, transactionId: 'x'.repeat(513) }, 413, /transactionId.*limit is 512/],

@@ -163,12 +163,12 @@ describe('timers', () => {
             await refused(op({ [field]: 1 }), 400, bad, `QTIMER op 1: field ${field} is server-owned and cannot be supplied`);
         await refused(op({ timerKey: 'good' }), 400, bad, 'QTIMER a (queue, timerKey) appears more than once in one call');
         await refused(post(c, Array.from({ length: 257 }, (_, i) => timer(queue, `k${i}`))), 400, bad, 'timers_too_many_ops');
-        await refused(op({ delayMs: 90 * 86400000 + 1 }), 403, 'timer_horizon_exceeded', 'timers_horizon');
+        await refused(op({ delayMs: 3650 * 86400000 + 1 }), 403, 'timer_horizon_exceeded', 'timers_horizon');
         await refused(op({ delayMs: 1e300 }), 403, 'timer_horizon_exceeded', 'timers_horizon');
         await refused(op({ payload: base64(`"${'x'.repeat(1048575)}"`) }), 413, 'payload_too_large', 'timers_payload_too_large');
         await refused(op({ timerKey: 'x'.repeat(513) }), 413, 'payload_too_large', 'timers_bad_op');
         assert.deepEqual((await c.queen.get(`/api/v1/timers/${queue}`)).json.rows, []);
-        const largest = await post(c, [timer(queue, 'k', { delayMs: 90 * 86400000, payload: base64(`"${'x'.repeat(1048574)}"`) })]);
+        const largest = await post(c, [timer(queue, 'k', { delayMs: 3650 * 86400000, payload: base64(`"${'x'.repeat(1048574)}"`) })]);
         assert.equal(largest.status, 200, largest.text.slice(0, 300));
         assert.deepEqual((await c.queen.post('/api/v1/timers', [])).json, { results: [] });
         await one('DELETE', queue, 'k');
@@ -203,7 +203,7 @@ describe('timers', () => {
             for (const [members, status, text] of [
                 ['"data":1', 400, /delayMs, delaySeconds or deliverAt is required/], ['"delayMs":0', 400, /payload or data is required/],
                 ['"data":1,"delaySeconds":"5"', 400, /delaySeconds must be a number/], ['"data":1,"deliverAt":"soon"', 400, /deliverAt does not parse/],
-                ['"data":1,"deliverAt":""', 400, /deliverAt does not parse/], ['"data":1,"deliverAt":"9999-01-01"', 403, /deliverAt: the limit is 7776000 s/],
+                ['"data":1,"deliverAt":""', 400, /deliverAt does not parse/], ['"data":1,"deliverAt":"9999-01-01"', 403, /deliverAt: the limit is 315360000 s/],
                 ['"data":1,"delayMs":0,"deliverAt":"now"', 400, /delayMs or deliverAt, not both/], ['"data":1,"delayMs":0,"txn":7', 400, /txn must be a non-empty string.*found 7/],
                 ['"data":1,"delayMs":0,"partition":"\\ud800"', 400, /operation 0: .*partition/], [`"delayMs":0,"data":"${'x'.repeat(1 << 20)}"`, 413, /data has 1048578 bytes, the limit is 1048576/],
             ]) {

@@ -374,7 +374,7 @@ describe('transaction', () => {
             await committed({ kv: [put(held, value)] });
             assert.equal((await refused({ kv: [put(held, 1, { expect: 0, required: true })] }, 'kv_precondition')).value, value);
         });
-        it('timer_horizon_exceeded', () => nothingOf('timer_horizon_exceeded', (body) => { body.timers[0].delayMs = 91 * 86400000; }, 403));
+        it('timer_horizon_exceeded', () => nothingOf('timer_horizon_exceeded', (body) => { body.timers[0].delayMs = 3651 * 86400000; }, 403));
         it('payload_too_large: a value', () => nothingOf('payload_too_large', (body) => { body.kv[0].value = 'x'.repeat(65536); }, 413));
         it('payload_too_large: the payload of a timer', () => nothingOf('payload_too_large', (body) => { body.timers[0].payload = base64(`"${'x'.repeat(1 << 20)}"`); }, 413));
         it('bad_request: found by SQL', async () => {
