@@ -416,6 +416,29 @@ const HIDDEN_PARTITIONS = [
     },
 ].map((exception) => ({ releases: FOURTH, ...exception }));
 
+const WITH_DELAYS = [...FOURTH, ...FIFTH, ...SIXTH, '0d308695'];
+const HORIZON = [
+    ...[['timers', 'refusals: the whole call, nothing is scheduled'], ['transaction', 'timer_horizon_exceeded']].flatMap(([file, test]) => {
+        const exception = { test, error: '[…]"status":"scheduled"[…] 200 !== 403' };
+        return [...inAll(file, file, exception), { releases: WITH_DELAYS, file: `${file}/${file}`, ...exception }];
+    }),
+    ...[
+        ['timers/timers', 'timers: an error or a warning names the field'],
+        ['timers/timers', 'transaction: an error or a warning names the field'],
+        ['push/delay', 'refuses a bad value, and stores nothing of the request'],
+    ].map(([file, test]) => ({ releases: WITH_DELAYS, file, test, error: '[…]the limit is 315360000 s from now[…]' })),
+].map((exception) => ({ ...exception, corrects: 'A delay of over 90 days was refused over HTTP, and accepted in SQL.' }));
+
+const REPEATED_JOBS = [
+    ...[
+        ['does not complete the job of a lease other than those that the transaction names', "[…]'j1'[…]'j0 j1'[…]"],
+        ['is a seek after an expired lease, also when another consumer has the job by then', "[…]''[…]'j0 j1 j2'[…]"],
+    ].map(([test, error]) => ({ file: 'jobs/positions', test, error, corrects: 'A position after a running job rewound its group.' })),
+    ...['is completed', 'is a dead letter', 'has an expired lease'].map((test) => ({
+        file: 'push/postpone', test, error: 'without a time[…]', corrects: 'A delayed repeat ran a finished job of queen.push_unique again.',
+    })),
+].map((exception) => ({ releases: ['0d308695'], ...exception }));
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -428,4 +451,4 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...OLDER_HOSTS];
+export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...OLDER_HOSTS];
