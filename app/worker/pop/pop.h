@@ -110,7 +110,8 @@ struct pop_call {
     struct loop_timer deadline_timer;
     uint64_t started_ms;
     uint64_t deadline_ms;    /* when the caller is answered */
-    uint64_t missed_ms;      /* its first claim came back empty; 0 = not yet */
+    uint64_t making_ms;      /* a claim first found cursors being made; 0 = not yet */
+    uint64_t locked_ms;      /* one first came back empty for another reason */
     bool looked;             /* its first claim was sent */
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone by its answer */
 

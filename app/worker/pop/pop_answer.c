@@ -140,9 +140,10 @@ void pop_deadline(struct loop_timer *timer)
 static bool pop_looks_again(struct pop_call *call, int64_t retry_after_ms)
 {
     uint64_t now = loop_now_ms(call->w->loop);
-    if (call->missed_ms == 0)
-        call->missed_ms = now;
-    uint64_t since = now - call->missed_ms;
+    uint64_t *first_ms = retry_after_ms == 0 ? &call->making_ms : &call->locked_ms;
+    if (*first_ms == 0)
+        *first_ms = now;
+    uint64_t since = now - *first_ms;
     if (pop_call_trusts_board(call) || call->r == NULL || call->w->stopping || retry_after_ms < 0 ||
         retry_after_ms > POP_SOON_MS ||
         since >= (retry_after_ms == 0 ? POP_MAKING_MS : POP_LOCKED_MS))

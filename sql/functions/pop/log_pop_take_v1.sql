@@ -5,6 +5,7 @@
 --             p_partitions, p_groups       by target: partition name (NULL = any), group
 --             by claim: p_claim_targets, p_budgets (messages), p_max_partitions
 --             p_known_claims, p_known_ids  of log_pop_autopilot_v1: the only candidates of these claims' targets
+--             p_spare  candidates beyond the need, because others may hold the first ones
 -- Returns:    (claim, partition), for each claim in the order of serving
 -- Algorithm:  one statement lists the candidates of all targets, oldest claimable first. They are dealt
 --             out in memory: to the first claim of a target until its budget or its partitions are spent,
@@ -12,18 +13,18 @@
 --             passing over rows that another call holds or has just leased; for those there is another
 --             round. What a locked row really gives is read by log_pop_serve_v1, under the lock.
 --             A work list that turns out to be untidy is mended first, and read again.
+--             A target whose candidates were all held starts again with more, until its list has no others.
 -- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
 -- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
                                                  p_groups text[], p_claim_targets int[], p_budgets int[],
                                                  p_max_partitions int[], p_known_claims int[] default null,
-                                                 p_known_ids uuid[] default null)
+                                                 p_known_ids uuid[] default null, p_spare int default 32)
 returns table (claim int, partition_id uuid)
 language plpgsql
 as $$
 #variable_conflict use_column
 declare
-    c_spare constant int := 32;     -- candidates beyond the need: others may hold the first ones
     v_now constant timestamptz := clock_timestamp();
     v_claims int[];         -- claim numbers, target after target
     v_targets int[];        -- candidates: target, partition, messages for sure
@@ -36,6 +37,7 @@ declare
     v_end int[];
     v_left bigint[];        -- by target: what that claim still wants, in messages and partitions
     v_parts int[];
+    v_served boolean[];     -- by target
     v_dealt int[];
     v_taken text[] := '{}'; -- cursor rows, when there are several targets: two may want the same one
     v_key text;
@@ -68,12 +70,12 @@ begin
                   with listed as materialized (
                       select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished
                       from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now,
-                                                    p_want => least(n.want + c_spare, 2147483647)::int, p_only => t.known) as x
+                                                    p_want => least(n.want + p_spare, 2147483647)::int, p_only => t.known) as x
                   )
                   (select l.partition_id, l.sure, l.claimable_at from listed l
                    where l.claimable_at < v_now and l.sure > 0
                    order by l.claimable_at, l.partition_id
-                   limit n.want + c_spare)
+                   limit n.want + p_spare)
                   union all
                   select null, null, null from listed l
                   having queen.log_pop_is_untidy_v1(count(*) filter (where l.missing), count(*) filter (where l.finished))
@@ -141,6 +143,7 @@ begin
             claim := v_claims[v_turn[v_target]];
             partition_id := v_ids[v_row.candidate];
             return next;
+            v_served[v_target] := true;
             v_left[v_target] := v_left[v_target] - v_sure[v_row.candidate];
             v_parts[v_target] := v_parts[v_target] - 1;
             if v_left[v_target] <= 0 or v_parts[v_target] <= 0 then
@@ -149,6 +152,16 @@ begin
                 v_parts[v_target] := p_max_partitions[v_claims[v_turn[v_target]]];
             end if;
         end loop;
+    end loop;
+
+    for t in 1 .. coalesce(array_upper(v_last, 1), 0) loop
+        if v_served[t] is null and v_targets[v_last[t] - p_spare] = t then
+            return query
+            select * from queen.log_pop_take_v1(
+                p_targets, p_queue_ids, p_partitions, p_groups,
+                array(select case when c.target = t then t end from unnest(p_claim_targets) as c (target)),
+                p_budgets, p_max_partitions, p_spare => 16 * p_spare);
+        end if;
     end loop;
 end
 $$;

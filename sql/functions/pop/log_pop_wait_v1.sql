@@ -27,6 +27,17 @@ declare
     v_finished uuid[];
     v_seeding record;
 begin
+    -- This comes before the list, or a step that commits in between would be seen in neither.
+    -- A group in mode `new` expects nothing in resting partitions, so its pops do not wait for the catalog's end.
+    select g.id, exists (select from queen.log_walks w
+                         where w.queue_id = g.queue_id and w.group_id = g.id
+                           and (m.subscription_mode <> 'new' and w.next_id is not null
+                                or w.began_at <> statement_timestamp() and queen.log_seed_lags_v1(w))) as expects_more
+    into v_seeding
+    from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+    where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
+    order by expects_more desc limit 1;
+
     select min(k.claimable_at), array_agg(k.partition_id) filter (where k.missing),
            array_agg(distinct k.queue_id) filter (where k.missing),
            array_agg(k.partition_id) filter (where k.behind and k.claimable_at is null),
@@ -65,15 +76,7 @@ begin
         return 0;
     end if;
 
-    -- A group in mode `new` expects nothing old, so its pops are answered without waiting for the last step.
-    select g.id, m.subscription_mode <> 'new' and exists (select from queen.log_walks w
-                                                          where w.queue_id = g.queue_id and w.group_id = g.id
-                                                            and w.next_id is not null) as expects_more
-    into v_seeding
-    from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-    where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
-    order by expects_more desc limit 1;
-    if found and (v_at < v_now) is not true then
+    if v_seeding.id is not null and (v_at < v_now) is not true then
         if queen.log_group_seed_v1(v_seeding.id) > 0 or v_seeding.expects_more then
             return 0;
         end if;
