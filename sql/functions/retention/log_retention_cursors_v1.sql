@@ -4,7 +4,8 @@
 -- Algorithm:  a failed message takes its retry count and pause with it. Leased segments are copied to log_old_txns,
 --             so that their messages can still be acked. The cursors are updated even if no value changes:
 --             a claim that began earlier then skips them, and does not lease what is deleted.
--- Tables:     log_consumers (update), log_segments (read), log_old_txns (insert, update)
+--             In a FIFO queue, a lease ends with its messages, because a visibility timeout can last for hours.
+-- Tables:     log_consumers (update), queues, log_segments (read), log_old_txns (insert, update)
 -- Locks, in order: log_consumers FOR UPDATE ascending by group, log_old_txns ascending; the caller holds the partition
 create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p_end bigint)
 returns void
@@ -29,6 +30,15 @@ begin
                            then nextval('queen.log_cursor_changes') else c.last_change end
     from unnest(v_cursors) as l, queen.log_cursor_row_v1(p_partition_id, l.consumer_group) as r
     where c.ctid = r.place and c.committed < p_end;
+
+    update queen.log_consumers c
+    set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
+         batch_retry_count, attempt_offset, attempt_count, expiries)
+        = (select * from queen.cursor_reset_v1(now(), c.batch_end)),
+        last_change = nextval('queen.log_cursor_changes')
+    from queen.log_cursor_row_v1(p_partition_id, '__QUEUE_MODE__') as r
+    where c.ctid = r.place and c.batch_end between c.committed + 1 and p_end and c.handoff_from is null
+      and (select queen.sqs_is_fifo_v1(row(q.*)) from queen.log_queue_of_v1(p_partition_id) as q);
 
     insert into queen.log_old_txns (partition_id, base_offset, end_offset, blob)
     select s.partition_id, s.base_offset, s.end_offset, s.blob
