@@ -7,6 +7,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
+import { UNSHELVE } from '../lib/internals/cursors.mjs';
 import { measure, onInstance, onPlainInstance, provision } from './measure.mjs';
 import { line, round, showRatio } from './report.mjs';
 import { fill } from './scenarios.mjs';
@@ -20,7 +21,7 @@ const HEADER = ['load', 'reference', 'ratio', 'goal', 'msg/s', 'commits/request'
 const database = (instance) => `host='${path.join(instance.runDir, 'postgres')}' user=queen dbname=queen`;
 const newPrefix = () => `r${process.hrtime.bigint()}`;
 // The consumers of a run that has ended leave their leases behind.
-const expireLeases = (instance) => instance.psql('update queen.log_consumers set lease_expires_at = now() where batch_end is not null');
+const expireLeases = (instance) => instance.psql(`update queen.log_consumers set lease_expires_at = now() where batch_end is not null; ${UNSHELVE}`);
 const withWorkers = (workers, body) => onInstance({ workers }, body);
 
 /** One run, reduced to the table's figures. `step` is the one whose messages count. */

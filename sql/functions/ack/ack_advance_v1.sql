@@ -16,7 +16,8 @@ begin
         released_at = case when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now then p_now else c.released_at end,
         last_change = case when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now and c.worker_id is null
                            then nextval('queen.log_cursor_changes') else c.last_change end,
-        generation = greatest(c.generation, c.total_consumed / 32)
+        generation = greatest(c.generation, c.total_consumed / 32),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_row.partition_id and c.consumer_group = p_row.consumer_group and c.generation = p_row.generation
       and p_new > c.committed;
 end

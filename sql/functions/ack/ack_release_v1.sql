@@ -23,7 +23,8 @@ begin
                                                   p_new - p_row.committed, p_signal, p_off)),
         last_change = nextval('queen.log_cursor_changes'),
         released_pauses = case when p_signal in ('failed', 'retry') then p_pause > interval '0' else c.released_pauses end,
-        failed_offset = p_row.failed_offset, last_error = queen.nack_error_v1(p_row.last_error, p_new)
+        failed_offset = p_row.failed_offset, last_error = queen.nack_error_v1(p_row.last_error, p_new),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_row.partition_id and c.consumer_group = p_row.consumer_group and c.generation = p_row.generation;
 end
 $$;

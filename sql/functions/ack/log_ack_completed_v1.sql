@@ -106,7 +106,8 @@ begin
                       c.released_upto, c.released_signal, c.released_offset
                where a.open),
             last_change = case when a.open then c.last_change else nextval('queen.log_cursor_changes') end,
-            last_error = queen.nack_error_v1(c.last_error, a.upto), generation = greatest(c.generation, c.total_consumed / 32)
+            last_error = queen.nack_error_v1(c.last_error, a.upto), generation = greatest(c.generation, c.total_consumed / 32),
+            shelved = queen.log_unshelve_v1(row(c.*))
         from (select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end, r.queue_id,
                      max(r.highest) as upto, max(r.highest) < r.batch_end as open,
                      coalesce((array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,

@@ -82,7 +82,8 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(p_cursor, p_now, p_worker, p_from, v_upto, v_upto - p_cursor.committed, 'aside', v_first)),
         last_change = nextval('queen.log_cursor_changes'), last_error = queen.nack_error_v1(c.last_error, v_upto),
-        generation = greatest(c.generation, c.total_consumed / 32), jobs_floor = least(c.jobs_floor, p_now, p_cursor.lease_expires_at)
+        generation = greatest(c.generation, c.total_consumed / 32), jobs_floor = least(c.jobs_floor, p_now, p_cursor.lease_expires_at),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = c_id and c.consumer_group = p_cursor.consumer_group and c.generation = p_cursor.generation;
 
     if exists (select from queen.job_ack_v1(c_id, p_cursor.consumer_group, '', coalesce(v_rows.offsets, '{}'), v_rows.hashes,

@@ -31,7 +31,8 @@ begin
              released_signal, released_offset)
             = (select * from queen.cursor_acked_v1(row(c.*), v_now, i.upto, p_counts[i.ord], i.next_worker, n.lease_seconds)),
             last_change = case when i.upto < c.batch_end then c.last_change else nextval('queen.log_cursor_changes') end,
-            last_error = queen.nack_error_v1(c.last_error, i.upto), generation = greatest(c.generation, c.total_consumed / 32)
+            last_error = queen.nack_error_v1(c.last_error, i.upto), generation = greatest(c.generation, c.total_consumed / 32),
+            shelved = queen.log_unshelve_v1(row(c.*))
         from (select u.pid, u.ord::int, p_groups[u.ord] as consumer_group, p_ends[u.ord] as upto, p_next_workers[u.ord] as next_worker
               from unnest(p_pids) with ordinality as u (pid, ord)
               order by u.pid, consumer_group, u.ord) as i

@@ -59,7 +59,8 @@ begin
         = (select * from queen.cursor_released_v1(c, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off)),
         last_change = nextval('queen.log_cursor_changes'),
-        last_error = queen.nack_error_v1(c.last_error, p_off)
+        last_error = queen.nack_error_v1(c.last_error, p_off),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     return jsonb_build_object('ok', true, 'id', v_id);
 end

@@ -38,12 +38,13 @@ begin
     end if;
 
     select g.id into v_group_id from queen.log_groups g where g.queue_id = p_queue_id and g.consumer_group = p_group;
-    if not exists (select from queen.log_listed_v1(p_queue_id, v_group_id) offset c_short) then
+    if not exists (select from queen.log_unshelved_v1(v_queue, v_group_id, p_now) offset c_short) then
         return query
         select k.id, most
         from (select l.id, s.claimable_at, case when s.sure = 0 then 0
                                                 else row_number() over (order by s.sure = 0, s.claimable_at, l.id) end as nth
-              from (select distinct x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id) as x) as l
+              from (select distinct x.partition_id as id
+                    from queen.log_unshelved_v1(v_queue, v_group_id, p_now) as x) as l
               cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s) as k
         where k.nth <= v_left or (k.claimable_at < p_now) is not true;
         return;
@@ -51,13 +52,15 @@ begin
 
     v_usage := queen.group_usage_v1(p_queue_id, p_group);
     for partition_id, v_claimable in
-        select l.id, s.claimable_at < p_now and s.sure > 0
-        from (select x.partition_id as id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
+        select l.partition_id, s.claimable_at < p_now and s.sure > 0
+        from (select x.* from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
               union all
-              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
+              select x.* from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
               union all
-              select x.partition_id from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x) as l
-        cross join lateral (select x.claimable_at, x.sure from queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as x offset 0) as s
+              select x.* from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x) as l
+        cross join lateral (select x.claimable_at, x.sure
+                            from queen.log_pop_state_v1(v_queue, l.partition_id, p_group, p_now) as x offset 0) as s
+        where l.shelved_until <= p_now or v_queue.cleared_before is not null
     loop
         return next;
         v_left := v_left - (v_claimable is true)::int;

@@ -83,7 +83,8 @@ begin
             = (select * from queen.cursor_reset_v1(v_now, t.target)),
             last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.target)),
-            last_error = null
+            last_error = null,
+            shelved = queen.log_unshelve_v1(row(c.*))
         from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p, queen.log_cursor_v1(u.id, p_group) as earlier,
              queen.log_cursor_row_v1(u.id, p_group) as r,
              lateral (select queen.group_seek_target_v1(row(p.*), v_moment) as target offset 0) as t

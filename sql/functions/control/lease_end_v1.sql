@@ -44,7 +44,8 @@ begin
         select redelivered + queen.delivery_size_v1(v_cursor, greatest(v_cursor.committed + 1, p.log_start))
         into redelivered from queen.log_partition_v1(v_cursor.partition_id) as p;
         update queen.log_consumers c
-        set (lease_expires_at) = (select * from queen.cursor_expired_v1(v_now))
+        set (lease_expires_at) = (select * from queen.cursor_expired_v1(v_now)),
+            shelved = queen.log_unshelve_v1(row(c.*))
         where not p_dry_run and c.partition_id = v_cursor.partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation;
     end loop;
 end

@@ -17,7 +17,8 @@ begin
         v_change := nextval('queen.log_cursor_changes');
         update queen.log_consumers c
         set committed = p_upto, released_at = clock_timestamp(), last_change = v_change,
-            generation = queen.cursor_generation_v1(row(c.*), v_change)
+            generation = queen.cursor_generation_v1(row(c.*), v_change),
+            shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group.consumer_group and c.generation = (v_at.cursor).generation;
     end if;
 end

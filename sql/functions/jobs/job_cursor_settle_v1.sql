@@ -34,10 +34,12 @@ begin
              batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
              released_upto, released_signal, released_offset)
             = (select * from queen.cursor_released_v1(c, clock_timestamp(), c.worker_id, c.committed + 1, c.committed, 0, 'job', p_offset)),
-            last_change = nextval('queen.log_cursor_changes'), jobs_floor = v_floor, passed_over = v_cursor.passed_over
+            last_change = nextval('queen.log_cursor_changes'), jobs_floor = v_floor, passed_over = v_cursor.passed_over,
+            shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation;
     elsif v_floor is distinct from v_cursor.jobs_floor then
-        update queen.log_consumers c set jobs_floor = v_floor, passed_over = v_cursor.passed_over
+        update queen.log_consumers c set jobs_floor = v_floor, passed_over = v_cursor.passed_over,
+            shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_cursor.generation;
     end if;
 end

@@ -86,7 +86,8 @@ begin
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
         last_change = nextval('queen.log_cursor_changes'),
-        total_consumed = c.total_consumed + 1, last_error = queen.nack_error_v1(c.last_error, p_off)
+        total_consumed = c.total_consumed + 1, last_error = queen.nack_error_v1(c.last_error, p_off),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
 end
 $$;

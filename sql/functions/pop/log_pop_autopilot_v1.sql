@@ -4,7 +4,7 @@
 --             is to be chosen.
 -- Returns:    the same two arrays without zeros
 --             known_claims, known_ids  aligned: the oldest ready partitions, each with a claim that wants it. They save
---             log_pop_take_v1 from reading the list again, unless cursors are missing.
+--             log_pop_take_v1 from reading the list again, unless cursors are missing or to be shelved.
 -- Algorithm:  the cursors in the group's work list show its leases on every host. The partitions are the lowest of:
 --             - the claim's share: the ready partitions, divided by the consumers. Those are the live leases and these
 --               claims, or the leases that overlapped the last one, because a consumer holds none between ack and pop.
@@ -32,7 +32,7 @@ begin
     budgets := p_budgets;
     max_partitions := p_max_partitions;
     for v_target in
-        select t.claims, r.sure, r.ids, r.missing, r.done, greatest(least(r.ready / r.consumers, r.pace, c_widest), 1) as width
+        select t.claims, r.sure, r.ids, r.untidy, r.done, greatest(least(r.ready / r.consumers, r.pace, c_widest), 1) as width
         from (select u.queue_id, u.partition, u.consumer_group, array_agg(u.ord::int) as claims,
                      sum(coalesce(nullif(u.max_partitions, 0), c_widest)) as want
               from unnest(p_queue_ids, p_partitions, p_groups, p_budgets, p_max_partitions) with ordinality
@@ -42,9 +42,9 @@ begin
         cross join lateral (
             with listed as materialized (
                 select x.partition_id, x.sure, case when x.claimable_at < v_now then x.claimable_at end as ready_at, x.missing,
-                       x.finished, x.holder, x.sizing, x.ended_at, x.released
-                from queen.log_pop_pending_v2(array[t.queue_id], t.partition, t.consumer_group, v_now, p_want => c_widest,
-                                              p_estimate => true) as x
+                       x.finished, x.holder, x.sizing, x.ended_at, x.released, x.claimable_at > x.shelve_after as held
+                from (select * from queen.log_pop_pending_v2(array[t.queue_id], t.partition, t.consumer_group, v_now,
+                                                             p_want => c_widest, p_estimate => true) offset 0) as x
             ), leases as materialized (
                 select (l.sizing).leased_at, max(l.ended_at) as ended_at, count(*) filter (where l.released) as finished,
                        queen.batch_seconds_v1((l.sizing).seconds) as quick,
@@ -53,12 +53,14 @@ begin
                 where (l.sizing).leased_at is not null
                 group by (l.sizing).leased_at, (l.sizing).claim, (l.sizing).seconds
             )
-            select a.ready, a.missing, a.done, k.sure, k.ids,
+            select a.ready, a.untidy, a.done, k.sure, k.ids,
                    greatest(a.holders + cardinality(t.claims),
                             (select count(*) from leases o where last.leased_at between o.leased_at and o.ended_at)) as consumers,
                    coalesce(ceil(last.finished * least(2, last.quick / extract(epoch from v_now - last.leased_at))), 1) as pace
             from (select count(l.ready_at) as ready, min(l.ready_at) as oldest, count(distinct l.holder collate "C") as holders,
-                         bool_or(l.missing) as missing, array_agg(l.partition_id) filter (where l.finished) as done
+                         queen.log_pop_is_untidy_v1(count(*) filter (where l.missing), 0,
+                                                    count(*) filter (where l.held)) as untidy,
+                         array_agg(l.partition_id) filter (where l.finished) as done
                   from listed l) as a
             cross join lateral (
                 select array_agg(o.sure) as sure, array_agg(o.partition_id) as ids
@@ -69,7 +71,7 @@ begin
                 order by s.ended_at desc
                 limit 1) as last on true) as r
     loop
-        if not v_target.missing and v_target.ids is not null then
+        if not v_target.untidy and v_target.ids is not null then
             known_claims := known_claims || array_fill(v_target.claims[1], array[cardinality(v_target.ids)]);
             known_ids := known_ids || v_target.ids;
             if queen.log_pop_is_untidy_v1(0, cardinality(v_target.done)) then

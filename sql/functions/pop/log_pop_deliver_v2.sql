@@ -20,6 +20,7 @@ as $$
     from queen.log_pop_serve_v1(p_claims, p_partition_ids, array(select p_groups[c] from unnest(p_claims) as c),
                                 p_pops.budgets, p_pops.lease_seconds, p_pops.workers, p_pops.auto_ack, null, p_pops.most_bytes, p_pops.cut_bytes,
                                 p_caps, p_pops.chosen) as s
+    where p_partition_ids is not null
     union all
     select s.*, true
     from queen.log_pop_serve_newest_v1(p_newest_claims, p_newest_ids, array(select p_groups[c] from unnest(p_newest_claims) as c),

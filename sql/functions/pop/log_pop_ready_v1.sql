@@ -28,6 +28,7 @@ as $$
 declare
     c_soon constant int := 20; -- ms, as in log_pop_wait_v1
     c_offered constant int := 200; -- claimable partitions after which log_pop_offer_v1 stops
+    c_few constant int := 32; -- rows of a list that is not worth counting
     v_now constant timestamptz := clock_timestamp();
 begin
     return query
@@ -48,17 +49,20 @@ begin
         from (select (1000000 * extract(epoch from greatest(u.after, 'epoch')))::bigint as after,
                      queen.claim_is_restricted_v1(q, u.consumer_group) as limited) as a
         left join lateral ( -- the last row of this look; none = all that are left
-            select l.position as upto from queen.log_listed_v1(q.id, g.id, a.after) as l
+            select queen.log_unshelved_nth_v1(q, g.id, v_now, a.after, p_limit) as upto
+            from (select from queen.log_listed_v1(q.id, g.id, a.after) offset least(p_limit, c_few) - 1 limit 1) as l
             where not a.limited
-            offset p_limit - 1 limit 1) as w on u.after is not null
+            offset 0) as w on u.after is not null
         cross join lateral (
             select coalesce(array_agg(k.partition_id order by k.claimable_at, k.partition_id)
                                 filter (where k.claimable_at < v_now), '{}') as ids,
-                   min(k.claimable_at) filter (where k.claimable_at >= v_now) as next_at,
+                   least(min(k.claimable_at) filter (where k.claimable_at >= v_now),
+                         (select n.due_at from queen.log_shelf_next_v1(g.id, v_now) as n)) as next_at,
                    bool_or(k.behind and k.claimable_at is null) as emptied,
-                   queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished)) as untidy
-            from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
-                                          coalesce(w.upto, 9223372036854775807)) as k
+                   queen.log_pop_is_untidy_v1(count(*) filter (where k.missing), count(*) filter (where k.finished),
+                                              count(*) filter (where k.claimable_at > k.shelve_after)) as untidy
+            from (select * from queen.log_pop_pending_v2(array[q.id], null, u.consumer_group, v_now, a.after,
+                                                         coalesce(w.upto, 9223372036854775807)) offset 0) as k
             where case when q.lease_scope = 'message' then not queen.job_group_is_idle_v1(q.id, g.id, u.consumer_group) else true end) as k
         where queen.claim_is_undelayed_v1(q, m) and g.cursors_from is not null
           and case when a.limited then (select x.reason is null from queen.group_room_v1(q, u.consumer_group, v_now) as x) else true end

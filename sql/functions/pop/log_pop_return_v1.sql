@@ -25,7 +25,8 @@ as $$
             = (select * from queen.cursor_unleased_v1(clock_timestamp())),
             last_change = nextval('queen.log_cursor_changes'),
             attempt_offset = case when c.attempt_count > 1 then c.attempt_offset end,
-            attempt_count = greatest(c.attempt_count - 1, 0)
+            attempt_count = greatest(c.attempt_count - 1, 0),
+            shelved = queen.log_unshelve_v1(row(c.*))
         from held h, queen.log_cursor_row_v1(h.partition_id, p_group) as r
         where c.ctid = r.place
         returning 1

@@ -68,7 +68,7 @@ begin
                     group by c.target) as n on n.target = t.target
               cross join lateral (
                   with listed as materialized (
-                      select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished
+                      select x.partition_id, x.sure, x.claimable_at, x.missing, x.finished, x.shelve_after
                       from queen.log_pop_pending_v2(t.queue_ids, p_partitions[t.target], p_groups[t.target], v_now,
                                                     p_want => least(n.want + p_spare, 2147483647)::int, p_only => t.known) as x
                   )
@@ -78,7 +78,8 @@ begin
                    limit n.want + p_spare)
                   union all
                   select null, null, null from listed l
-                  having queen.log_pop_is_untidy_v1(count(*) filter (where l.missing), count(*) filter (where l.finished))
+                  having queen.log_pop_is_untidy_v1(count(*) filter (where l.missing), count(*) filter (where l.finished),
+                                                    count(*) filter (where l.claimable_at > l.shelve_after))
               ) as k) as k;
         exit when v_untidy is null or v_try = 2;
         perform queen.log_pop_wait_v1(array(select s.queue_id from unnest(p_targets, p_queue_ids) as s (target, queue_id)

@@ -8,6 +8,7 @@
 --             another call right now: 20 ms. On the way, missing cursors are made, a new group is seeded a step
 --             further, a cursor whose pending segments were all deleted is sealed to last_offset, and finished
 --             rows leave the list if there are many. So a list stays short while the keeper is busy with others.
+--             Held cursors are shelved if there are many.
 -- Tables:     those of log_pop_pending_v2 (read), log_consumers (update), those of the functions called
 -- Locks:      log_groups, log_partitions and log_consumers, all SKIP LOCKED. None when nothing is to be mended.
 create or replace function queen.log_pop_wait_v1(p_queue_ids uuid[], p_partition text, p_group text,
@@ -25,26 +26,35 @@ declare
     v_missing_queues uuid[];
     v_gone uuid[];
     v_finished uuid[];
-    v_seeding record;
+    v_held uuid[];
+    v_seeding bigint;                -- a group's id
+    v_lags boolean;
 begin
-    -- This comes before the list, or a step that commits in between would be seen in neither.
-    -- A group in mode `new` expects nothing in resting partitions, so its pops do not wait for the catalog's end.
-    select g.id, exists (select from queen.log_walks w
-                         where w.queue_id = g.queue_id and w.group_id = g.id
-                           and (m.subscription_mode <> 'new' and w.next_id is not null
-                                or w.began_at <> statement_timestamp() and queen.log_seed_lags_v1(w))) as expects_more
-    into v_seeding
-    from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-    where p_partition is null and g.queue_id = any (p_queue_ids) and g.consumer_group = p_group and g.seeding
-    order by expects_more desc limit 1;
+    -- The seeding is read before the list, or a step that commits in between would be seen in neither.
+    if p_partition is null then
+        select case when g.seeding then g.id end, g.seeding and queen.log_seed_lags_v1(g.id)
+        into v_seeding, v_lags
+        from unnest(p_queue_ids) as u (id), queen.log_group_v1(u.id, p_group) as g
+        where g.seeding or (select true from queen.log_listed_v1(u.id, g.id) limit 1)
+        order by 2 desc, 1 limit 1;
+        if not found then
+            return null;
+        end if;
+    end if;
 
-    select min(k.claimable_at), array_agg(k.partition_id) filter (where k.missing),
+    select least(min(k.claimable_at),
+                 (select min(n.due_at)
+                  from unnest(p_queue_ids) as u (id), queen.log_group_v1(u.id, p_group) as g,
+                       queen.log_shelf_next_v1(g.id, v_now) as n
+                  where p_partition is null)),
+           array_agg(k.partition_id) filter (where k.missing),
            array_agg(distinct k.queue_id) filter (where k.missing),
            array_agg(k.partition_id) filter (where k.behind and k.claimable_at is null),
-           array_agg(k.partition_id) filter (where k.finished)
-    into v_at, v_missing, v_missing_queues, v_gone, v_finished
-    from queen.log_pop_pending_v2(p_queue_ids, p_partition, p_group, v_now, coalesce(p_after, 0),
-                                  coalesce(p_upto, 9223372036854775807)) as k;
+           array_agg(k.partition_id) filter (where k.finished),
+           array_agg(k.partition_id) filter (where k.claimable_at > k.shelve_after)
+    into v_at, v_missing, v_missing_queues, v_gone, v_finished, v_held
+    from (select * from queen.log_pop_pending_v2(p_queue_ids, p_partition, p_group, v_now, coalesce(p_after, 0),
+                                                 coalesce(p_upto, 9223372036854775807)) offset 0) as k;
 
     if v_gone is not null then
         update queen.log_consumers c
@@ -65,6 +75,9 @@ begin
     if queen.log_pop_is_untidy_v1(0, cardinality(v_finished)) then
         perform queen.log_settle_v1(v_finished[1 : c_most]);
     end if;
+    if queen.log_pop_is_untidy_v1(0, 0, cardinality(v_held)) then
+        perform queen.log_shelve_v1(v_held[1 : 4 * c_most], p_group);
+    end if;
     if v_missing is not null then
         v_missing := v_missing[1 : 4 * c_most];
         perform queen.log_cursors_make_v1(t.locked, v_missing)
@@ -76,8 +89,8 @@ begin
         return 0;
     end if;
 
-    if v_seeding.id is not null and (v_at < v_now) is not true then
-        if queen.log_group_seed_v1(v_seeding.id) > 0 or v_seeding.expects_more then
+    if v_seeding is not null and (v_at < v_now) is not true then
+        if queen.log_group_seed_v1(v_seeding) > 0 or v_lags then
             return 0;
         end if;
         v_at := least(v_at, v_now + c_seeding * interval '1 millisecond');

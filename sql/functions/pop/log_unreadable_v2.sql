@@ -53,7 +53,8 @@ begin
         end loop;
         if v_end > v_row.committed then
             update queen.log_consumers c
-            set batch_end = v_end
+            set batch_end = v_end,
+                shelved = queen.log_unshelve_v1(row(c.*))
             where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
               and c.batch_end > v_end;
             return;
@@ -65,7 +66,8 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(c, clock_timestamp(), p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end)),
-        last_change = nextval('queen.log_cursor_changes')
+        last_change = nextval('queen.log_cursor_changes'),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     released := true;
 end

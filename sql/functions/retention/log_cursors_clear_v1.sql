@@ -17,7 +17,8 @@ begin
         = (select * from queen.cursor_reset_v1(v_now, t.upto)),
         last_change = nextval('queen.log_cursor_changes'),
         (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.upto)),
-        last_error = null
+        last_error = null,
+        shelved = queen.log_unshelve_v1(row(c.*))
     from unnest(p_partition_ids, p_groups) as u (id, name)
     cross join lateral (select case when p_all then p.last_offset else k.upto end as upto
                         from queen.log_partition_v1(u.id) as p, queen.log_cleared_v1(p.queue_id, p.id) as k offset 0) as t

@@ -27,7 +27,8 @@ begin
     set batch_retry_count = case when c.failed_offset > p_end then c.batch_retry_count else 0 end,
         released_at = case when queen.cursor_paused_for_v1(c) <= p_end and c.released_at > now() then now() else c.released_at end,
         last_change = case when queen.cursor_paused_for_v1(c) <= p_end and c.released_at > now() and c.worker_id is null
-                           then nextval('queen.log_cursor_changes') else c.last_change end
+                           then nextval('queen.log_cursor_changes') else c.last_change end,
+        shelved = queen.log_unshelve_v1(row(c.*))
     from unnest(v_cursors) as l, queen.log_cursor_row_v1(p_partition_id, l.consumer_group) as r
     where c.ctid = r.place and c.committed < p_end;
 
@@ -35,7 +36,8 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, expiries)
         = (select * from queen.cursor_reset_v1(now(), c.batch_end)),
-        last_change = nextval('queen.log_cursor_changes')
+        last_change = nextval('queen.log_cursor_changes'),
+        shelved = queen.log_unshelve_v1(row(c.*))
     from queen.log_cursor_row_v1(p_partition_id, '__QUEUE_MODE__') as r
     where c.ctid = r.place and c.batch_end between c.committed + 1 and p_end and c.handoff_from is null
       and (select queen.sqs_is_fifo_v1(row(q.*)) from queen.log_queue_of_v1(p_partition_id) as q);

@@ -45,7 +45,8 @@ begin
                 update queen.log_consumers c
                 set lease_expires_at = v_end,
                     expiries = case when (c.expiries).head is not null
-                                    then row((c.expiries).head, 0, 0, null, false, (c.expiries).spans)::queen.lease_expiries end
+                                    then row((c.expiries).head, 0, 0, null, false, (c.expiries).spans)::queen.lease_expiries end,
+                    shelved = queen.log_unshelve_v1(row(c.*))
                 where c.partition_id = h.partition_id and c.consumer_group = c_group and c.generation = v_cursor.generation;
             elsif not queen.lease_is_retry_v1(v_cursor) then
                 perform queen.ack_release_v1(v_cursor, h.worker, v_cursor.committed, v_cursor.committed, 'retry', h.off, null, v_now, '0');

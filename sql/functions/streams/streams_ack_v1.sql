@@ -61,7 +61,8 @@ begin
         end if;
         count := v_to.frames;
         update queen.log_consumers c
-        set committed = v_to.upto, total_consumed = c.total_consumed + v_to.upto - c.committed
+        set committed = v_to.upto, total_consumed = c.total_consumed + v_to.upto - c.committed,
+            shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
           and v_to.upto > c.committed;
         return;
@@ -76,7 +77,8 @@ begin
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
             = (select * from queen.cursor_unleased_v1(clock_timestamp())),
-            last_change = nextval('queen.log_cursor_changes')
+            last_change = nextval('queen.log_cursor_changes'),
+            shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;
     end if;
     released := error is null;

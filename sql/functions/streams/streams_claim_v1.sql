@@ -44,7 +44,8 @@ begin
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
              batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
             = (select * from queen.cursor_leased_v1(c, v_now, p_lease, p_seconds, null, c.committed)),
-            last_change = nextval('queen.log_cursor_changes')
+            last_change = nextval('queen.log_cursor_changes'),
+            shelved = queen.log_unshelve_v1(row(c.*))
         where v_status = 'claimed' and c.partition_id = v_asked.own_id and c.consumer_group = p_group
           and c.generation = v_cursor.generation;
         perform queen.log_work_add_v1(g.queue_id, g.id, array[v_asked.own_id]) from queen.log_groups g

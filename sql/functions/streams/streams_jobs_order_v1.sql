@@ -18,7 +18,8 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
         = (select * from queen.cursor_leased_v1(c, c_now, p_lease, c_seconds, -1, c.committed)),
-        last_change = nextval('queen.log_cursor_changes')
+        last_change = nextval('queen.log_cursor_changes'),
+        shelved = queen.log_unshelve_v1(row(c.*))
     where c_seconds > 0 and c.ctid = (select r.place from queen.log_cursor_row_v1(p_partition_id, p_group) as r);
     perform queen.job_cursor_settle_v1(p_partition_id, p_group, p_group_id, c_now);
 end

@@ -39,7 +39,8 @@ begin
                                                        queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)))),
                 last_change = nextval('queen.log_cursor_changes'),
                 position_metadata = case when r.next_offset is not null then r.metadata end,
-                last_error = null, skips = null, generation = c.generation + 1
+                last_error = null, skips = null, generation = c.generation + 1,
+                shelved = queen.log_unshelve_v1(row(c.*))
             from queen.positions_rows_v1(v_moves) as r
             cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
             cross join lateral queen.log_subscription_start_v1(m) as s

@@ -21,7 +21,8 @@ begin
         from (select 0
               union all
               select x.id from queen.log_groups x where x.queue_id = new.queue_id and old.last_offset <> new.last_offset) as g (id)
-        where g.id <> all (array(select w.group_id from queen.log_work w where w.partition_id = new.id));
+        where g.id <> all (array(select w.group_id from queen.log_work w
+                                 where w.partition_id = new.id and w.shelved_until = '-infinity'));
     end if;
     return null;
 end

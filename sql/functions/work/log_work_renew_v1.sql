@@ -18,11 +18,12 @@ begin
         select u.id, l.*
         from unnest(p_partition_ids) as u (id)
         cross join lateral (
-            select t.queue_id, t.group_id, array_agg(t.place) as places, count(t.place) as rows, sum(t.dead) as dead
-            from (select w.queue_id, w.group_id, w.ctid as place, w.position, w.dead
+            select t.queue_id, t.group_id, array_agg(t.place) as places, count(t.place) as rows, sum(t.dead) as dead,
+                   coalesce(min(t.shelved_until), '-infinity') as shelved_until
+            from (select w.queue_id, w.group_id, w.ctid as place, w.position, w.dead, w.shelved_until
                   from queen.log_work w where w.partition_id = u.id
                   union all
-                  select g.queue_id, g.id, null, null, 0
+                  select g.queue_id, g.id, null, null, 0, null
                   from queen.log_partition_v1(u.id) as p, queen.log_groups g
                   where not p.dormant and g.queue_id = p.queue_id) as t
             group by t.queue_id, t.group_id
@@ -30,8 +31,8 @@ begin
     ), removed as (
         delete from queen.log_work w where w.ctid = any (array(select unnest(l.places) from lists l))
     ), added as (
-        insert into queen.log_work (queue_id, group_id, partition_id, dead)
-        select l.queue_id, l.group_id, l.id, l.dead from lists l
+        insert into queen.log_work (queue_id, group_id, partition_id, dead, shelved_until)
+        select l.queue_id, l.group_id, l.id, l.dead, l.shelved_until from lists l
     )
     select coalesce(sum(greatest(l.rows - 1, 0)), 0) into v_merged from lists l;
     return v_merged;

@@ -23,14 +23,19 @@ export async function storedCursor(instance, scope) {
 export const leaseIsLive = async (instance, scope) =>
     await instance.psql(`select count(*) from queen.log_consumers where ${chosen(scope)} and lease_expires_at >= clock_timestamp()`) !== '0';
 
+/* Follows a statement that moves stored deadlines, so that pops read them again. Older releases keep no copy of them. */
+export const UNSHELVE = `do $$ begin
+    perform queen.log_relist_v1(partition_id, consumer_group) from queen.log_consumers where shelved;
+    exception when undefined_function or undefined_column then null; end $$`;
+
 /* No poll is woken. */
 export const expireLeases = (instance, scope, secondsAgo = 1) => instance.psql(
-    `update queen.log_consumers set lease_expires_at = now() - interval '${secondsAgo} s' where batch_end is not null and ${chosen(scope)}`);
+    `update queen.log_consumers set lease_expires_at = now() - interval '${secondsAgo} s' where batch_end is not null and ${chosen(scope)}; ${UNSHELVE}`);
 
 /* Lets time pass for the open leases. */
 export const ageLeases = (instance, scope, interval) => instance.psql(`update queen.log_consumers set ${earlier(interval, 'lease_expires_at')},
     sizing.leased_at = (sizing).leased_at - interval ${literal(interval)}, sizing.renew_at = (sizing).renew_at - interval ${literal(interval)}
-    where batch_end is not null and ${chosen(scope)}`);
+    where batch_end is not null and ${chosen(scope)}; ${UNSHELVE}`);
 
 /* Ends the pause that follows a failure. Resolves to the seconds that were left of it. */
 export const endRetryPause = async (instance, scope) => Number(await instance.psql(`

@@ -1,4 +1,5 @@
 // The rows that hold the state of single jobs and retries.
+import { UNSHELVE } from './cursors.mjs';
 import { literal } from './sql.mjs';
 
 const ofQueue = (queue) => `group_id in (select g.id from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = ${literal(queue)})`;
@@ -26,7 +27,7 @@ export const makeJobsDue = (instance, queue, state) => instance.psql(`with due a
     set jobs_floor = least(c.jobs_floor, d.due_at),
         lease_expires_at = case when c.worker_id = d.worker_id then d.due_at else c.lease_expires_at end
     from due d join queen.log_groups g on g.id = d.group_id
-    where c.partition_id = d.partition_id and c.consumer_group = g.consumer_group`);
+    where c.partition_id = d.partition_id and c.consumer_group = g.consumer_group; ${UNSHELVE}`);
 
 /* Seconds until the first job of a lease expires. */
 export const jobLeaseLeft = async (instance, leaseId) =>
