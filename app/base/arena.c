@@ -23,6 +23,7 @@ void *arena_alloc(struct arena *a, size_t size)
         struct arena_block *b = mem_alloc(sizeof *b + room);
         b->older = a->head;
         a->head = b;
+        a->bytes += room;
         a->next = b->data;
         a->end = b->data + room;
     }

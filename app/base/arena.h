@@ -12,6 +12,7 @@ struct arena {
     struct arena_block *head; /* newest block */
     char *next;               /* first free byte of it */
     char *end;
+    size_t bytes; /* of all blocks */
 };
 
 /* Aligned for any object; zeroed by nobody. */

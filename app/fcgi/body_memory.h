@@ -5,10 +5,22 @@
 
 #include "fcgi/handover.h"
 
+/* Tenants whose hashes collide share an account. */
+enum { MEMORY_ACCOUNTS = 4096 };
+
+struct memory_account {
+    size_t used, kept;     /* its part of those of body_memory */
+    uint64_t passed_round; /* in which one of its waiting bodies was last passed over */
+};
+
 struct body_memory {
     size_t max;  /* bytes */
     size_t used; /* bytes promised to requests; above max only for one body larger than max */
-    struct channel_queue waiting; /* first come, first served */
+    size_t kept; /* bytes of kept_memory.h; at most half of max */
+    struct memory_account accounts[MEMORY_ACCOUNTS];
+    uint64_t round;               /* of admitting those who wait */
+    uint64_t short_until_ms;      /* a shortage is reported until then */
+    struct channel_queue waiting; /* first come, first served, within each tenant's share */
     struct loop *loop;
     uint64_t patience_ms;   /* how long one waits, at most */
     struct loop_task admit; /* lets waiting requests in at the end of the round */

@@ -50,6 +50,7 @@ struct request {
     size_t body_reserved; /* bytes of the body memory budget held */
     size_t charged;       /* bytes that it counts in the gauge of request_charge() */
     _Atomic uint64_t *gauge;
+    struct memory_account *account; /* of its tenant; NULL = no share applies */
     struct arena arena;
     struct buf answer_headers; /* complete lines, from request_add_header() */
     struct input input;

@@ -54,6 +54,12 @@ struct slice request_body(const struct request *r)
     return buf_slice(&r->body);
 }
 
+struct slice request_retain(struct request *r, struct slice text)
+{
+    bool in_body = (uintptr_t)text.p - (uintptr_t)r->body.p < r->body.n;
+    return in_body ? arena_copy(&r->arena, text) : text;
+}
+
 struct arena *request_arena(struct request *r)
 {
     return &r->arena;
@@ -127,6 +133,8 @@ struct request_translator *request_translator(const struct request *r)
 void request_park(struct request *r, void (*gone)(struct request *r))
 {
     struct channel *c = channel_of(r);
+    buf_free(&r->body);
+    body_memory_release(&c->server->memory, c);
     r->gone = gone;
     c->stage = CHANNEL_PARKED;
     /* A client that has left already is found in the loop's next round: never from inside this

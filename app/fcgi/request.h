@@ -67,8 +67,10 @@ void *request_ticket(const struct request *r);
 void request_set_identity(struct request *r, const void *identity);
 const void *request_identity(const struct request *r);
 
-/* The whole body, read before the application sees the request. */
+/* The whole body, read before the application sees the request. request_park() frees it. */
 struct slice request_body(const struct request *r);
+/* Returns the text, or a copy in the arena if it is a part of the body. */
+struct slice request_retain(struct request *r, struct slice text);
 
 /* Counts bytes that the body has expanded to against the server's memory for bodies. False: there
  * is no room; answer with request_answer_overloaded(). */
@@ -96,7 +98,8 @@ void *request_audit(const struct request *r);
 
 /* Waits for something (a statement, a wake-up). While parked, a client that leaves is noticed:
  * gone() is called once, from the loop, and the request is freed when it returns; the application
- * drops its state and must not touch the request again. To be un-parked by request_answer(). */
+ * drops its state and must not touch the request again. To be un-parked by request_answer().
+ * Frees the body, so call request_retain() first for what is still needed. */
 void request_park(struct request *r, void (*gone)(struct request *r));
 
 /* After this a client that leaves is no longer reported (a claim is on its way: the outcome must

@@ -273,6 +273,7 @@ struct slot_shortage slot_shortage(struct shm *shm)
             continue;
         sum.at_limit += counter_read(&cell->counters.lanes_at_limit);
         sum.failing += counter_read(&cell->counters.lanes_failing);
+        sum.memory += counter_read(&cell->counters.memory_short);
     }
     return sum;
 }

@@ -69,10 +69,10 @@ bool slot_polls_are_limited(struct shm *shm);
 /* The storage_pending gauges of all workers, summed without the lock. */
 uint64_t slot_storage_pending(struct shm *shm);
 
-/* The lanes_at_limit and lanes_failing gauges, summed without the lock. A process that has missed
- * its heartbeats cannot lower them, so it is left out. */
+/* The lanes_at_limit, lanes_failing and memory_short gauges, summed without the lock. A process
+ * that has missed its heartbeats cannot lower them, so it is left out. */
 struct slot_shortage {
-    uint64_t at_limit, failing;
+    uint64_t at_limit, failing, memory;
 };
 struct slot_shortage slot_shortage(struct shm *shm);
 

@@ -128,6 +128,8 @@ static void worker_heartbeat(struct loop_timer *timer)
     struct worker *w = &p->w;
     slot_heartbeat(&w->slot);
     atomic_store(&w->slot.counters->connections, fcgi_server_connections(w->server));
+    atomic_store(&w->slot.counters->request_memory, fcgi_server_memory_bytes(w->server));
+    atomic_store(&w->slot.counters->memory_short, fcgi_server_memory_is_short(w->server));
     supply_tend(&w->slot);
     worker_gauge_lanes(w);
     ack_pipe_check(w);

@@ -486,9 +486,21 @@ void routes_screen(struct worker *w, struct request *r)
         routes_admit(r);
 }
 
+/* A GET, a pop or a fetch carries no payload. The longest list has 1,024 entries with two names,
+ * which take 6 MiB if every byte is escaped. */
+static bool route_takes_body(const struct route *route, uint64_t bytes)
+{
+    return bytes <= 8 << 20 ||
+           (strcmp(route->method, "GET") != 0 && work_rules(route->work)->kind != CLASS_WAITING);
+}
+
 void routes_admit(struct request *r)
 {
     const struct route_match *match = request_state(r);
+    if (match->route != NULL && !route_takes_body(match->route, request_head(r)->content_length)) {
+        request_refuse(r, 413, "request body too large: this route takes at most 8 MiB");
+        return;
+    }
     struct route_call c = {.w = match->w, .r = r, .caller = scope_caller(r)};
     struct uuid tenant = tenancy_tenant(&c);
     admission_enter(match->w, r, match->route != NULL ? match->route->work : WORK_WATCH, &tenant);

@@ -35,8 +35,9 @@ struct ticket {
     struct line_place place; /* while waiting */
     struct runner runner;
     struct pg_call *call;
+    struct kept_memory kept;
     enum refusal_reason reason; /* if refused */
-    bool waiting, refused, left;
+    bool waiting, refused, left, keeps;
     bool charged, polls; /* against the limits of its tenant */
     bool resumed;        /* it was admitted once, so it is never refused */
     bool sent_back;      /* to a line, when its body turned out to expand */
@@ -243,6 +244,7 @@ void admission_enter(struct worker *w, struct request *r, enum work work, const 
     *t = (struct ticket){.w = w, .r = r, .tenant = table_hash(id, (struct slice){0})};
     t->bytes = request_head(r)->content_length;
     request_set_ticket(r, t);
+    request_set_tenant(r, t->tenant);
     ticket_enter(t, work, request_admit);
 }
 
@@ -349,6 +351,8 @@ bool admission_client_left(struct request *r)
 
 void admission_set_reason(struct request *r, enum refusal_reason reason)
 {
+    if (ticket_of(r)->refused && reason == REFUSED_BACKLOG) /* an exact reason is known */
+        return;
     ticket_of(r)->refused = true;
     ticket_of(r)->reason = reason;
 }
@@ -364,6 +368,21 @@ bool admission_poll(struct request *r)
         return true;
     ticket_refuse(t, REFUSED_TENANT_POLLS);
     return false;
+}
+
+bool admission_keep(struct request *r, size_t bytes)
+{
+    struct ticket *t = ticket_of(r);
+    t->keeps = t->keeps ||
+               kept_memory_take(t->w->server, t->tenant, request_arena(r)->bytes + bytes, &t->kept);
+    if (!t->keeps)
+        admission_set_reason(r, REFUSED_MEMORY);
+    return t->keeps;
+}
+
+uint64_t admission_tenant(const struct request *r)
+{
+    return ticket_of(r)->tenant;
 }
 
 void admission_rest(struct request *r)
@@ -400,6 +419,7 @@ static void ticket_release(struct ticket *t)
         tenant_remove_poll(&t->w->slot, t->tenant);
     t->polls = false;
     t->call = NULL;
+    kept_memory_release(&t->kept);
 }
 
 int admission_answered(struct request *r, int status, struct slice body)

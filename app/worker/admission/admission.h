@@ -3,6 +3,7 @@
 #ifndef WORKER_ADMISSION_H
 #define WORKER_ADMISSION_H
 
+#include "fcgi/kept_memory.h"
 #include "worker/admission/work.h"
 
 /* After the lanes were made. dispatch() calls the handler of a request whose body has been read. */
@@ -26,7 +27,8 @@ void admission_recount(struct request *r, uint64_t bytes);
 /* Whether admission_expand() has ended an earlier call of the handler. */
 bool admission_dispatched_before(const struct request *r);
 
-/* Answers 429 to a request that has waited too long in a line outside admission. */
+/* Answers 429 to a request that has waited too long in a line outside admission, or that
+ * admission_keep() has refused. */
 void admission_refuse(struct request *r);
 
 /* For an ack that also does other work: counts it against its tenant's rate limit, from which acks
@@ -50,6 +52,12 @@ void admission_set_reason(struct request *r, enum refusal_reason reason);
 
 /* Counts a long poll against its tenant's limit until it ends. False: refused and answered. */
 MUST_CHECK bool admission_poll(struct request *r);
+
+/* Before a request first parks: counts its arena and `bytes` more until it ends. Later calls count
+ * nothing. False: its tenant has no room, and the caller answers 429. */
+MUST_CHECK bool admission_keep(struct request *r, size_t bytes);
+/* The hash by which kept_memory.h knows the request's tenant. */
+uint64_t admission_tenant(const struct request *r);
 
 /* The request now waits for something other than the database, and leaves its room to others. */
 void admission_rest(struct request *r);

@@ -111,6 +111,14 @@ int scope_field(struct scope *scope, const char *field, struct slice *name, stru
                                        : name_check(field, *name, err);
 }
 
+void scope_use_arena(struct scope *scope, struct arena *arena)
+{
+    if (scope == NULL)
+        return;
+    scope->arena = arena;
+    scope->last_stored = (struct slice){0};
+}
+
 struct slice scope_stored_name(struct scope *scope, struct slice name)
 {
     if (scope == NULL || scope->default_tenant)

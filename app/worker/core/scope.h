@@ -43,6 +43,9 @@ MUST_CHECK int scope_field(struct scope *scope, const char *field, struct slice 
 /* The stored form of a checked name that is not a queue's, such as a trace name. */
 struct slice scope_stored_name(struct scope *scope, struct slice name);
 
+/* Stored names are made in this arena from now on. At first it is the request's. */
+void scope_use_arena(struct scope *scope, struct arena *arena);
+
 /* A stored name as its tenant knows it. */
 struct slice scope_plain_name(struct slice stored);
 

@@ -234,7 +234,13 @@ static int entry_read(struct request *r, struct json_iter *it, struct fetch_entr
         return 400;
     }
     entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
-    return fetch_read_source(r, queue, partition, &entry->source, err);
+    struct fetch_source *source = &entry->source;
+    int status = fetch_read_source(r, queue, partition, source, err);
+    if (status == 0) {
+        source->queue = request_retain(r, source->queue);
+        source->partition = request_retain(r, source->partition);
+    }
+    return status;
 }
 
 static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_value *entries,

@@ -3,6 +3,7 @@
 #ifndef WORKER_POP_H
 #define WORKER_POP_H
 
+#include "fcgi/kept_memory.h"
 #include "shm/board.h"
 #include "worker/pop/pop_call.h"
 #include "worker/pop/pop_line.h"
@@ -53,6 +54,7 @@ struct pop_entry {
 /* The queues that had some labels at one time. Only queue, key and rank of the entries are set. */
 struct pop_labelled {
     size_t users; /* a set, and calls */
+    struct kept_memory kept;
     size_t count;
     struct pop_entry entries[];
 };
@@ -70,6 +72,9 @@ struct pop_watch {
     struct pop_set *set;
     struct board_key key; /* queue 0: every queue */
 };
+
+/* What watching a queue takes, if nobody else watches it. */
+enum { POP_WATCH_BYTES = sizeof(struct pop_watch) + sizeof(struct fair_list) };
 
 /* Calls that wait for the same thing: the same queues and groups in any order, the same partition,
  * or the same labels. */
@@ -142,6 +147,7 @@ struct pop_call {
     enum pop_wish conflation;
     struct slice partition, mode, from, namespace, task;
     struct slice scope;              /* scope_text() */
+    uint64_t tenant;                 /* admission_tenant() */
     uint64_t name;                   /* a hash of its queues or namespace, in any order */
     const struct pop_entry *entries; /* `own`, or those of `labelled` */
     size_t count;
@@ -179,8 +185,10 @@ static inline uint32_t pop_idle_trust_ms(const struct worker *w, size_t queues)
 
 static inline void pop_labelled_drop(struct pop_labelled *labelled)
 {
-    if (labelled != NULL && --labelled->users == 0)
+    if (labelled != NULL && --labelled->users == 0) {
+        kept_memory_release(&labelled->kept);
         free(labelled);
+    }
 }
 
 /* Whether it has one queue, and always the same. */

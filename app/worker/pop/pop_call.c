@@ -2,11 +2,13 @@
 #include "worker/pop/pop_call.h"
 
 #include "shm/maintenance.h"
+#include "worker/admission/admission.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_piggyback.h"
 #include "worker/pop/pop_registered.h"
+#include "worker/pop/pop_set.h"
 
 enum {
     POP_NO_CONNECTION_MS = 5000, /* how long a pop without wait waits for a database connection */
@@ -50,13 +52,28 @@ static void pop_entry_size(struct pop_entry *e, const struct pop_queue_params *q
     }
 }
 
+static bool pop_group_repeats(const struct pop_params *p, size_t i)
+{
+    return i > 0 && slice_equal(p->queues[i].group, p->queues[i - 1].group);
+}
+
+static size_t pop_call_bytes(const struct request *r, const struct pop_params *p)
+{
+    size_t bytes = sizeof(struct pop_call) + scope_text(scope_of(r)).n + p->partition.n +
+                   p->from.n + p->namespace.n + p->task.n;
+    for (size_t i = 0; i < p->count; i++)
+        bytes += sizeof(struct pop_entry) + p->queues[i].queue.n +
+                 (pop_group_repeats(p, i) ? 0 : p->queues[i].group.n);
+    return bytes;
+}
+
 static void pop_call_copy_entries(struct pop_call *call, const struct pop_params *p, char **text)
 {
     const struct slice none = {0};
     for (size_t i = 0; i < p->count; i++) {
         struct pop_entry *e = &call->own[i];
         e->queue = pop_keep(text, p->queues[i].queue);
-        e->group = pop_keep(text, p->queues[i].group);
+        e->group = pop_group_repeats(p, i) ? e[-1].group : pop_keep(text, p->queues[i].group);
         e->key.queue = p->kind == POP_OF_LABELS ? 0 : table_hash(e->queue, none);
         e->key.group = table_hash(e->group, none);
         pop_entry_size(e, &p->queues[i], p);
@@ -73,13 +90,11 @@ struct pop_call *pop_call_new(struct worker *w, struct request *r, const struct 
                               struct pop_caller *caller)
 {
     struct slice scope = scope_text(scope_of(r));
-    size_t bytes = scope.n + p->partition.n + p->from.n + p->namespace.n + p->task.n;
-    for (size_t i = 0; i < p->count; i++)
-        bytes += sizeof(struct pop_entry) + p->queues[i].queue.n + p->queues[i].group.n;
-    struct pop_call *call = mem_zalloc(sizeof *call + bytes);
+    struct pop_call *call = mem_zalloc(pop_call_bytes(r, p));
     char *text = (char *)(call->own + p->count);
     call->w = w;
     call->r = r;
+    call->tenant = admission_tenant(r);
     call->caller = caller;
     call->kind = p->kind;
     call->of_ack = p->of_ack;
@@ -145,6 +160,10 @@ void pop_call_start(struct worker *w, struct request *r, const struct pop_params
         WORKER_COUNT(w, pop_empty, 1);
         caller->done(caller, &(struct pop_result){.outcome = POP_PAUSED,
                                                   .conflates = p->conflation == POP_YES});
+        return;
+    }
+    if (!admission_keep(r, pop_call_bytes(r, p) + (p->wait ? pop_set_bytes(p) : 0))) {
+        caller->done(caller, &(struct pop_result){.outcome = POP_OVERLOADED});
         return;
     }
     struct pop_call *call = pop_call_new(w, r, p, caller);

@@ -68,7 +68,7 @@ enum pop_outcome {
     POP_EMPTY,
     POP_PAUSED,        /* pop maintenance is on */
     POP_UNAVAILABLE,   /* the database did not answer; a pop that waits is POP_EMPTY instead */
-    POP_OVERLOADED,    /* a large answer found no room in time */
+    POP_OVERLOADED,    /* no memory for the call, or none in time for a large answer */
     POP_NO_QUEUE,      /* must_exist applies */
     POP_UNDECRYPTABLE, /* nothing was consumed */
     POP_INVALID,       /* from_error applies */
@@ -104,8 +104,8 @@ struct pop_caller {
     struct pop_receipt *receipt; /* is filled before done() */
 };
 
-/* Parks the request, and replaces its state. If its client leaves, the request ends without done(),
- * and leases are handed back. The params are copied. */
+/* Parks the request, which frees its body, and replaces its state. If its client leaves, the
+ * request ends without done(), and leases are handed back. The params are copied. */
 void pop_call_start(struct worker *w, struct request *r, const struct pop_params *params,
                     struct pop_caller *caller);
 

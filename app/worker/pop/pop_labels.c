@@ -27,17 +27,22 @@ static void resolution_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, LABELS_MAX_QUEUES + 1);
 }
 
-/* NULL: there are too many. */
-static struct pop_labelled *labelled_new(const PGresult *r, uint64_t group)
+/* NULL: there are too many, also for the tenant's share of memory. */
+static struct pop_labelled *labelled_new(const PGresult *r, const struct pop_call *call)
 {
+    uint64_t group = call->at.key.group;
+    struct kept_memory kept;
     size_t count = (size_t)PQntuples(r), bytes = count * sizeof(struct pop_entry);
     if (count > LABELS_MAX_QUEUES)
         return NULL;
     for (size_t i = 0; i < count; i++)
         bytes += pg_get_bytes(r, (int)i, 0).n;
+    if (!kept_memory_take(call->w->server, call->tenant, bytes + count * POP_WATCH_BYTES, &kept))
+        return NULL;
     struct pop_labelled *labelled = mem_zalloc(sizeof *labelled + bytes);
     char *text = (char *)(labelled->entries + count);
     labelled->users = 1;
+    labelled->kept = kept;
     labelled->count = count;
     for (size_t i = 0; i < count; i++) {
         struct slice name = pg_get_bytes(r, (int)i, 0);
@@ -59,7 +64,7 @@ static void resolution_done(struct pg_job *job, const struct pg_outcome *outcome
     pacer_ended(&resolution->line->pacer);
     free(resolution);
     if (outcome->status == PG_DONE) {
-        pop_park_relist(call, labelled_new(outcome->result, call->at.key.group));
+        pop_park_relist(call, labelled_new(outcome->result, call));
         pop_call_queue(call, pop_ready_serves(call) ? POP_ASK_BOARD : POP_SEARCH_ALL, true);
         if (call->r == NULL || call->w->stopping ||
             (call->looked && loop_now_ms(call->w->loop) >= call->deadline_ms))

@@ -87,7 +87,9 @@ static void next_continue(struct pop_next *next)
         next->stage = NEXT_FINAL;
         next->caller.receipt = NULL;
         request_on_leave(next->r, NULL);
-        pop_call_start(next->w, next->r, &next->params, &next->caller);
+        const struct pop_params params = next->params;
+        next->params = pop_params_for_answer(next->r, &params);
+        pop_call_start(next->w, next->r, &params, &next->caller);
         return;
     }
     next_answer(next);

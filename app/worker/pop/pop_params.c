@@ -8,6 +8,8 @@
 #include "wire/uri.h"
 #include "worker/core/queue_list.h"
 
+#include <stdlib.h>
+
 /* The parameters as they were sent. */
 struct reading {
     struct pop_params p;
@@ -222,9 +224,9 @@ static bool entry_equal(const struct table_node *node, const void *key)
     return slice_equal(a->queue, b->queue) && slice_equal(a->group, b->group);
 }
 
-static bool pop_check_distinct(struct arena *arena, const struct pop_params *p, struct err *err)
+static bool pop_check_distinct(const struct pop_params *p, struct err *err)
 {
-    struct entry_node *nodes = arena_zarray(arena, p->count, sizeof *nodes);
+    struct entry_node *nodes = mem_zalloc(p->count * sizeof *nodes);
     struct table seen = {.equal = entry_equal};
     size_t i = 0;
     for (; i < p->count; i++) {
@@ -235,6 +237,7 @@ static bool pop_check_distinct(struct arena *arena, const struct pop_params *p, 
         table_insert(&seen, &nodes[i].node, hash);
     }
     table_free(&seen);
+    free(nodes);
     return i == p->count ||
            err_set(err, "queues[%zu]: an earlier entry has the same queue and consumerGroup", i);
 }
@@ -274,7 +277,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
         refusal->status = status;
         return p->kind == POP_OF_LIST && err_prefix(err, "queues[%zu]", i);
     }
-    if (p->count > 1 && !pop_check_distinct(arena, p, err))
+    if (p->count > 1 && !pop_check_distinct(p, err))
         return false;
     if (in->where.n > 0)
         return err_set(err, "where (filtered groups) is not supported");
@@ -351,7 +354,7 @@ static bool pop_read_list(struct json_value list, struct arena *arena, struct re
 }
 
 bool pop_params_from_route(struct worker *w, struct request *r, struct slice queue,
-                           struct pop_params *p, struct pop_refusal *refusal)
+                           struct arena *scratch, struct pop_params *p, struct pop_refusal *refusal)
 {
     const struct settings *s = &w->settings;
     struct arena *arena = request_arena(r);
@@ -367,12 +370,28 @@ bool pop_params_from_route(struct worker *w, struct request *r, struct slice que
     for (size_t i = 0; i < PARAM_COUNT; i++)
         if (!param_from_query(&params[i], query, arena, &in, &refusal->err))
             return false;
-    if (p->kind == POP_OF_LIST &&
-        !(json_field_body(request_body(r), &(struct json_field){"queues", &list}, 1,
-                          &refusal->err) &&
-          pop_read_list(list, arena, &in, &refusal->err)))
+    if (p->kind != POP_OF_LIST)
+        return pop_check(w, r, &in, p, refusal);
+    if (!json_field_body(request_body(r), &(struct json_field){"queues", &list}, 1,
+                         &refusal->err) ||
+        !pop_read_list(list, scratch, &in, &refusal->err))
         return err_prefix(&refusal->err, "bad body");
-    return pop_check(w, r, &in, p, refusal);
+    scope_use_arena(scope_of(r), scratch);
+    bool valid = pop_check(w, r, &in, p, refusal);
+    scope_use_arena(scope_of(r), arena);
+    return valid;
+}
+
+struct pop_params pop_params_for_answer(struct request *r, const struct pop_params *p)
+{
+    if (p->kind != POP_OF_LIST && !p->of_ack) /* nothing of it is from a body */
+        return *p;
+    struct arena *arena = request_arena(r);
+    struct pop_queue_params *first = arena_alloc(arena, sizeof *first);
+    *first = p->queues[0];
+    first->queue = arena_copy(arena, first->queue);
+    first->group = arena_copy(arena, first->group);
+    return (struct pop_params){.kind = p->kind, .queues = first, .count = 1};
 }
 
 static bool pop_read_next(struct json_value next, struct arena *arena, struct reading *in,

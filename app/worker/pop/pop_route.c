@@ -52,17 +52,21 @@ static void route_done(struct pop_caller *caller, const struct pop_result *resul
 static void route_handle(const struct route_call *c, enum pop_kind kind)
 {
     struct pop_route *route = arena_alloc(request_arena(c->r), sizeof *route);
+    struct pop_params params = {.kind = kind, .partition = c->names[1]};
     struct pop_refusal refusal;
+    struct arena scratch = {0};
     *route = (struct pop_route){.caller = {.message = route_message, .done = route_done},
                                 .w = c->w,
                                 .r = c->r,
-                                .params = {.kind = kind, .partition = c->names[1]},
                                 .rendering.params = &route->params};
     WORKER_COUNT(c->w, pop_requests, 1);
-    if (!pop_params_from_route(c->w, c->r, c->names[0], &route->params, &refusal))
+    if (!pop_params_from_route(c->w, c->r, c->names[0], &scratch, &params, &refusal)) {
         route_refuse(c->r, &refusal);
-    else if (!route->params.wait || admission_poll(c->r))
-        pop_call_start(c->w, c->r, &route->params, &route->caller);
+    } else if (!params.wait || admission_poll(c->r)) {
+        route->params = pop_params_for_answer(c->r, &params);
+        pop_call_start(c->w, c->r, &params, &route->caller);
+    }
+    arena_free(&scratch);
 }
 
 void pop_handle_queue(const struct route_call *c)

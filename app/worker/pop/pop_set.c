@@ -42,10 +42,24 @@ static void set_key(const struct pop_call *call, struct buf *key)
     qsort(sorted, call->count, sizeof *sorted, entry_compare);
     buf_putc(key, call->kind == POP_OF_PARTITION ? 'p' : 'q');
     key_put(key, call->partition);
+    /* The first stored name tells the tenant, and a group that repeats is left empty. */
     for (size_t i = 0; i < call->count; i++) {
-        key_put(key, sorted[i]->queue);
-        key_put(key, sorted[i]->group);
+        bool repeats = i > 0 && slice_equal(sorted[i]->group, sorted[i - 1]->group);
+        key_put(key, i == 0 ? sorted[i]->queue : scope_plain_name(sorted[i]->queue));
+        key_put(key, repeats ? SLICE_LITERAL("") : sorted[i]->group);
     }
+}
+
+size_t pop_set_bytes(const struct pop_params *p)
+{
+    size_t bytes = p->count * (POP_WATCH_BYTES + 2 * sizeof(uint32_t)), groups = 0;
+    bool one_group = true;
+    for (size_t i = 0; i < p->count; i++) {
+        bytes += scope_plain_name(p->queues[i].queue).n;
+        groups += p->queues[i].group.n;
+        one_group &= i == 0 || slice_equal(p->queues[i].group, p->queues[0].group);
+    }
+    return sizeof(struct pop_set) + bytes + (one_group ? p->queues[0].group.n : groups);
 }
 
 static struct pop_set *set_new(const struct pop_call *call, struct slice key)

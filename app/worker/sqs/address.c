@@ -83,6 +83,8 @@ bool sqs_read_queue(struct sqs_call *call, struct slice *stored, struct sqs_faul
         return sqs_fail(fault, SQS_MISSING_PARAMETER, "QueueUrl is required");
     if (!read_address(address, arena, stored))
         return sqs_fail(fault, SQS_INVALID_ADDRESS, "QueueUrl must end in the name of a queue");
+    if (stored->n <= NAME_MAX_BYTES) /* a receive needs it after it has parked */
+        *stored = request_retain(call->r, *stored);
     struct slice name = *stored;
     int status = scope_queue(scope_of(call->r), "queue", stored, &fault->err);
     if (status == 0 || status == NAME_FORBIDDEN)

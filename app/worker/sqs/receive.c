@@ -334,6 +334,7 @@ static bool receive_read(struct receive *rv, struct err *err)
     if (json_present(attempt))
         sqs_warn(call, "ReceiveRequestAttemptId was ignored: each receive is a new one");
     rv->most = (size_t)count;
+    rv->selection.message_attribute_names.raw = request_retain(call->r, names.raw);
     return true;
 }
 

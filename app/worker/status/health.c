@@ -75,6 +75,8 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
     json_tree_add_text(answer, "storage", check->storage);
+    if (slot_shortage(check->shm).memory > 0)
+        json_tree_add_text(answer, "memory", "short");
     request_answer_json(check->r, healthy ? 200 : 503, answer);
 }
 

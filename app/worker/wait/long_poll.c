@@ -147,6 +147,11 @@ void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queu
     struct worker *w = poll->call.w;
     if (wait_ms > 0 && !admission_poll(poll->call.r))
         return;
+    if (!admission_keep(poll->call.r,
+                        count * (sizeof(struct poll_watch) + sizeof(struct fair_list)))) {
+        admission_refuse(poll->call.r);
+        return;
+    }
     poll->call.render = poll_render;
     poll->call.fail = poll_fail;
     poll->timer.fire = poll_due;

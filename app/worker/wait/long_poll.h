@@ -33,7 +33,7 @@ struct long_poll {
 };
 
 /* queues: the hashes whose wake-ups (wake.h) make the statement run again. In a stopping worker,
- * a woken poll answers. */
+ * a woken poll answers. The poll must not point into the request's body, which parking frees. */
 void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count);
 
 #endif
