@@ -32,6 +32,7 @@ begin
         perform from queen.queues q where q.id = v_queue for no key update;
         update queen.queues q set cleared_before = queen.log_epoch_begin_v1(), jobs_cleared_at = clock_timestamp() where q.id = v_queue;
         perform queen.log_cleanup_begin_v2(v_queue, null);
+        perform queen.retry_tallies_void_v1(g.id) from queen.log_groups g where g.queue_id = v_queue;
         delete from queen.log_jobs j where j.group_id = any (array(select g.id from queen.log_groups g where g.queue_id = v_queue));
         return;
     end if;

@@ -29,6 +29,7 @@ declare
     v_renews text[];
     v_listed bigint[];
     v_trimmed bigint[];
+    v_waited boolean; -- it completes a row that has no lease
 begin
     if not c_settles and p_worker <> '' and array_remove(coalesce(p_results, '{}'), null) = '{}' then
         select c.queue into queue
@@ -107,9 +108,13 @@ begin
     )
     select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
            array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews),
-           (select array_agg(r."offset") from recorded r where queen.job_attempts_trim_due_v1(r.attempts))
-    into v_outcomes, v_renews, v_trimmed
+           (select array_agg(r."offset") from recorded r where queen.job_attempts_trim_due_v1(r.attempts)),
+           bool_or(d.wins and (d.job).leased_at is null)
+    into v_outcomes, v_renews, v_trimmed, v_waited
     from decided d;
+    if v_waited then
+        perform queen.retry_tallies_void_v1(v_group_id);
+    end if;
     if v_trimmed is not null then
         perform queen.job_attempts_trim_v1(v_group_id, p_partition_id, v_trimmed);
     end if;

@@ -38,6 +38,7 @@ begin
         worker_id = case when queen.job_state_v1(j, v_now) <> 'running' then j.worker_id end
     where j.ctid = any (v_places);
     get diagnostics v_updated = row_count;
+    perform queen.retry_tallies_void_v1(p_group.id) where v_updated > 0;
     if p_state is distinct from 'retrying' and queen.job_cursor_is_v1(p_partition_id, p_group.consumer_group) then
         insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, hash)
         select p_group.id, p_partition_id, o, 'infinity', v_now, queen.job_hash_at_v1(p_partition_id, o) from unnest(p_offsets) as o

@@ -20,6 +20,7 @@ begin
     where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) = 'retrying';
     get diagnostics v_rows = row_count;
     if v_rows > 0 then
+        perform queen.retry_tallies_void_v1(p_group.id);
         perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, v_now - interval '1 microsecond');
     end if;
     return v_rows;

@@ -23,6 +23,9 @@ begin
         returning j.due_at
     )
     select count(*) filter (where r.due_at < 'infinity') into v_open from removed r;
+    if v_open > 0 then
+        perform queen.retry_tallies_void_v1(p_group_id);
+    end if;
     return v_open;
 end
 $$;

@@ -11,6 +11,12 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_sort = off
 as $$
 begin
+    if p_state = 'running' then
+        return query
+        select j.* from queen.jobs_with_lease_v1(p_group_id, p_partition_id, p_floor) as j
+        where j.due_at >= statement_timestamp();
+        return;
+    end if;
     return query
     select j.* from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as j
     where (queen.job_state_v1(j, statement_timestamp()) = p_state) is not false;

@@ -26,6 +26,7 @@ begin
     if queen.lease_is_retry_v1(p_cursor) then
         perform queen.job_leases_expire_v1(p_cursor, p_group_id, false);
     end if;
+    perform queen.retry_tallies_void_v1(p_group_id) where p_target < p_cursor.committed;
     delete from queen.log_jobs j
     where j.group_id = p_group_id and j.partition_id = p_cursor.partition_id and j."offset" <= p_cursor.committed
       and j."offset" >= (select greatest(p_target + 1, p.log_start) from queen.log_partition_v1(p_cursor.partition_id) as p)

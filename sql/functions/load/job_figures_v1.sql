@@ -11,8 +11,9 @@
 --                       and when the first pause ends; active_at  the last delivery or nack
 -- Algorithm:  it reads each row of jobs_counted_v1. After an outage, nearly all of them only wait, behind every cursor. Such a row
 --             is just counted from the index, unless another group may have one of that message.
+--             If only one group has rows, those that retry_tallies_renew_v1 has counted are not read at all.
 --             Callers skip it if no cursor has a floor.
--- Tables:     log_segments, those of jobs_counted_v1 (read)
+-- Tables:     log_segments, those of retry_tally_v1 and jobs_counted_v1 (read)
 -- Locks:      none
 create or replace function queen.job_figures_v1(p_partition_id uuid, p_group_ids bigint[], p_heads bigint[], p_floors timestamptz[],
                                                 out pending bigint, out open bigint, out running bigint, out retrying bigint,
@@ -32,6 +33,7 @@ declare
     v_head bigint;
     v_lowest bigint[];  -- the lowest offset with a row, of each group that has one
     v_below bigint;     -- the rows that are just counted lie below this offset
+    v_tally queen.retry_tallies;
     v_plain record;
     v_first bigint;
     v_ahead bigint[];
@@ -44,33 +46,49 @@ begin
     elsif cardinality(v_lowest) > 1 then
         v_lowest := array(select (select min(j."offset" + 0) from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j)
                           from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor) order by 1);
+    else
+        select t.* into v_tally
+        from unnest(p_group_ids) as g (id), queen.retry_tally_v1(g.id, p_partition_id, v_head, c_now) as t;
     end if;
     v_below := least(v_head, v_lowest[2]);
 
-    select coalesce(sum(t.rows), 0) as rows, coalesce(sum(t.rows) filter (where not s.due), 0) as retrying, coalesce(sum(t.copies), 0) as copies,
-           min(t.first) as first, min(t.copied_at) as copied_at, max(t.ended_at) as ended_at,
-           min(t.due_at) filter (where s.due) as ready_at, min(t.due_at) filter (where not s.due) as next_at,
-           coalesce(min(t.others_from), 'infinity') as others_from, max(t.others_upto) + interval '1 microsecond' as others_until
-    into v_plain
-    from unnest(p_group_ids, p_floors) as g (id, floor)
-    cross join lateral (values (true, g.floor, c_now), (false, greatest(g.floor, c_now), 'infinity')) as s (due, since, until)
-    cross join lateral (
-        select count(*) filter (where p.plain) as rows, count(*) filter (where j.copied_at is not null and p.plain) as copies,
-               min(j."offset") filter (where j.copied_at is null and p.plain) as first, min(j.copied_at) as copied_at,
-               max(j.ended_at) as ended_at, min(j.due_at) filter (where j.leased_at is null) as due_at,
-               min(j.due_at) filter (where not p.plain) as others_from, max(j.due_at) filter (where not p.plain) as others_upto
-        from queen.jobs_open_v1(g.id, p_partition_id, s.since, s.until) as j, lateral (select j.leased_at is null and j."offset" < v_below as plain) as p
-        where g.floor is not null) as t;
+    if v_tally.head is not null then
+        select v_tally.retries::numeric as rows, v_tally.retries::numeric as retrying,
+               v_tally.copies::numeric as copies, v_tally.first as first, v_tally.copied_at as copied_at,
+               v_tally.ended_at as ended_at, null::timestamptz as ready_at, v_tally.next_at as next_at,
+               'infinity'::timestamptz as others_from, null::timestamptz as others_until
+        into v_plain;
+    else
+        select coalesce(sum(t.rows), 0) as rows, coalesce(sum(t.rows) filter (where not s.due), 0) as retrying, coalesce(sum(t.copies), 0) as copies,
+               min(t.first) as first, min(t.copied_at) as copied_at, max(t.ended_at) as ended_at,
+               min(t.due_at) filter (where s.due) as ready_at, min(t.due_at) filter (where not s.due) as next_at,
+               coalesce(min(t.others_from), 'infinity') as others_from, max(t.others_upto) + interval '1 microsecond' as others_until
+        into v_plain
+        from unnest(p_group_ids, p_floors) as g (id, floor)
+        cross join lateral (values (true, g.floor, c_now), (false, greatest(g.floor, c_now), 'infinity')) as s (due, since, until)
+        cross join lateral (
+            select count(*) filter (where p.plain) as rows, count(*) filter (where j.copied_at is not null and p.plain) as copies,
+                   min(j."offset") filter (where j.copied_at is null and p.plain) as first, min(j.copied_at) as copied_at,
+                   max(j.ended_at) as ended_at, min(j.due_at) filter (where j.leased_at is null) as due_at,
+                   min(j.due_at) filter (where not p.plain) as others_from, max(j.due_at) filter (where not p.plain) as others_upto
+            from queen.jobs_open_v1(g.id, p_partition_id, s.since, s.until) as j, lateral (select j.leased_at is null and j."offset" < v_below as plain) as p
+            where g.floor is not null) as t;
+    end if;
 
     with marks as (
         select j."offset", j.due_at, j.copied_at, j."offset" >= g.head as unpassed, j.due_at < 'infinity' as open,
-               queen.job_state_v1(j, c_now) as state,
+               queen.job_state_v1(u.job, c_now) as state,
                x.crashing, x.slow, greatest(j.leased_at, j.ended_at) as active_at
         from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
-        cross join lateral queen.jobs_counted_v1(g.id, p_partition_id, v_plain.others_from, g.head, v_plain.others_until) as j
-        cross join lateral queen.why_crash_loop_v1(case when j.leased_at is not null then j."offset" end, queen.job_expiries_v1(j, c_now),
-                                                   queen.job_expiries_v1(j, c_now) - j.late_ack_expiries, false) as x
-        where (j.leased_at is null and j."offset" < v_below) is not true
+        cross join lateral (
+            select r from queen.jobs_counted_v1(g.id, p_partition_id, v_plain.others_from, g.head,
+                                                v_plain.others_until) as r
+            where (r.leased_at is null and r."offset" < v_below) is not true
+            union all
+            select r from queen.jobs_untallied_v1(v_tally) as r where g.id = v_tally.group_id) as u (job)
+        cross join lateral (select (u.job).*) as j
+        cross join lateral queen.why_crash_loop_v1(case when j.leased_at is not null then j."offset" end, queen.job_expiries_v1(u.job, c_now),
+                                                   queen.job_expiries_v1(u.job, c_now) - j.late_ack_expiries, false) as x
         offset 0
     ), messages as (
         select m."offset", m."offset" between v_head and c_far - 1 as ahead,

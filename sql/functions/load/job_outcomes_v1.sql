@@ -27,8 +27,8 @@ begin
         return;
     end if;
     select least(c_least + c_per_running * count(*), v_cursor.total_consumed, v_cursor.committed + 1) into v_size
-    from queen.jobs_open_v1(p_group.id, p_partition_id, c_now) as j
-    where j.leased_at is not null and j.ended_at is null;
+    from queen.jobs_with_lease_v1(p_group.id, p_partition_id, c_now) as j
+    where j.due_at >= c_now and j.ended_at is null;
     v_from := v_cursor.committed - v_size + 1;
 
     select count(distinct s."offset") filter (where s.has_failed), v_size - count(distinct s."offset") into failed, completed

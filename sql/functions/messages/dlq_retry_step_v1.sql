@@ -62,7 +62,8 @@ begin
     )
     insert into queen.log_failures (partition_id, is_replay) select o.partition_id, true from opened o;
     delete from queen.log_dlq d where d.id = any (p_ids);
-    perform queen.job_cursor_settle_v1(u.id, u.name, g.id, v_now), queen.log_work_add_v1(g.queue_id, g.id, array[u.id])
+    perform queen.job_cursor_settle_v1(u.id, u.name, g.id, v_now), queen.log_work_add_v1(g.queue_id, g.id, array[u.id]),
+            queen.retry_tallies_void_v1(g.id)
     from unnest(v_ids, v_groups) as u (id, name)
     cross join lateral queen.log_catalog_v1(u.id) as k
     join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name;

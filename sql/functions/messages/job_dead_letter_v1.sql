@@ -15,6 +15,7 @@ begin
                                 coalesce(p_job.attempts, 0));
     perform queen.job_attempt_add_v1(q, p_job, case when p_job.due_at < clock_timestamp() then 'expired' else 'cancelled' end)
     from queen.log_queue_of_v1(p_cursor.partition_id) as q where p_job.leased_at is not null;
+    perform queen.retry_tallies_void_v1(p_group_id);
     delete from queen.log_jobs j where j.group_id = p_group_id and j.partition_id = p_cursor.partition_id and j."offset" = p_off;
     insert into queen.log_jobs (group_id, partition_id, "offset", due_at)
     select p_group_id, p_cursor.partition_id, p_off, 'infinity'

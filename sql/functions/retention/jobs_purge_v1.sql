@@ -56,6 +56,7 @@ begin
                                       order by x.copied_at limit p_max_rows for update skip locked));
         end if;
         get diagnostics v_rows = row_count;
+        perform queen.retry_tallies_void_v1(v_group_id) where v_rows > 0;
         v_total := v_total + v_rows;
     end loop;
     return v_total + queen.job_letters_sweep_v1(p_max_rows) + queen.job_attempts_purge_v1(p_max_rows);

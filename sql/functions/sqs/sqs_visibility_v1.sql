@@ -61,6 +61,8 @@ begin
             v_releases := v_job.leased_at is not null and (h.seconds = 0 or (v_job.due_at < v_now and (h.queue).max_concurrency > 0) is true);
             if v_releases then
                 perform queen.job_attempt_add_v1(h.queue, v_job, 'postponed');
+            elsif v_job.leased_at is null then
+                perform queen.retry_tallies_void_v1(h.group_id);
             end if;
             update queen.log_jobs j
             set due_at = v_end, alone = false, renews = null, leased_at = case when not v_releases then j.leased_at end,

@@ -26,7 +26,9 @@ begin
     for update skip locked;
     if not found then
         return 'too_late';
-    elsif p_at is null then
+    end if;
+    perform queen.retry_tallies_void_v1(v_job.group_id);
+    if p_at is null then
         update queen.log_jobs j set due_at = 'infinity', ended_at = clock_timestamp() where j.ctid = v_place;
         return 'cancelled';
     end if;
