@@ -1851,8 +1851,8 @@ paths:
                           type: string
                           enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
-                            A group has at most one finding in a queue, besides retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed.
-                            no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for five minutes. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
+                            A group has at most one finding in a queue, besides retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
+                            no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                         queue: {type: [string, 'null']}

@@ -3,8 +3,10 @@
 -- Returns:    no row if there are none, if the queue is paused, or if a fetch has read it in the last week. A fetch runs no job,
 --             so it does not count in a job queue.
 --             oldest  when the first was pushed; ready_at  when the queue's own delays ended for it, or will end
---             is_late  it has been ready for five minutes, so its consumer is not just starting
--- Tables:     queue_fetches, log_groups, those of queue_idle_v1, queue_idle_oldest_v1 and partition_load_v2 (read)
+--             is_late  it has been ready for queue_patience_v1, so its consumer is not just starting
+--             Messages that an age limit has lately deleted unread still count, and are late.
+-- Tables:     queue_fetches, queue_losses, log_groups, those of queue_idle_v1,
+--             queue_idle_oldest_v1 and partition_unread_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_unread_v1(p_queue queen.queues)
 returns table (pending bigint, oldest timestamptz, ready_at timestamptz, is_late boolean)
@@ -19,18 +21,20 @@ begin
         return;
     end if;
     oldest := queen.queue_idle_oldest_v1(p_queue.id);
-    if oldest is null and not exists (select from queen.log_listed_v1(p_queue.id, 0)) then
+    if oldest is null and not exists (select from queen.log_listed_v1(p_queue.id, 0))
+       and not exists (select from queen.queue_losses x where x.queue_id = p_queue.id) then
         return; -- it is empty, and there may be thousands of such queues
     end if;
-    select sum(u.pending), min(u.oldest) into pending, oldest
-    from (select i.pending, queue_unread_v1.oldest from queen.queue_idle_v1(p_queue.id) as i where i.pending > 0
+    select sum(u.pending), min(u.oldest), bool_or(u.lost) into pending, oldest, is_late
+    from (select x.messages as pending, x.oldest, true as lost from queen.queue_losses x where x.queue_id = p_queue.id
           union all
-          select l.pending, l.oldest
-          from queen.log_active_v1(p_queue.id) as a, queen.log_partition_v1(a.id) as p, queen.partition_load_v2(a.id, null, false) as l
-          where l.pending > 0 and not exists (select from queen.log_cursors_v1(row(p.*)))) as u;
+          select i.pending, queue_unread_v1.oldest, false from queen.queue_idle_v1(p_queue.id) as i where i.pending > 0
+          union all
+          select l.pending, l.oldest, false
+          from queen.log_active_v1(p_queue.id) as a, queen.partition_unread_v1(a.id) as l) as u;
     if oldest is not null then
         ready_at := oldest + make_interval(secs => greatest(p_queue.delayed_processing, p_queue.window_buffer));
-        is_late := ready_at < clock_timestamp() - interval '5 minutes';
+        is_late := is_late or ready_at < clock_timestamp() - queen.queue_patience_v1(p_queue);
         return next;
     end if;
 end

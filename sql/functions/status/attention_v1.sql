@@ -3,7 +3,7 @@
 -- Parameters: p_limit, p_offset
 -- Returns:    the answer of GET /api/v1/resources/attention, as text
 -- Algorithm:  a group gets one finding, the most urgent of its cursors, and one for its waiting retries. A message is late
---             five minutes after the queue's own delays have passed. Of timers and schedules, only the caller's that are due
+--             once it has been ready for queue_patience_v1. Of timers and schedules, only the caller's that are due
 --             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
 --             because a group whose jobs are all dead has nothing pending.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1,
@@ -16,7 +16,6 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
-    c_late constant timestamptz := c_now - interval '5 minutes';
     c_due constant int := 10000;
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
     c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer,
@@ -32,11 +31,12 @@ begin
                    case when c.consumer_group = any (q.paused_groups) then 'group_paused'
                         when x.crashing or c.crashing_rows > 0 then 'crash_loop'
                         when x.slow or c.slow_rows > 0 then 'slow_consumer'
-                        when c.rows_ready_at < c_late
-                          or c.head_at < c_late and (select h.delayed_until is null
-                                                     from queen.claim_hold_v1(null, c_late, q, c.unread, c.head_at) as h)
+                        when c.rows_ready_at < t.late
+                          or c.head_at < t.late and (select h.delayed_until is null
+                                                     from queen.claim_hold_v1(null, t.late, q, c.unread, c.head_at) as h)
                             then 'lagging' end as state
             from mine q
+            cross join lateral (select c_now - queen.queue_patience_v1(q) as late offset 0) as t
             cross join lateral (select * from queen.why_cursors_v2(q.id, c_now)
                                 where q.paused is not true and exists (select from queen.log_listed_v1(q.id, 0)) offset 0) as c
             cross join lateral queen.why_crash_loop_v1(c.batch_end, c.expiries, c.expiries_since_late_ack, c.isolating) as x

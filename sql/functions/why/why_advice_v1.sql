@@ -53,7 +53,8 @@ as $$
          'returns would receive again or miss.'),
         ('full', 'The queue holds as many pending messages as maxSize allows, so pushes are refused with 429.',
          'Get the group that holds the queue back moving, or raise maxSize.'),
-        ('no_consumer', 'Messages have been ready for over five minutes, and no consumer is subscribed to this queue.',
+        ('no_consumer', 'Messages are overdue or were deleted unread by an age limit, '
+                        'and no consumer is subscribed to this queue.',
          'Start a consumer. If one is running, check that it and the producer use the same queue name and tenant. '
          'If the queue was created by mistake, push its messages to the right one and delete it.'),
         ('retries_waiting', 'Failed or postponed messages have stepped aside, and return when their pause ends.',
