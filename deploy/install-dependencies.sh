@@ -60,6 +60,7 @@ test_packages=(
 grep -qs '^13\b' /etc/debian_version || test_packages+=(php-codesniffer)
 client_packages=(
     awscli
+    git
     iproute2
     nodejs
     npm
@@ -68,6 +69,7 @@ client_packages=(
     php-symfony-console
     php-symfony-framework-bundle
     php-symfony-yaml
+    python3-pip
     python3-venv
 )
 failover_packages=(
@@ -90,6 +92,7 @@ run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" "${client_packages[@]}") ;;
+libraries) packages=(nodejs npm python3-pip) ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
 container) packages=(buildah curl gcc libc6-dev mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
@@ -98,7 +101,7 @@ image-run) packages=("${run_packages[@]/%postgresql/postgresql-client}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)
-    echo "usage: $0 [run|test|clients|failover|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
+    echo "usage: $0 [run|test|clients|failover|libraries|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
@@ -262,6 +265,6 @@ if [ ${#missing[@]} -gt 0 ]; then
     fi
 fi
 
-if [ "$purpose" != roots ] && ! id queen >/dev/null 2>&1; then
+if [[ $purpose != roots && $purpose != libraries ]] && ! id queen >/dev/null 2>&1; then
     useradd --system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin queen
 fi

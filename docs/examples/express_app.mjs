@@ -1,16 +1,17 @@
 // An Express 5 application with background jobs: exports with progress, and a receipt for each order.
 // recipes/applications.md says how to run it. It has no login, so add yours before you publish it.
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import express from 'express';
 import pg from 'pg';
-import { Jobs, PermanentError } from './queen_jobs.mjs';
+import { Jobs, PermanentError } from 'queen-jobs';
 
 const jobs = new Jobs();
 const database = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 database.on('error', (error) => console.warn(`An idle database connection was lost: ${error}`));
-const app = express();
+const app = express().use(express.json());
 
-/** @type {(payload: { pages: number }, job: import('./queen_jobs.mjs').RunningJob) => Promise<{ link: string }>} */
+/** @type {(payload: { pages: number }, job: import('queen-jobs').RunningJob) => Promise<{ link: string }>} */
 async function exportOrders({ pages }, job) {
     if (!Number.isInteger(pages)) throw new PermanentError('pages must be a whole number');
     for (let page = 0; page < pages; page++) {
@@ -25,10 +26,9 @@ function sendReceipt({ order }) {
     console.log(`Sent the receipt for order ${order}`); // Your work.
 }
 
-// The runner calls these. They check the signature of the raw body, so they come before the body parser.
-app.post('/jobs/exports', jobs.handler(exportOrders));
-app.post('/jobs/receipts', jobs.handler(sendReceipt));
-app.use(express.json());
+await jobs.createQueue('receipts');
+await jobs.createQueue('exports');
+const worker = jobs.work({ receipts: sendReceipt, exports: exportOrders });
 
 app.post('/exports', async (request, response) => {
     const id = await jobs.add('exports', { pages: request.body?.pages }, { id: request.get('Idempotency-Key') });
@@ -61,6 +61,11 @@ app.post('/orders', async (request, response) => {
     }
 });
 
-app.listen(Number(process.env.PORT ?? 8080), '127.0.0.1', (error) => {
+const server = app.listen(Number(process.env.PORT ?? 8080), '127.0.0.1', (error) => {
     if (error) throw error;
 });
+
+// Running jobs and requests finish first. The same signal again ends the process at once.
+await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
+await Promise.all([worker.stop(), once(server.close(), 'close')]);
+await database.end();

@@ -15,7 +15,6 @@ from queen_jobs import Jobs, PermanentError, RunningJob
 
 jobs = Jobs()
 app = Flask(__name__)
-app.config["MAX_CONTENT_LENGTH"] = 64 << 20
 
 
 def export_orders(payload: dict[str, Any], job: RunningJob) -> dict[str, str]:
@@ -28,17 +27,16 @@ def export_orders(payload: dict[str, Any], job: RunningJob) -> dict[str, str]:
     return {"link": f"/downloads/{quote(job.id, safe='')}.csv"}
 
 
-def send_receipt(payload: dict[str, Any], job: RunningJob) -> None:
+def send_receipt(payload: dict[str, Any]) -> None:
     print(f"Sent the receipt for order {payload['order']}", flush=True)  # Your work.
 
 
-handlers = {"exports": jobs.handler(export_orders), "receipts": jobs.handler(send_receipt)}
-
-
-@app.post("/jobs/<any(exports, receipts):queue>")
-def run_job(queue: str) -> ResponseReturnValue:
-    """The runner calls this."""
-    return handlers[queue](request.headers, request.get_data())
+@app.cli.command()
+def work() -> None:
+    """Runs the jobs until SIGTERM."""
+    jobs.create_queue("receipts")
+    jobs.create_queue("exports")
+    jobs.work({"receipts": send_receipt, "exports": export_orders})
 
 
 @app.post("/exports")

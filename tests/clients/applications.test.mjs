@@ -1,4 +1,4 @@
-// The job modules of docs/examples and their Express and Flask applications, with the runner and a broker that requires a token.
+// The Express and Flask examples, and the packages' handlers for the runner, with a broker that requires a token.
 import assert from 'node:assert/strict';
 import { createHmac, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
@@ -10,7 +10,7 @@ import { ackOf } from '../lib/jobs.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { query, unique, until, useQueen } from '../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../lib/tokens.mjs';
-import { checkTypes, projectWith } from './node_project.mjs';
+import { checkNodeTypes, nodeProject, pythonProject } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
 const KEY = randomBytes(24);
@@ -18,15 +18,18 @@ const AWKWARD = ' a/b?c#d%e é+\'"';
 
 const FRAMEWORKS = {
     Express: {
-        files: ['docs/examples/queen_jobs.mjs', 'docs/examples/express_app.mjs', 'tests/clients/applications/probe.mjs'],
+        install: nodeProject,
+        files: ['docs/examples/express_app.mjs', 'tests/clients/applications/probe.mjs'],
         command: async (name) => [process.execPath, `${name}.mjs`],
-        checkTypes: (project) => checkTypes(project, 'express_app.mjs'),
+        checkTypes: (project) => checkNodeTypes(project, 'express_app.mjs'),
         exception: /^HTTP 500: RangeError: no user <7>\n +at /,
         pages: { throw: /^HTTP 500: RangeError: no user <7>\n +at /, missing: /^HTTP 404: Cannot POST \/bare\/missing$/ },
         otherMode: [{ NODE_ENV: 'production' }, /^HTTP 500: Internal Server Error$/],
     },
     Flask: {
-        files: ['docs/examples/queen_jobs.py', 'docs/examples/flask_app.py', 'tests/clients/applications/probe.py'],
+        install: pythonProject,
+        worker: async () => [await pythonWith('flask'), '-m', 'flask', '--app', 'flask_app', 'work'],
+        files: ['docs/examples/flask_app.py', 'tests/clients/applications/probe.py'],
         command: async (name, port) => [await pythonWith('flask'), '-m', 'flask', '--app', name, 'run', '--no-reload', '--port', port],
         checkTypes: async (cwd) => run(await pythonWith('mypy'), ['-m', 'mypy', '--strict', '--python-executable', await pythonWith('flask'), 'flask_app.py'], { cwd }),
         exception: /^HTTP 500: ValueError: no user <7>\nTraceback /,
@@ -38,7 +41,7 @@ const FRAMEWORKS = {
 for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${name}`, { timeout: 600000, concurrency: 4 }, () => {
     const context = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
     const servers = [];
-    let project, token, env, app, probe;
+    let project, token, env, app, worker, probe;
 
     async function serve(program, more = {}) {
         const port = String(await freePort());
@@ -65,7 +68,7 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
     const add = (queue, payload, options, end) => call('add', [queue, payload], { options, end });
 
     before(async () => {
-        project = await projectWith(...framework.files);
+        project = await framework.install(...framework.files);
         token = await sign({ sub: 'shop', role: 'admin' });
     });
     // The hooks of a suite may start together.
@@ -74,7 +77,11 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
         await context.instance.psql(blocksOf('docs/recipes/sql-outbox.md')[0].text);
         env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_TOKEN: token, QUEENCTL_WORK_SECRET: `whsec_${KEY.toString('base64')}`,
             DATABASE_URL: `postgresql://shop@/queen?host=${context.instance.runDir}/postgres` };
-        [app, probe] = await Promise.all([serve(`${name.toLowerCase()}_app`), serve('probe', { QUEENCTL_WORK_SECRET: `${env.QUEENCTL_WORK_SECRET} whsec_b2xk\n` })]);
+        [app, probe] = await Promise.all([serve(`${name.toLowerCase()}_app`, { QUEENCTL_WORK_SECRET: '' }),
+            serve('probe', { QUEENCTL_WORK_SECRET: `${env.QUEENCTL_WORK_SECRET} whsec_b2xk\n` })]);
+        worker = app;
+        if (framework.worker) servers.push(worker = start(context, ['-C', project, ...await framework.worker()], { program: 'env', env }));
+        await until(async () => (await context.queen.get('/api/v1/jobs/exports', bearer(token))).status === 200, () => worker.err, 120000);
     });
     after(async () => {
         for (const { child } of servers) child.kill('SIGKILL');
@@ -84,30 +91,61 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
 
     it('passes the strict type check', () => framework.checkTypes(project));
 
-    it('runs, reports and cancels the exports of the application', async (t) => {
-        work(t, await jobQueue({}, 'exports'), `${app.url}/jobs/exports`);
+    async function exportsRun() {
         const begin = async (pages, headers) => (await app.send('POST', '/exports', { pages }, headers)).id;
         for (let i = 0; i < 2; i++) assert.equal(await begin(2, { 'Idempotency-Key': 'first' }), 'first');
         assert.deepEqual(await app.send('GET', '/exports/first?wait'), { state: 'completed', progress: null, result: { link: '/downloads/first.csv' } });
         assert.deepEqual(await app.send('DELETE', '/exports/first'), { cancelled: false });
         const invalid = await call('wait', ['exports', await begin('many')]);
         assert.deepEqual([invalid.state, invalid.attempts], ['dead', 1]);
-        assert.match(invalid.lastError, /^HTTP 422: \S*PermanentError: pages must be a whole number\n/);
+        assert.match(invalid.lastError, /^\S*PermanentError: pages must be a whole number\n/);
         const long = `/exports/${await begin(1e6)}`;
         await until(async () => (await app.send('GET', long)).progress === 0, 'progress');
         assert.deepEqual(await app.send('DELETE', long), { cancelled: true });
         assert.equal((await app.send('GET', `${long}?wait`)).state, 'cancelled');
         assert.equal(await app.send('GET', '/exports/none'), 404);
-    });
+    }
 
-    it('commits an order of the application with its job', async (t) => {
-        work(t, await jobQueue({}, 'receipts'), `${app.url}/jobs/receipts`);
+    async function ordersCommit() {
         assert.equal(await app.send('POST', '/orders', {}), 500);
         const { id } = await app.send('POST', '/orders', { total: 30 });
         assert.equal((await call('wait', ['receipts', `receipt-${id}`])).state, 'completed');
-        await until(() => app.out.includes(`Sent the receipt for order ${id}\n`), () => app.out);
+        await until(() => worker.out.includes(`Sent the receipt for order ${id}\n`), () => worker.out);
         assert.equal(await context.instance.psql('select total from public.orders'), '30');
+    }
+
+    it('the application, which has no secret,', async (t) => {
+        await t.test('runs, reports and cancels exports', exportsRun);
+        await t.test('commits an order with its job', ordersCommit);
+        await t.test('finishes a running job after SIGTERM', async () => {
+            const id = await add('exports', { pages: 20 });
+            await until(async () => (({ progress, result }) => progress ?? result)(await call('get', ['exports', id])), 'the job starts');
+            worker.child.kill();
+            assert.equal((await worker.ended).code, 0, worker.err);
+            const { state, attempts } = await call('get', ['exports', id]);
+            assert.deepEqual([state, attempts], ['completed', 1]);
+        });
     });
+
+    it('tells the runner of a permanent error and a postponement, and a job of its last attempt', async (t) => {
+        const queue = await jobQueue({ retryLimit: 0 }), ended = async (payload) => call('wait', [queue, await add(queue, payload)]);
+        work(t, queue, `${probe.url}/jobs/probe`);
+        assert.match((await ended('permanent')).lastError, /^HTTP 422: \S*PermanentError: no user\n/);
+        assert.deepEqual((await ended('postpone')).history.map(({ outcome }) => outcome), ['postponed', 'completed']);
+        if (name === 'Express') {
+            assert.equal((await ended('unawaited')).state, 'completed');
+            assert.match((await ended('circular')).lastError, /Circular/);
+        }
+        assert.deepEqual((await ended('last')).result, [queue, true]);
+    });
+
+    for (const form of name === 'Flask' ? ['Jobs', 'AsyncJobs'] : []) {
+        it(`runs an async function in the handler of ${form}`, async (t) => {
+            const queue = await jobQueue();
+            work(t, queue, `${probe.url}/jobs/${form}`);
+            assert.equal((await call('wait', [queue, await add(queue, 1)])).result, 'ran');
+        });
+    }
 
     for (const [way, end] of [['over HTTP', undefined], ['in a transaction', 'commit']]) {
         it(`adds jobs with an id, a delay or a key ${way}`, async (t) => {
@@ -186,7 +224,7 @@ for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${
         for (const headers of [{}, signed('other', now), signed(KEY, now - 3600), signed(KEY, 'soon'), signed(KEY, now, '2')]) {
             assert.equal(await probe.send('POST', '/jobs/probe', 1, headers), 401);
         }
-        const unsigned = await serve(`${name.toLowerCase()}_app`, { QUEENCTL_WORK_SECRET: '' });
+        const unsigned = await serve('probe', { QUEENCTL_WORK_SECRET: '' });
         assert.match(unsigned.err, /QUEENCTL_WORK_SECRET must be/);
         assert.equal(unsigned.code, 1);
     });

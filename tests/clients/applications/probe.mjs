@@ -1,8 +1,8 @@
-// Exposes queen_jobs.mjs to applications.test.mjs, beside handlers that fail in Express's own way.
+// Exposes queen-jobs to applications.test.mjs, beside handlers that fail in Express's own way.
 import { once } from 'node:events';
 import express from 'express';
 import pg from 'pg';
-import { Jobs } from './queen_jobs.mjs';
+import { Jobs, PermanentError } from 'queen-jobs';
 
 const jobs = new Jobs();
 const app = express();
@@ -15,6 +15,11 @@ app.post('/jobs/probe', jobs.handler(async (payload, job) => {
     }
     while (payload === 'loop') await job.progress(1).catch((error) => { console.log(`stopped ${job.id}`); throw error; });
     if (payload === 'large progress') await job.progress('x'.repeat(2000));
+    if (payload === 'permanent') throw new PermanentError('no user');
+    if (payload === 'postpone' && job.attempt === 1) job.postpone(0);
+    if (payload === 'unawaited') return void job.progress(100);
+    if (payload === 'circular') throw Object.assign(job, { job });
+    if (payload === 'last') return [job.queue, job.lastAttempt];
     if (payload === 'odd result') return 1n;
     return { payload, id: job.id, attempt: job.attempt };
 }));

@@ -1,11 +1,12 @@
-"""Exposes queen_jobs.py to applications.test.mjs, beside handlers that fail in Flask's own way."""
+"""Exposes queen_jobs to applications.test.mjs, beside handlers that fail in Flask's own way."""
+import asyncio
 import os
 import re
 
 import psycopg
 from flask import Flask, abort, request
 
-from queen_jobs import JobCancelled, Jobs
+from queen_jobs import AsyncJobs, JobCancelled, Jobs, PermanentError
 
 jobs = Jobs()
 app = Flask(__name__)
@@ -22,14 +23,38 @@ def work(payload, job):
         raise
     if payload == "large progress":
         job.progress("x" * 2000)
+    if payload == "permanent":
+        raise PermanentError("no user")
+    if payload == "postpone" and job.attempt == 1:
+        job.postpone(0)
+    if payload == "last":
+        return [job.queue, job.last_attempt]
     if payload == "odd result":
         return object()
     return {"payload": payload, "id": job.id, "attempt": job.attempt}
 
 
+handle = jobs.handler(work)
+
+
 @app.post("/jobs/probe")
 def probe():
-    return jobs.handler(work)(request.headers, request.get_data())
+    return handle(request.headers, request.get_data())
+
+
+async def async_work(payload, job):
+    await job.progress(1)
+    return "ran"
+
+
+@app.post("/jobs/Jobs")
+def with_jobs():
+    return jobs.handler(async_work)(request.headers, request.get_data())
+
+
+@app.post("/jobs/AsyncJobs")
+def with_async_jobs():
+    return asyncio.run(AsyncJobs().handler(async_work)(request.headers, request.get_data()))
 
 
 @app.post("/bare/<kind>")

@@ -24,7 +24,7 @@ const PAGES = {
     'README.md': { sh: 3, text: 1, console: 1 },
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
-    'docs/recipes/applications.md': { console: 5 },
+    'docs/recipes/applications.md': { console: 3, js: 3, python: 3 }, // tests/clients/packages.test.mjs runs the code.
     'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, python: 1 },
     'docs/recipes/fan-out.md': { sh: 3, text: 3 },

@@ -1,0 +1,50 @@
+// Tells the broker the outcomes of jobs.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { warnNotStored } from './attempt.mjs';
+import { backoffMs } from './broker.mjs';
+import { errorText, hasStatus, requestFailure } from './errors.mjs';
+
+const MAX_ERROR_LENGTH = 8000;
+
+/**
+ * @typedef {import('./attempt.mjs').Delivery & { partition: string, partitionId: string }} Message
+ * @typedef {{ transactionId: string, partitionId: string, leaseId: string, status: string, error?: string, delaySeconds?: number, result?: unknown }} Ack
+ * @typedef {{ results: { success: boolean, error?: string, leaseReleased?: boolean }[], next?: { messages: Message[] } | null }} AckAnswer
+ */
+
+/** @type {(message: Message, outcome: import('./attempt.mjs').Outcome) => Ack} */
+export function ackOf({ transactionId, partitionId, leaseId }, { status, resultJson, thrown, delaySeconds }) {
+    // The Buffer replaces half a surrogate pair. PostgreSQL can store neither that nor NUL.
+    const error = ['failed', 'dlq'].includes(status) ? Buffer.from(errorText(thrown).slice(0, MAX_ERROR_LENGTH)).toString().replaceAll('\0', ' ') : undefined;
+    return { transactionId, partitionId, leaseId, status, error, delaySeconds, result: resultJson && JSON.parse(resultJson) };
+}
+
+/**
+ * Never rejects.
+ * @param {import('./broker.mjs').Broker} broker
+ * @param {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} request
+ * @param {() => boolean} mayRepeat
+ * @returns {Promise<AckAnswer>}
+ */
+export async function sendAcks(broker, { consumerGroup, acknowledgments, next }, mayRepeat) {
+    for (let failures = 0; ; failures++) {
+        try {
+            // A repeat asks for no jobs: those of each lost answer have to wait for the end of their lease.
+            const answer = await broker.request('POST', 'ack/batch', { consumerGroup, acknowledgments, next: failures === 0 ? next : undefined });
+            return answer.results ? answer : { results: [...answer] };
+        } catch (error) {
+            if (hasStatus(error, 400, 413) && acknowledgments.some(({ result }) => result !== undefined)) {
+                // A result is too large or too deep. Single acks find it.
+                const alone = acknowledgments.length === 1, results = [];
+                if (alone) warnNotStored('result', error);
+                for (const ack of acknowledgments) {
+                    results.push(...(await sendAcks(broker, { consumerGroup, acknowledgments: [alone ? { ...ack, result: undefined } : ack] }, mayRepeat)).results);
+                }
+                return { results };
+            }
+            if (!mayRepeat()) return { results: acknowledgments.map(() => ({ success: false, error: requestFailure(error) })) };
+            if (failures === 0) console.warn(`The worker cannot ack, and will try again: ${requestFailure(error)}`);
+            await sleep(backoffMs(failures));
+        }
+    }
+}

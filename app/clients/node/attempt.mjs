@@ -1,0 +1,129 @@
+// One call of a handler: the `job` that it gets, and the outcome of whatever it does.
+import { types } from 'node:util';
+import { errorText, hasStatus, PermanentError } from './errors.mjs';
+import { checkRange, pathOf } from './input.mjs';
+import { toJson } from './json.mjs';
+import { catchingStrays } from './stray_errors.mjs';
+
+export const LEASE_LOST = 'the job was cancelled, or its lease has expired';
+const MAX_POSTPONE_SECONDS = 31_536_000;
+
+/**
+ * @typedef {object} RunningJob
+ * @property {string} id
+ * @property {string} queue
+ * @property {number} attempt 1 for the first
+ * @property {boolean} lastAttempt whether a failure now makes the job dead
+ * @property {AbortSignal} signal aborts when the job must stop, as after a cancel or a timeout
+ * @property {(value: unknown) => Promise<void>} progress stores any JSON up to 1 KiB; rejects if the job must stop
+ * @property {(seconds: number) => never} postpone ends the handler, and runs the job again later without using a retry
+ *
+ * @typedef {(payload: any, job: RunningJob) => unknown} Handler
+ * @typedef {Record<string, Handler>} Handlers by queue
+ * @typedef {{ queue: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown }} Delivery
+ * @typedef {{ status: 'completed' | 'failed' | 'dlq' | 'retry', resultJson?: string, thrown?: unknown, delaySeconds?: number }} Outcome
+ */
+
+export class Attempt {
+    #broker;
+    #delivery;
+    #controller = new AbortController();
+    #ended = false;
+    /** @type {(outcome: Outcome) => void} */
+    #resolve = () => {};
+    /** @type {Promise<Outcome>} */
+    #outcome = new Promise((resolve) => { this.#resolve = resolve; });
+    /** @type {Outcome | undefined} */
+    #postponement;
+    /** @type {unknown[]} the latest progress, until it is sent */
+    #unsent = [];
+    #reports = Promise.resolve();
+    stopped = false;
+
+    /**
+     * @param {import('./broker.mjs').Broker} broker
+     * @param {Delivery} delivery
+     */
+    constructor(broker, delivery) {
+        this.#broker = broker;
+        this.#delivery = delivery;
+    }
+
+    /** Never rejects. @type {(work: Handler, lastAttempt: boolean) => Promise<Outcome>} */
+    run(work, lastAttempt) {
+        const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
+        catchingStrays(this.#onStray, async () => {
+            try {
+                signal.throwIfAborted();
+                const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone });
+                if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
+                this.#end({ status: 'completed', resultJson: resultJson(result) });
+            } catch (thrown) {
+                this.#end(failureOf(thrown));
+            }
+        });
+        return this.#outcome;
+    }
+
+    /** Tells the handler to stop. With an outcome, the attempt ends without waiting for it. @type {(reason: string, outcome?: Outcome) => void} */
+    stop(reason, outcome) {
+        if (this.#ended) return;
+        this.stopped = true;
+        if (outcome) this.#end(outcome);
+        catchingStrays(this.#onStray, () => this.#controller.abort(new Error(reason)));
+    }
+
+    /** @param {Outcome} outcome */
+    #end(outcome) {
+        this.#ended = true;
+        this.#resolve(this.#postponement ?? outcome); // The handler may have caught what postpone() threw.
+    }
+
+    /** @param {unknown} thrown */
+    #onStray = (thrown) => {
+        if (this.#ended) console.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`);
+        this.stop('the job has failed', failureOf(thrown));
+    };
+
+    /** @type {RunningJob['postpone']} */
+    #postpone = (seconds) => {
+        checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
+        this.#postponement = { status: 'retry', delaySeconds: seconds };
+        throw new Error('the job is postponed');
+    };
+
+    /** Reports go one at a time, so that a handler need not await them. @type {RunningJob['progress']} */
+    #progress = (value) => {
+        if (this.#unsent.length === 0) this.#reports = this.#reports.then(() => this.#report(this.#unsent.pop()));
+        this.#unsent = [value];
+        const reported = this.#reports.then(() => this.#controller.signal.throwIfAborted());
+        reported.catch(() => {});
+        return reported;
+    };
+
+    /** @param {unknown} progress */
+    async #report(progress) {
+        const { queue, transactionId, leaseId, consumerGroup, offset } = this.#delivery;
+        try {
+            await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, { leaseId, consumerGroup, offset, progress });
+        } catch (error) {
+            if (hasStatus(error, 409)) this.stop(LEASE_LOST);
+            else warnNotStored('progress', error);
+        }
+    }
+}
+
+/** @type {(thrown: unknown) => Outcome} */
+const failureOf = (thrown) => ({ status: types.isNativeError(thrown) && thrown instanceof PermanentError ? 'dlq' : 'failed', thrown });
+
+/** Neither loss fails the job, whose work would then be repeated. @type {(what: 'progress' | 'result', error: unknown) => undefined} */
+export const warnNotStored = (what, error) => void console.warn(`The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
+
+/** @type {(result: unknown) => string | undefined} */
+function resultJson(result) {
+    try {
+        return toJson(result);
+    } catch (error) {
+        return warnNotStored('result', error);
+    }
+}

@@ -1,0 +1,72 @@
+// Jobs for an application's unit tests.
+import { Attempt } from './attempt.mjs';
+import { Broker } from './broker.mjs';
+import { errorText } from './errors.mjs';
+import { FakeBroker, WAITING } from './fake_broker.mjs';
+import { checkHandlers } from './input.mjs';
+import { Jobs } from './jobs.mjs';
+
+const NOWHERE = 'http://queen.invalid';
+
+/** Keeps jobs in memory, and runs them only in run(). */
+export class FakeJobs extends Jobs {
+    #memory;
+
+    constructor() {
+        const memory = new FakeBroker();
+        super({ url: NOWHERE, fetch: memory.fetch });
+        this.#memory = memory;
+    }
+
+    /** The jobs that were added, oldest first. @param {string} [queue] */
+    added(queue) {
+        return this.#memory.jobs.filter((job) => job.queue === (queue ?? job.queue));
+    }
+
+    /** The schedules that are set. They add no jobs. */
+    schedules() {
+        return this.#memory.schedules;
+    }
+
+    /**
+     * Makes one attempt at each job that waits now, whatever its delay. It throws what a handler throws.
+     * @param {import('./attempt.mjs').Handlers} handlers
+     */
+    async run(handlers) {
+        checkHandlers(handlers);
+        const broker = new Broker(NOWHERE, undefined, this.#memory.fetch);
+        for (const job of Object.keys(handlers).flatMap((queue) => this.added(queue))) {
+            if (!WAITING.includes(job.state)) continue;
+            Object.assign(job, { state: 'running', attempts: job.attempts + 1 });
+            const { queue } = job, last = job.failures >= this.#memory.optionsOf(queue).retryLimit, data = JSON.parse(JSON.stringify(job.payload));
+            const attempt = new Attempt(broker, { queue, transactionId: job.id, deliveryAttempt: job.attempts, leaseId: '', consumerGroup: '', offset: 0, data });
+            const { status, resultJson, thrown, delaySeconds } = await attempt.run(handlers[queue], last);
+            if (job.state === 'cancelled') continue;
+            if (status === 'completed') Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
+            else if (status === 'retry') Object.assign(job, { state: 'retrying', delaySeconds });
+            else {
+                Object.assign(job, { state: last || status === 'dlq' ? 'dead' : 'retrying', failures: job.failures + 1, lastError: errorText(thrown) });
+                throw thrown;
+            }
+        }
+    }
+
+    /**
+     * Adds the job at once, and does not use the client.
+     * @param {unknown} _client
+     * @param {Parameters<Jobs['add']>} job
+     */
+    addInTransaction(_client, ...job) {
+        return this.add(...job);
+    }
+
+    /** Returns at once. @param {Parameters<Jobs['wait']>} job */
+    wait(...job) {
+        return this.get(job[0], job[1]);
+    }
+
+    /** @returns {never} */
+    work() {
+        throw new Error('FakeJobs has no worker; call run(handlers)');
+    }
+}

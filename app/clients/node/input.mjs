@@ -1,0 +1,70 @@
+// Checks the caller's arguments, and gives them the broker's names.
+import { randomUUID } from 'node:crypto';
+
+/**
+ * @typedef {object} When
+ * @property {number} [delaySeconds]
+ * @property {Date} [runAt] in place of delaySeconds
+ *
+ * @typedef {object} Identity
+ * @property {string} [id] makes the call safe to repeat within the queue's dedup window
+ * @property {string} [uniqueKey] adds nothing while a job with this key waits
+ *
+ * @typedef {When & Identity} AddOptions
+ */
+
+/** @type {(options: object, ...names: string[]) => void} */
+export function checkOptions(options, ...names) {
+    if (Object.prototype.toString.call(options) !== '[object Object]') throw new TypeError(`the options must be an object with ${names.join(', ')}`);
+    const unknown = Object.keys(options).find((name) => !names.includes(name));
+    if (unknown) throw new TypeError(`unknown option ${unknown}; the options are ${names.join(', ')}`);
+}
+
+/** @type {(name: string, value: number, least: number, most: number) => void} */
+export function checkRange(name, value, least, most) {
+    if (typeof value !== 'number' || !(value >= least && value <= most)) throw new RangeError(`${name} must be a number from ${least} to ${most}`);
+}
+
+/** @type {(handlers: import('./attempt.mjs').Handlers) => void} */
+export function checkHandlers(handlers) {
+    const functions = Object.values(handlers ?? {});
+    if (functions.length === 0 || functions.some((work) => typeof work !== 'function')) {
+        throw new TypeError('the handlers must be an object with a function for each queue, such as { mail: send }');
+    }
+    pathOf('', ...Object.keys(handlers));
+}
+
+/** @type {(route: string, ...names: string[]) => string} */
+export function pathOf(route, ...names) {
+    if (names.some((name) => ['', '.', '..'].includes(name ?? ''))) throw new RangeError('a queue, an id or a key cannot be empty, "." or ".."');
+    return [route, ...names.map(encodeURIComponent)].join('/');
+}
+
+/** JSON turns NaN and an invalid Date into null, which means now. @type {(when: When) => { delaySeconds?: number, deliverAt?: string }} */
+function timeOf({ delaySeconds, runAt }) {
+    if (!Number.isFinite(Number(delaySeconds ?? 0))) throw new RangeError('delaySeconds must be a finite number');
+    if (runAt == null) return { delaySeconds };
+    if (delaySeconds != null) throw new TypeError('give delaySeconds or runAt, not both');
+    if (!Number.isFinite(runAt.getTime?.())) throw new RangeError('runAt must be a valid Date');
+    return { deliverAt: runAt.toISOString() };
+}
+
+/** @param {When} when */
+export function requiredTimeOf(when) {
+    checkOptions(when, 'delaySeconds', 'runAt');
+    if ((when.delaySeconds ?? when.runAt) == null) throw new TypeError('delaySeconds or runAt is required');
+    return timeOf(when);
+}
+
+/**
+ * @param {string} queue
+ * @param {unknown} payload
+ * @param {AddOptions} options
+ */
+export function itemOf(queue, payload, options) {
+    if (payload === undefined) throw new TypeError('a job needs a payload, which may be null');
+    checkOptions(options, 'id', 'delaySeconds', 'runAt', 'uniqueKey');
+    const transactionId = options.id ?? randomUUID();
+    pathOf('', queue, transactionId); // Refuses a job that could not be read later.
+    return { queue, payload, transactionId, uniqueKey: options.uniqueKey, ...timeOf(options) };
+}

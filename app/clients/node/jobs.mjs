@@ -1,0 +1,263 @@
+// The calls that an application makes.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Broker, POLL_SECONDS } from './broker.mjs';
+import { endpoint } from './endpoint.mjs';
+import { hasStatus, isNotFound } from './errors.mjs';
+import { Groups } from './groups.mjs';
+import { checkOptions, itemOf, pathOf, requiredTimeOf } from './input.mjs';
+import { toJson } from './json.mjs';
+import { Queues } from './queues.mjs';
+import { Worker } from './worker.mjs';
+
+const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which the broker answers at once if there is no such queue.
+
+/**
+ * @typedef {import('./input.mjs').AddOptions} AddOptions
+ * @typedef {import('./input.mjs').When} When
+ *
+ * @typedef {object} Added
+ * @property {string} id of the new job, or of the one that has this id or key already
+ * @property {boolean} duplicate whether nothing was added
+ *
+ * @typedef {object} Job The main fields; openapi.yaml has all.
+ * @property {'scheduled' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
+ * @property {string | null} consumerGroup
+ * @property {unknown} data the payload; null once retention has deleted it
+ * @property {string | null} lastError
+ * @property {number | null} [attempts]
+ * @property {string | null} [runAt] when a scheduled job or a retry is due
+ * @property {unknown} [progress]
+ * @property {unknown} [result]
+ */
+
+export class Jobs {
+    #broker;
+    #queues;
+    #groups;
+
+    /**
+     * @param {object} [options]
+     * @param {string} [options.url] by default QUEEN_URL, or else this host
+     * @param {string} [options.token] by default QUEEN_TOKEN
+     * @param {string} [options.group] the consumer group; by default each queue's oldest
+     * @param {typeof globalThis.fetch} [options.fetch] replaces the global one
+     */
+    constructor(options = {}) {
+        const { url = process.env.QUEEN_URL || 'http://127.0.0.1:6632', token = process.env.QUEEN_TOKEN, group, fetch, ...others } = options;
+        if (Object.keys(others).length > 0) console.warn('Queen warns: new Jobs() ignores all but an object with url, token, group and fetch');
+        this.#broker = new Broker(url, token, fetch);
+        this.#queues = new Queues(this.#broker);
+        this.#groups = new Groups(this.#broker, group);
+    }
+
+    /**
+     * Creates a job queue, or changes the given options of one. It is safe at every start.
+     * @param {string} queue
+     * @param {import('./queues.mjs').QueueOptions} [options]
+     */
+    createQueue(queue, options) {
+        return this.#queues.create(queue, options);
+    }
+
+    /**
+     * Runs jobs in this process until the worker's stop(). Earlier queues go first.
+     * What a function returns is the job's result, and what it throws is the job's error.
+     * @param {import('./attempt.mjs').Handlers} handlers
+     * @param {import('./worker.mjs').WorkOptions} [options]
+     */
+    work(handlers, options = {}) {
+        return new Worker({ broker: this.#broker, queues: this.#queues, groups: this.#groups }, handlers, options);
+    }
+
+    /**
+     * @param {string} queue
+     * @param {unknown} payload
+     * @param {AddOptions} [options]
+     * @returns {Promise<string>} the id of the new job, or of the one that has this id or key already
+     */
+    async add(queue, payload, options) {
+        return (await this.addOrFind(queue, payload, options)).id;
+    }
+
+    /**
+     * Like add(), but also tells whether the job was a duplicate.
+     * @param {string} queue
+     * @param {unknown} payload
+     * @param {AddOptions} [options]
+     */
+    async addOrFind(queue, payload, options = {}) {
+        return (await this.#push(queue, [itemOf(queue, payload, options)]))[0];
+    }
+
+    /**
+     * Adds the jobs in one request. If it throws, some may be stored, so give them ids before you repeat it.
+     * @param {string} queue
+     * @param {Iterable<{ payload: unknown } & AddOptions>} jobs
+     */
+    async addMany(queue, jobs) {
+        const items = [...jobs].map((job) => {
+            if (job?.payload === undefined) throw new TypeError('each job must be an object with a payload, such as { payload: 7 }');
+            const { payload, ...options } = job;
+            return itemOf(queue, payload, options);
+        });
+        return items.length === 0 ? [] : this.#push(queue, items);
+    }
+
+    /**
+     * Adds the job when the client's open transaction commits. The client must be connected to Queen's database.
+     * @param {{ query(text: string, values: unknown[]): Promise<unknown> }} client such as one of node-postgres
+     * @param {string} queue
+     * @param {unknown} payload
+     * @param {AddOptions} [options]
+     * @returns {Promise<string>} the id, which finds no job if another one with the key was waiting
+     */
+    async addInTransaction(client, queue, payload, options = {}) {
+        const { transactionId, uniqueKey, delaySeconds, deliverAt } = itemOf(queue, payload, options);
+        if ('idleCount' in client) console.warn('Queen warns: addInTransaction got a pool, so the job is added outside your transaction');
+        // The second argument is the key, or else a null partition.
+        await client.query(`select queen.${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text, $4::text, $5::float8, $6::timestamptz)`,
+            [queue, uniqueKey ?? null, toJson(payload), transactionId, delaySeconds ?? null, deliverAt ?? null]);
+        await this.#queues.check(queue);
+        return transactionId;
+    }
+
+    /**
+     * Runs one job after the last call with this key. Each call replaces the payload and the time.
+     * @param {string} queue
+     * @param {string} key
+     * @param {unknown} payload
+     * @param {When} when
+     * @returns {Promise<string>} the job's id, which is the key
+     */
+    async debounce(queue, key, payload, when) {
+        pathOf('', queue, key);
+        await this.#broker.request('POST', 'timers', [{ op: 'schedule', queue, timerKey: key, txn: key, data: payload, ...requiredTimeOf(when) }]);
+        await this.#queues.check(queue);
+        return key;
+    }
+
+    /**
+     * Gives a delayed job another time.
+     * @param {string} queue
+     * @param {string} id
+     * @param {When} when
+     * @returns {Promise<boolean>} false if the job no longer waits for its delay
+     */
+    async move(queue, id, when) {
+        const time = requiredTimeOf(when), path = pathOf('timers', queue, id);
+        const { found, txn, partition, payload, headers, traceId, decryptionError } = await this.#broker.request('GET', path);
+        if (!found) return false;
+        if (decryptionError) throw new Error(`Queen cannot read the job: ${decryptionError}`);
+        const { results: [{ status }] } = await this.#broker.request('POST', 'timers',
+            [{ op: 'reschedule', queue, timerKey: id, txn, partition, payload, headers, traceId, ...time }]);
+        // The job fell due or was cancelled between the two requests, so the second has made a copy.
+        if (status === 'scheduled') await this.#broker.request('DELETE', path);
+        return status === 'rescheduled';
+    }
+
+    /**
+     * Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start.
+     * @param {string} queue
+     * @param {string} key
+     * @param {unknown} payload
+     * @param {({ cron: string, timezone?: string } | { everySeconds: number }) & { overlap?: 'allow' | 'skip' }} options
+     */
+    async schedule(queue, key, payload, options) {
+        checkOptions(options, 'cron', 'timezone', 'everySeconds', 'overlap');
+        await this.#broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
+        await this.#queues.check(queue);
+    }
+
+    /**
+     * @param {string} queue
+     * @param {string} key
+     * @returns {Promise<boolean>} false if there was no such schedule
+     */
+    async unschedule(queue, key) {
+        return (await this.#broker.request('DELETE', pathOf('schedules', queue, key))).deleted;
+    }
+
+    /** @type {(queue: string, id: string) => Promise<Job | null>} */
+    get = (queue, id) => this.#read(queue, id, {});
+
+    /**
+     * Waits until the job is completed, dead or cancelled.
+     * @param {string} queue
+     * @param {string} id
+     * @param {number} [seconds] after this time, the job is returned in its current state
+     * @returns {Promise<Job | null>} null if the job has not appeared
+     */
+    async wait(queue, id, seconds = 30) {
+        const deadline = performance.now() + seconds * 1000;
+        if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');
+        for (let group = {};;) {
+            const timeout = Math.ceil(Math.max(1, Math.min(deadline - performance.now(), POLL_SECONDS * 1000)));
+            const job = await this.#read(queue, id, { wait: 'true', timeout: String(timeout), ...group });
+            if (performance.now() >= deadline || (job && ['completed', 'dead', 'cancelled'].includes(job.state))) return job;
+            if (job?.consumerGroup) group = { consumerGroup: job.consumerGroup }; // The queue may get a second group.
+            if (!job) await sleep(Math.min(timeout, MISSING_QUEUE_MS));
+        }
+    }
+
+    /**
+     * Cancels the job, even if it is running.
+     * @param {string} queue
+     * @param {string} id
+     * @returns {Promise<boolean>} false if it is completed, dead or unknown
+     */
+    cancel(queue, id) {
+        return this.#change(queue, id, 'cancel', { running: true }, ['completed', 'dead']);
+    }
+
+    /**
+     * Runs a dead job again, with all its retries. A job that waits for a delay or a retry runs now.
+     * @param {string} queue
+     * @param {string} id
+     * @returns {Promise<boolean>} false if it is running, completed, cancelled or unknown
+     */
+    retry(queue, id) {
+        return this.#change(queue, id, 'run', {}, ['running', 'completed', 'cancelled']);
+    }
+
+    /**
+     * Turns a function into a request listener for `queenctl work --post`, in Express or node:http. Mount it before any body parser.
+     * @template Payload
+     * @param {(payload: Payload, job: import('./attempt.mjs').RunningJob) => unknown} work
+     * @param {string} [secret] the runner's, which keeps others from calling the function
+     */
+    handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
+        return endpoint(this.#broker, this.#queues, work, secret);
+    }
+
+    /** @type {(queue: string, items: object[]) => Promise<Added[]>} */
+    async #push(queue, items) {
+        /** @type {{ status: string, transaction_id: string, error?: string }[]} */
+        const results = await this.#broker.request('POST', 'push', { items });
+        const failure = results.find(({ status }) => status === 'failed');
+        if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
+        await this.#queues.check(queue);
+        return results.map((result) => ({ id: result.transaction_id, duplicate: result.status === 'duplicate' }));
+    }
+
+    /** @type {(queue: string, id: string, query: Record<string, string>) => Promise<Job | null>} */
+    async #read(queue, id, query) {
+        try {
+            return await this.#groups.within(queue, (consumerGroup = '') =>
+                this.#broker.request('GET', `${pathOf('jobs', queue, id)}?${new URLSearchParams({ consumerGroup, ...query })}`));
+        } catch (error) {
+            if (isNotFound(error)) return null;
+            throw error;
+        }
+    }
+
+    /** @type {(queue: string, id: string, action: string, body: object, tooLate: string[]) => Promise<boolean>} */
+    async #change(queue, id, action, body, tooLate) {
+        try {
+            await this.#groups.within(queue, (consumerGroup) => this.#broker.request('POST', `${pathOf('jobs', queue, id)}/${action}`, { ...body, consumerGroup }));
+            return true;
+        } catch (error) {
+            if (isNotFound(error) || (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))) return false;
+            throw error;
+        }
+    }
+}

@@ -1,0 +1,182 @@
+"""One call of a handler: the `job` that it gets, and the outcome of whatever it does."""
+import asyncio
+import inspect
+import threading
+from collections.abc import Awaitable, Callable, Generator, Mapping
+from concurrent.futures import Future
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any, Literal, NoReturn, TypedDict
+
+from ._broker import Broker, complete
+from ._errors import JobCancelled, JobPostponed, PermanentError, has_status, log
+from ._input import check_range, path_of, to_json
+from ._threads import in_thread
+
+LEASE_LOST = "the job was cancelled, or its lease has expired"
+MAX_POSTPONE_SECONDS = 31_536_000
+
+
+@dataclass(frozen=True)
+class RunningJob:
+    id: str
+    attempt: int  # 1 for the first.
+    progress: Callable[[object], Any]  # Stores any JSON up to 1 KiB, and raises if the job must stop. An async handler may await it.
+    queue: str = ""
+    last_attempt: bool = False  # Whether a failure now makes the job dead.
+    signal: threading.Event = field(default_factory=threading.Event, compare=False)  # Is set when the job must stop.
+    _delays: list[float] = field(default_factory=list, compare=False, repr=False)
+
+    def postpone(self, seconds: float) -> NoReturn:
+        """Ends the handler, and runs the job again later without using a retry."""
+        check_range("seconds", seconds, 0, MAX_POSTPONE_SECONDS)
+        self._delays.append(seconds)  # The handler may catch the exception.
+        raise JobPostponed
+
+
+Handler = Callable[..., object]  # Takes the payload, and the RunningJob if it has a second parameter.
+Handlers = Mapping[str, Handler]
+
+
+class Delivery(TypedDict):
+    queue: str
+    transactionId: str
+    deliveryAttempt: int
+    leaseId: str
+    consumerGroup: str
+    offset: int
+    data: Any
+
+
+@dataclass(frozen=True)
+class Outcome:
+    status: Literal["completed", "failed", "dlq", "retry"]
+    result_json: str | None = None
+    error: BaseException | None = None
+    delay_seconds: float | None = None
+
+
+class _Reported:
+    """Lets code that a plain handler runs in an event loop of its own await `progress` too."""
+
+    def __await__(self) -> Generator[None, None, None]:
+        yield from ()
+
+
+class Attempt:
+    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool) -> None:
+        self._broker = broker
+        self._delivery = delivery
+        self._work = work
+        self._job = RunningJob(delivery["transactionId"], delivery["deliveryAttempt"], self._progress, delivery["queue"], last)
+        self.stop_reason: str | None = None
+        self._ended = False
+        self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
+        self._task_thread: int | None = None
+        self._unsent: list[object] = []  # Its latest progress.
+        self._reports: asyncio.Task[None] | None = None
+
+    async def run(self) -> Outcome:
+        """Returns any exception in the outcome. With a blocking broker, a plain handler runs in the caller's thread."""
+        blocks = self._broker.blocks
+        begun = self._call() if blocks or inspect.iscoroutinefunction(self._work) else await asyncio.wrap_future(in_thread(self._call))
+        if isinstance(begun, Outcome):
+            return begun
+        rest = self._await(begun)
+        return in_thread(lambda: asyncio.run(rest)).result() if blocks else await asyncio.create_task(rest)
+
+    def stop(self, reason: str) -> None:
+        """Tells the handler to stop. Any thread may call it."""
+        if self._ended or self.stop_reason:
+            return
+        self.stop_reason = reason
+        self._job.signal.set()
+        if task := self._task:
+            task.get_loop().call_soon_threadsafe(task.cancel, reason)
+
+    def _call(self) -> object:
+        """Returns the Outcome, or what remains to be awaited."""
+        try:
+            self._raise_if_stopped()
+            result = self._work(self._delivery["data"], *([self._job] if _takes_job(self._work) else []))
+            return result if _is_pending(result) else self._end(_success_of(result))
+        except BaseException as error:
+            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():
+                raise  # The user's Ctrl-C.
+            return self._end(_failure_of(error))
+
+    async def _await(self, result: Any) -> Outcome:
+        self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
+        try:
+            while _is_pending(result):
+                self._raise_if_stopped()
+                result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
+            return self._end(_success_of(result))
+        except BaseException as error:
+            return self._end(_failure_of(error))
+
+    def _end(self, outcome: Outcome) -> Outcome:
+        self._ended = True
+        return Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
+
+    def _raise_if_stopped(self) -> None:
+        if self.stop_reason:
+            raise JobCancelled(self.stop_reason)
+
+    def _progress(self, value: object) -> Awaitable[None]:
+        self._raise_if_stopped()
+        if threading.get_ident() != self._task_thread:
+            complete(self._report(self._broker.with_mode(blocks=True), value))
+            self._raise_if_stopped()
+            return _Reported()
+        self._unsent = [value]
+        if not self._reports or self._reports.done():
+            self._reports = asyncio.create_task(self._report_unsent())
+        return asyncio.shield(self._reports)
+
+    async def _report_unsent(self) -> None:
+        """Reports go one at a time, so that a handler need not await them."""
+        while self._unsent and not self._ended:
+            await self._report(self._broker.with_mode(blocks=False), self._unsent.pop())
+
+    async def _report(self, broker: Broker, value: object) -> None:
+        job = self._delivery
+        report = {"leaseId": job["leaseId"], "consumerGroup": job["consumerGroup"], "offset": job["offset"], "progress": value}
+        try:
+            await broker.request("POST", f"{path_of('jobs', job['queue'], job['transactionId'])}/progress", report)
+        except Exception as error:
+            if has_status(error, 409):
+                self.stop(LEASE_LOST)
+            else:
+                log.warning("The progress of a job was not stored: %s", error)  # A lost report must not fail the job.
+
+
+def _takes_job(work: Handler) -> bool:
+    """A decorator's own parameters decide, unless it passes on whatever it gets."""
+    with suppress(ValueError):  # Some built-in functions have no signature.
+        signature = inspect.signature(work, follow_wrapped=False)
+        if any(parameter.kind is parameter.VAR_POSITIONAL for parameter in signature.parameters.values()):
+            signature = inspect.signature(work)
+        try:
+            signature.bind_partial(None, None)
+        except TypeError:
+            return False
+    return True
+
+
+def _is_pending(result: object) -> bool:
+    return inspect.isawaitable(result) or isinstance(result, Future)
+
+
+def _success_of(result: object) -> Outcome:
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError("a handler cannot be a generator, because its body would not run")
+    try:
+        return Outcome("completed", None if result is None else to_json(result))
+    except Exception as error:
+        log.warning("The result of a job was not stored: %s", error)  # The work is done, so it must not run again.
+        return Outcome("completed")
+
+
+def _failure_of(error: BaseException) -> Outcome:
+    return Outcome("dlq" if isinstance(error, PermanentError) else "failed", error=error)

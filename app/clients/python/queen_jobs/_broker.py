@@ -1,0 +1,74 @@
+"""HTTP requests to the broker.
+
+Every call is written once, as a coroutine. With a blocking Broker it never suspends, so `complete` runs it without an event loop.
+"""
+import asyncio
+import copy
+import random
+import time
+from collections.abc import Coroutine
+from typing import Any, TypeVar, cast
+from urllib.error import URLError
+
+import httpx
+
+from ._connections import async_client, blocking_client
+from ._errors import QueenError, log
+from ._input import to_json
+
+POLL_SECONDS = 30
+REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit.
+
+T = TypeVar("T")
+
+
+def complete(call: Coroutine[Any, Any, T]) -> T:
+    try:
+        call.send(None)
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise RuntimeError("a blocking call needs an event loop")
+
+
+def backoff_seconds(failures: int) -> float:
+    """The pause after a failed request grows to five seconds. It is random, so that workers do not return together."""
+    return min(0.2 * (1 << min(failures, 5)), 5) * random.uniform(0.5, 1)
+
+
+class Broker:
+    def __init__(self, url: str, token: str | None, *, blocks: bool) -> None:
+        self._url = url.rstrip("/")
+        self._headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
+        if token:
+            self._headers["Authorization"] = f"Bearer {token}"
+        self.blocks = blocks
+
+    def with_mode(self, *, blocks: bool) -> "Broker":
+        other = copy.copy(self)
+        other.blocks = blocks
+        return other
+
+    async def sleep(self, seconds: float) -> None:
+        if self.blocks:
+            time.sleep(seconds)
+        else:
+            await asyncio.sleep(seconds)
+
+    async def request(self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS) -> Any:
+        """Returns None for an answer without content. Raises an OSError if there is no answer."""
+        request = httpx.Request(method, f"{self._url}/api/v1/{path}", content=None if body is None else to_json(body),
+                                headers=self._headers, extensions={"timeout": httpx.Timeout(seconds).as_dict()})
+        try:
+            if self.blocks:
+                response = blocking_client(self._url).send(request, follow_redirects=method == "GET")
+            else:
+                response = await (await async_client(self._url)).send(request, follow_redirects=method == "GET")
+        except httpx.ReadTimeout as error:
+            raise TimeoutError(f"Queen did not answer within {seconds} seconds") from error
+        except httpx.RequestError as error:
+            raise URLError(f"no answer from Queen at {request.url.netloc.decode()}: {error!r}") from error
+        if warning := response.headers.get("Queen-Warning"):
+            log.warning("Queen warns: %s", warning)
+        if not response.is_success:
+            raise QueenError(response.status_code, response.text)
+        return None if response.status_code == 204 else response.json()

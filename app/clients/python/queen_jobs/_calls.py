@@ -1,0 +1,196 @@
+"""The calls that Jobs and AsyncJobs share."""
+import inspect
+import math
+import time
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import Any, Literal, NamedTuple, Protocol, TypedDict
+from urllib.parse import urlencode
+
+from ._broker import POLL_SECONDS, Broker
+from ._errors import QueenError, is_not_found
+from ._groups import Groups
+from ._input import camel_case, item_of, path_of, present, time_of, to_json
+from ._queues import Queues
+
+MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
+
+
+class Cursor(Protocol):
+    def execute(self, query: Any, values: Any, /) -> object: ...
+
+
+class Job(TypedDict, total=False):
+    """The main fields; openapi.yaml has all."""
+
+    state: Literal["scheduled", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+    data: Any  # The payload; None once retention has deleted it.
+    consumerGroup: str | None
+    lastError: str | None
+    attempts: int | None
+    runAt: str | None  # When a scheduled job or a retry is due.
+    progress: Any
+    result: Any
+
+
+class NewJob(TypedDict, total=False):
+    """The arguments of `add`. The payload is required."""
+
+    payload: object
+    id: str
+    delay_seconds: float
+    run_at: datetime
+    unique_key: str
+
+
+class Added(NamedTuple):
+    id: str  # Of the new job, or of the one that has this id or key already.
+    duplicate: bool  # Whether nothing was added.
+
+
+class Calls:
+    def __init__(self, broker: Broker, group: str | None = None) -> None:
+        self._broker = broker
+        self._queues = Queues(broker)
+        self._groups = Groups(broker, group)
+
+    async def create_queue(self, /, queue: str, **options: object) -> None:
+        """Creates a job queue, or changes the given options of one, such as retry_limit. It is safe at every start."""
+        await self._queues.create(queue, camel_case(options))
+
+    async def add(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
+                  run_at: datetime | None = None, unique_key: str | None = None) -> str:
+        """Returns the id of the new job, or of the one that has this id or key already.
+
+        An id makes the call safe to repeat within the dedup window. With a key, nothing is added while a job with that key waits.
+        """
+        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key)]))[0].id
+
+    async def add_or_find(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
+                          run_at: datetime | None = None, unique_key: str | None = None) -> Added:
+        """Like `add`, but also tells whether the job was a duplicate."""
+        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key)]))[0]
+
+    async def add_many(self, queue: str, jobs: Iterable[NewJob]) -> list[Added]:
+        """Adds the jobs in one request. If it raises, some may be stored, so give them ids before you repeat it."""
+        jobs = list(jobs)
+        if not all(isinstance(job, Mapping) and "payload" in job for job in jobs):
+            raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
+        return await self._push(queue, [item_of(queue, **job) for job in jobs]) if jobs else []
+
+    async def add_in_transaction(self, cursor: Cursor, queue: str, payload: object, *, id: str | None = None,
+                                 delay_seconds: float | None = None, run_at: datetime | None = None, unique_key: str | None = None) -> str:
+        """Adds the job when the transaction commits. Takes a psycopg cursor or connection to Queen's database.
+
+        Returns the id, which finds no job if another one with the key was waiting.
+        """
+        item = item_of(queue, payload, id, delay_seconds, run_at, unique_key)
+        await self._insert(cursor, item)
+        await self._queues.check(queue)
+        return str(item["transactionId"])
+
+    async def debounce(self, queue: str, key: str, payload: object, *,
+                       delay_seconds: float | None = None, run_at: datetime | None = None) -> str:
+        """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
+        path_of("", queue, key)
+        timer = {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload}
+        await self._broker.request("POST", "timers", [timer | time_of(delay_seconds, run_at, required=True)])
+        await self._queues.check(queue)
+        return key
+
+    async def move(self, queue: str, id: str, *, delay_seconds: float | None = None, run_at: datetime | None = None) -> bool:
+        """Gives a delayed job another time. Returns False if it no longer waits for its delay."""
+        when, path = time_of(delay_seconds, run_at, required=True), path_of("timers", queue, id)
+        timer = await self._broker.request("GET", path)
+        if not timer["found"]:
+            return False
+        if "decryptionError" in timer:
+            raise RuntimeError(f"Queen cannot read the job: {timer['decryptionError']}")
+        kept = {name: timer.get(name) for name in ("txn", "partition", "payload", "headers", "traceId")}
+        answer = await self._broker.request("POST", "timers", [present(op="reschedule", queue=queue, timerKey=id, **kept, **when)])
+        status: str = answer["results"][0]["status"]
+        if status == "scheduled":  # The job fell due or was cancelled between the two requests, so the second has made a copy.
+            await self._broker.request("DELETE", path)
+        return status == "rescheduled"
+
+    async def schedule(self, queue: str, key: str, payload: object, *, cron: str | None = None, timezone: str | None = None,
+                       every_seconds: int | None = None, overlap: Literal["allow", "skip"] | None = None) -> None:
+        """Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start."""
+        options = present(cron=cron, timezone=timezone, everySeconds=every_seconds, overlap=overlap)
+        await self._broker.request("PUT", path_of("schedules", queue, key), {"payload": payload, **options})
+        await self._queues.check(queue)
+
+    async def unschedule(self, queue: str, key: str) -> bool:
+        """Returns False if there was no such schedule."""
+        return bool((await self._broker.request("DELETE", path_of("schedules", queue, key)))["deleted"])
+
+    async def get(self, queue: str, id: str) -> Job | None:
+        return await self._read(queue, id, {})
+
+    async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
+        """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
+        if math.isnan(seconds):
+            raise ValueError("seconds must be a number")
+        deadline = time.monotonic() + seconds
+        group = None
+        while True:
+            timeout = max(0.001, min(deadline - time.monotonic(), POLL_SECONDS))
+            job = await self._read(queue, id, present(wait="true", timeout=math.ceil(timeout * 1000), consumerGroup=group))
+            if time.monotonic() >= deadline or (job and job["state"] in ("completed", "dead", "cancelled")):
+                return job
+            if job:
+                group = job["consumerGroup"] or group  # The queue may get a second group.
+            else:
+                await self._broker.sleep(min(timeout, MISSING_QUEUE_SECONDS))
+
+    async def cancel(self, queue: str, id: str) -> bool:
+        """Cancels the job, even if it is running. Returns False if it is completed, dead or unknown."""
+        return await self._change(queue, id, "cancel", {"running": True}, ("completed", "dead"))
+
+    async def retry(self, queue: str, id: str) -> bool:
+        """Runs a dead job again, with all its retries. A job that waits for a delay or a retry runs now.
+
+        Returns False if it is running, completed, cancelled or unknown.
+        """
+        return await self._change(queue, id, "run", {}, ("running", "completed", "cancelled"))
+
+    async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+        results = await self._broker.request("POST", "push", {"items": items})
+        for result in results:
+            if result["status"] == "failed":
+                raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
+        await self._queues.check(queue)
+        return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
+
+    async def _insert(self, cursor: Cursor, item: dict[str, Any]) -> None:
+        function = "push_unique" if "uniqueKey" in item else "push"  # The second argument is the key, or else a null partition.
+        result = cursor.execute(f"select queen.{function}(%s::text, %s::text, %s::text, %s::text, %s::float8, %s::timestamptz)", (
+            item["queue"], item.get("uniqueKey"), to_json(item["payload"]), item["transactionId"],
+            item.get("delaySeconds"), item.get("deliverAt")))
+        if not inspect.isawaitable(result):
+            return
+        if self._broker.blocks:
+            if inspect.iscoroutine(result):
+                result.close()
+            raise TypeError("an async connection needs `await AsyncJobs().add_in_transaction(...)`")
+        await result
+
+    async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:
+        try:
+            job: Job = await self._groups.within(queue, lambda group: self._broker.request(
+                "GET", f"{path_of('jobs', queue, id)}?{urlencode({'consumerGroup': group or '', **query})}"))
+            return job
+        except QueenError as error:
+            if is_not_found(error):
+                return None
+            raise
+
+    async def _change(self, queue: str, id: str, action: str, body: dict[str, object], too_late: tuple[str, ...]) -> bool:
+        try:
+            await self._groups.within(queue, lambda group: self._broker.request(
+                "POST", f"{path_of('jobs', queue, id)}/{action}", present(**body, consumerGroup=group)))
+            return True
+        except QueenError as error:
+            if is_not_found(error) or error.answer.get("state") in too_late:
+                return False
+            raise

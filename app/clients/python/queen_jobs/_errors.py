@@ -1,0 +1,51 @@
+"""The package's errors and log, and the text that is stored for an exception."""
+import json
+import logging
+import traceback
+from typing import Any
+
+log = logging.getLogger("queen_jobs")
+
+
+class QueenError(Exception):
+    """The broker has refused a request."""
+
+    def __init__(self, status: int, text: str) -> None:
+        super().__init__(f"Queen answered {status}: {text}")
+        self.status = status
+        self.answer: dict[str, Any] = {}
+        try:
+            self.answer.update(json.loads(text))
+        except (TypeError, ValueError):
+            pass  # A proxy's error page has no fields.
+
+
+class PermanentError(Exception):
+    """Raised by a handler when a retry cannot help. The job becomes a dead letter; under `queenctl work`, that needs --dead-on 422."""
+
+
+class JobCancelled(BaseException):
+    """The job must stop, as after a cancel or a timeout. `except Exception` lets it pass."""
+
+
+class JobPostponed(BaseException):
+    """Ends a handler that has called `job.postpone`."""
+
+
+def has_status(error: Exception, *statuses: int) -> bool:
+    return isinstance(error, QueenError) and error.status in statuses
+
+
+def is_not_found(error: Exception) -> bool:
+    """A wrong URL or group gives 404 too."""
+    return (isinstance(error, QueenError) and error.status == 404 and "error" in error.answer
+            and error.answer.get("code") not in ("no_such_route", "no_such_group"))
+
+
+def error_text(error: BaseException, *, headline: bool = True) -> str:
+    """Never raises. Lists of jobs show only the first line, so the headline repeats the end of the traceback."""
+    try:
+        head = traceback.format_exception_only(error) if headline and error.__traceback__ else []
+        return "".join(head + traceback.format_exception(error))
+    except Exception:
+        return type(error).__name__

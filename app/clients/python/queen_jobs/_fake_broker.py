@@ -1,0 +1,97 @@
+"""Answers the requests of FakeJobs from memory. It has no clock and no limits."""
+import json
+from collections import defaultdict
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import unquote
+
+from ._broker import Broker
+from ._errors import QueenError
+from ._input import to_json
+
+WAITING = ("scheduled", "ready", "retrying")
+
+
+@dataclass
+class AddedJob:
+    queue: str
+    id: str
+    payload: Any
+    state: str
+    delay_seconds: float | None
+    run_at: str | None
+    unique_key: str | None
+    attempts: int = 0
+    failures: int = 0
+    last_error: str | None = None
+    progress: Any = None
+    result: Any = None
+
+
+class FakeBroker(Broker):
+    def __init__(self, *, blocks: bool) -> None:
+        super().__init__("", None, blocks=blocks)
+        self.jobs: list[AddedJob] = []
+        self.schedules: dict[tuple[str, str], dict[str, Any]] = {}
+        self.options: dict[str, dict[str, Any]] = defaultdict(lambda: {"leaseScope": "message", "retryLimit": 3})
+
+    async def request(self, method: str, path: str, body: object = None, seconds: float = 0) -> Any:
+        sent = json.loads(to_json(body))
+        match [method, *map(unquote, path.partition("?")[0].split("/"))]:
+            case ["POST", "push"]:
+                return [self._push(item) for item in sent["items"]]
+            case [_, "jobs", queue, id, *action]:
+                return self._act(self._find(queue, id), "".join(action), sent)
+            case ["POST", "timers"]:
+                return {"results": [{"status": self._set_timer(timer)} for timer in sent]}
+            case ["GET", "timers", queue, id]:
+                return {"found": (job := self._find(queue, id)) and job.state == "scheduled"}
+            case ["PUT", "schedules", queue, key]:
+                self.schedules[queue, key] = {"queue": queue, "key": key, **sent}
+            case ["DELETE", "schedules", queue, key]:
+                return {"deleted": self.schedules.pop((queue, key), None) is not None}
+            case ["POST", "configure"]:
+                self.options[sent["queue"]].update(sent["options"])
+                return {"options": self.options[sent["queue"]]}
+            case ["GET", "resources", "queues", queue]:
+                return {"options": self.options[queue]}
+
+    def _find(self, queue: str, id: str) -> AddedJob | None:
+        return next((job for job in reversed(self.jobs) if (job.queue, job.id) == (queue, id)), None)
+
+    def _store(self, item: dict[str, Any], id: str, payload: object) -> None:
+        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "ready"
+        self.jobs.append(AddedJob(item["queue"], id, payload, state,
+                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey")))
+
+    def _push(self, item: dict[str, Any]) -> dict[str, str]:
+        keyed = (job for job in self.jobs if job.unique_key and (job.queue, job.unique_key) == (item["queue"], item.get("uniqueKey"))
+                 and job.attempts == 0 and job.state in WAITING)
+        if twin := self._find(item["queue"], item["transactionId"]) or next(keyed, None):
+            return {"status": "duplicate", "transaction_id": twin.id}
+        self._store(item, item["transactionId"], item["payload"])
+        return {"status": "queued", "transaction_id": item["transactionId"]}
+
+    def _set_timer(self, timer: dict[str, Any]) -> str:
+        job = self._find(timer["queue"], timer["timerKey"])
+        if not job or job.state != "scheduled":
+            self._store(timer, timer["txn"], timer["data"])
+            return "scheduled"
+        job.payload, job.delay_seconds, job.run_at = timer.get("data", job.payload), timer.get("delaySeconds"), timer.get("deliverAt")
+        return "rescheduled"
+
+    def _act(self, job: AddedJob | None, action: str, sent: Any) -> object:
+        if not job:
+            raise QueenError(404, to_json({"error": "Job not found"}))
+        if action == "progress" and job.state == "running":
+            job.progress = sent["progress"]
+        elif action == "cancel" and job.state not in ("completed", "dead"):
+            job.state = "cancelled"
+        elif action == "run" and job.state == "dead":
+            job.state, job.attempts, job.failures = "ready", 0, 0
+        elif action == "run" and job.state in WAITING:
+            job.state = "ready"
+        elif action:
+            raise QueenError(409, to_json({"state": job.state}))
+        return {"state": job.state, "data": job.payload, "consumerGroup": None, "lastError": job.last_error, "attempts": job.attempts,
+                "runAt": job.run_at, "progress": job.progress, "result": job.result}

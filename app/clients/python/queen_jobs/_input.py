@@ -1,0 +1,62 @@
+"""Checks the caller's arguments, and gives them the broker's names."""
+import json
+import math
+import re
+import uuid
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Any
+from urllib.parse import quote
+
+
+def to_json(value: object) -> str:
+    return json.dumps(value, allow_nan=False, separators=(",", ":"))
+
+
+def present(**fields: object) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def camel_case(options: Mapping[str, object]) -> dict[str, object]:
+    return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
+            for name, value in options.items()}
+
+
+def check_range(name: str, value: float, least: float, most: float) -> None:
+    if not isinstance(value, (int, float)) or not least <= value <= most:
+        raise ValueError(f"{name} must be a number from {least} to {most}")
+
+
+def check_handlers(handlers: Mapping[str, object]) -> None:
+    if not (isinstance(handlers, Mapping) and handlers and all(map(callable, handlers.values()))):
+        raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}')
+    path_of("", *handlers)
+
+
+def path_of(route: str, *names: str) -> str:
+    if set(names) & {"", ".", ".."}:
+        raise ValueError('a queue, an id or a key cannot be empty, "." or ".."')
+    if not all(isinstance(name, str) for name in names):
+        raise TypeError("a queue, an id or a key must be a string")
+    return "/".join([route, *(quote(name, safe="") for name in names)])
+
+
+def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: bool = False) -> dict[str, Any]:
+    if isinstance(delay_seconds, float) and not math.isfinite(delay_seconds):
+        raise ValueError("delay_seconds must be a finite number")
+    if run_at is None:
+        if required and delay_seconds is None:
+            raise TypeError("delay_seconds or run_at is required")
+        return present(delaySeconds=delay_seconds)
+    if delay_seconds is not None:
+        raise TypeError("give delay_seconds or run_at, not both")
+    if not isinstance(run_at, datetime) or run_at.utcoffset() is None:
+        raise ValueError("run_at must be a datetime with a time zone")
+    return {"deliverAt": run_at.isoformat()}
+
+
+def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: float | None = None,
+            run_at: datetime | None = None, unique_key: str | None = None) -> dict[str, Any]:
+    id = str(uuid.uuid4()) if id is None else id
+    path_of("", queue, id)  # Refuses a job that could not be read later.
+    return {"queue": queue, "payload": payload, "transactionId": id, **present(uniqueKey=unique_key), **time_of(delay_seconds, run_at)}

@@ -1,0 +1,94 @@
+"""The two forms of the client."""
+import asyncio
+import inspect
+import os
+from collections.abc import Callable, Coroutine
+from typing import Any, Concatenate, ParamSpec, TypeVar
+
+from ._attempt import Handler, Handlers
+from ._broker import Broker, complete
+from ._calls import Calls
+from ._endpoint import Endpoint, Headers, Response, endpoint
+from ._stopping import Event, stop_requests
+from ._worker import Worker
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+def _broker_at(url: str | None, token: str | None, *, blocks: bool) -> Broker:
+    return Broker(url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632", token or os.environ.get("QUEEN_TOKEN"), blocks=blocks)
+
+
+def _blocking(call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate["Jobs", P], T]:
+    def method(self: "Jobs", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        result: T = complete(getattr(self._calls, call.__name__)(*args, **kwargs))
+        return result
+
+    # With functools.wraps, unittest.mock could take the method for a coroutine function.
+    method.__name__, method.__doc__ = call.__name__, call.__doc__
+    setattr(method, "__signature__", inspect.signature(call))
+    return method
+
+
+class Jobs:
+    """The defaults are QUEEN_URL, QUEEN_TOKEN and each queue's oldest consumer group. Threads may share an instance."""
+
+    def __init__(self, url: str | None = None, token: str | None = None, *, group: str | None = None) -> None:
+        self._calls = Calls(_broker_at(url, token, blocks=True), group)
+
+    create_queue = _blocking(Calls.create_queue)
+    add = _blocking(Calls.add)
+    add_or_find = _blocking(Calls.add_or_find)
+    add_many = _blocking(Calls.add_many)
+    add_in_transaction = _blocking(Calls.add_in_transaction)
+    debounce = _blocking(Calls.debounce)
+    move = _blocking(Calls.move)
+    schedule = _blocking(Calls.schedule)
+    unschedule = _blocking(Calls.unschedule)
+    get = _blocking(Calls.get)
+    wait = _blocking(Calls.wait)
+    cancel = _blocking(Calls.cancel)
+    retry = _blocking(Calls.retry)
+
+    def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
+             lease_seconds: float = 60, stop: Event | None = None) -> None:
+        """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Earlier queues go first.
+
+        Plain functions run in threads, and async ones in one event loop. An attempt fails after timeout_seconds.
+        A stop waits for running jobs, or gives them back after grace_seconds. The jobs of a dead worker run again after lease_seconds.
+        """
+        worker = Worker(self._calls._broker, self._calls._groups.given, handlers,
+                        concurrency, timeout_seconds, grace_seconds, lease_seconds)
+        with stop_requests(stop) as requests:
+            asyncio.run(worker.work(requests))
+
+    def handler(self, work: Handler, secret: str | None = None) -> Callable[[Headers, bytes], Response]:
+        """For `queenctl work --post`: turns a function into one that takes a request's headers and body, and returns the response.
+
+        The secret is the runner's, and keeps others from calling the function.
+        """
+        answer = endpoint(self._calls._broker, self._calls._queues, work, secret)
+
+        def handle(request_headers: Headers, body: bytes) -> Response:
+            return complete(answer(request_headers, body))
+
+        return handle
+
+
+class AsyncJobs(Calls):
+    """Jobs for asyncio."""
+
+    def __init__(self, url: str | None = None, token: str | None = None, *, group: str | None = None) -> None:
+        super().__init__(_broker_at(url, token, blocks=False), group)
+
+    async def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
+                   lease_seconds: float = 60, stop: Event | None = None) -> None:
+        """Like `Jobs.work`, in the caller's event loop. Cancelling its task stops it in the same way as a signal."""
+        worker = Worker(self._broker, self._groups.given, handlers, concurrency, timeout_seconds, grace_seconds, lease_seconds)
+        with stop_requests(stop) as requests:
+            await worker.work(requests)
+
+    def handler(self, work: Handler, secret: str | None = None) -> Endpoint:
+        """Like `Jobs.handler`, but returns an async function."""
+        return endpoint(self._broker, self._queues, work, secret)

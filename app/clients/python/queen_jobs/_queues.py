@@ -1,0 +1,93 @@
+"""Creates queues, and remembers their options."""
+import math
+import time
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import urlencode
+
+from ._attempt import Delivery
+from ._broker import REQUEST_SECONDS, Broker
+from ._errors import QueenError, is_not_found, log
+from ._input import path_of
+
+KEEP_SECONDS = 60
+LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do without them.
+
+
+@dataclass
+class Knowledge:
+    options: dict[str, Any]
+    problem: str | None = None  # Until it is logged.
+    until: float = field(default_factory=lambda: time.monotonic() + KEEP_SECONDS)
+
+
+def _holds_jobs(options: dict[str, Any]) -> bool:
+    return options.get("leaseScope") == "message" and not options.get("spread")
+
+
+class Queues:
+    def __init__(self, broker: Broker) -> None:
+        self._broker = broker
+        self._known: dict[str, Knowledge] = {}
+
+    async def create(self, queue: str, wanted: dict[str, object]) -> None:
+        path_of("", queue)
+        options = {"profile": "jobs", "postponeByPush": False, **wanted}
+        answer = await self._broker.request("POST", "configure", {"queue": queue, "options": options})
+        if not _holds_jobs(answer["options"]):
+            raise RuntimeError(f"{queue} did not become a job queue; check its options protected, leaseScope and spread")
+        self._known[queue] = Knowledge(answer["options"])
+
+    async def prepare(self, queue: str) -> None:
+        """Comes before a poll, which would create an ordered queue."""
+        try:
+            await self._read(queue, REQUEST_SECONDS)
+        except QueenError as error:
+            if not is_not_found(error):
+                raise
+            await self.create(queue, {})
+            log.warning("Queen warns: the queue %s did not exist, so the worker has created it", queue)
+        await self.check(queue)
+
+    async def check(self, queue: str) -> None:
+        """Warns unless it is a job queue."""
+        knowledge = await self._look_up(queue)
+        if knowledge.problem:
+            log.warning("Queen warns: the queue %s %s", queue, knowledge.problem)
+        knowledge.problem = None
+
+    async def is_last_attempt(self, delivery: Delivery) -> bool:
+        """Whether a failure would make the job dead. Deliveries that were postponed or expired have used no retry."""
+        limit: float = (await self._look_up(delivery["queue"])).options.get("retryLimit", math.inf)
+        earlier = delivery["deliveryAttempt"] - 1
+        if limit == 0 or earlier < limit:
+            return limit == 0
+        try:
+            path = path_of("jobs", delivery["queue"], delivery["transactionId"])
+            query = urlencode({"consumerGroup": delivery["consumerGroup"], "offset": delivery["offset"]})
+            job = await self._broker.request("GET", f"{path}?{query}", seconds=LOOKUP_SECONDS)
+        except Exception:
+            return True
+        shown = [attempt["outcome"] for attempt in job.get("history", [])[-earlier:]]
+        failed = shown.count("failed")
+        # The history has 20 attempts at most. Older ones are taken to be like most of those.
+        return failed + (earlier - len(shown) if 2 * failed >= len(shown) else 0) >= limit
+
+    async def _look_up(self, queue: str) -> Knowledge:
+        """Never raises."""
+        if known := self._known.get(queue):
+            if time.monotonic() < known.until:
+                return known
+            self._known[queue] = Knowledge(known.options)  # Serves other callers meanwhile, and stays if the request fails.
+        try:
+            await self._read(queue, LOOKUP_SECONDS)
+        except Exception as error:
+            if is_not_found(error):
+                self._known[queue] = Knowledge({}, "does not exist; check its name, or call create_queue first")
+            self._known.setdefault(queue, Knowledge({}, f"could not be checked for its kind: {error}"))
+        return self._known[queue]
+
+    async def _read(self, queue: str, seconds: float) -> None:
+        options = (await self._broker.request("GET", f"{path_of('resources/queues', queue)}?limit=1", seconds=seconds))["options"]
+        problem = None if _holds_jobs(options) else "is not a job queue; check its name, or call create_queue first"
+        self._known[queue] = Knowledge(options, problem)

@@ -1,0 +1,35 @@
+"""Counts the requests to stop a worker."""
+import signal
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from types import FrameType
+from typing import Protocol
+
+
+class Event(Protocol):
+    def is_set(self) -> bool: ...
+
+
+@contextmanager
+def stop_requests(event: Event | None) -> Iterator[Callable[[], int]]:
+    """Without an event, it counts SIGTERM and SIGINT, which only the main thread can do. The application's handlers still run."""
+    if event or threading.current_thread() is not threading.main_thread():
+        yield event.is_set if event else lambda: 0
+        return
+    received: list[int] = []
+    previous = {int(number): signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
+
+    def receive(number: int, frame: FrameType | None) -> None:
+        received.append(number)
+        if callable(handler := previous[number]) and handler is not signal.default_int_handler:
+            handler(number, frame)
+
+    for number in previous:
+        signal.signal(number, receive)
+    try:
+        yield lambda: len(received)
+    finally:
+        for number, handler in previous.items():
+            if signal.getsignal(number) is receive:
+                signal.signal(number, handler or signal.SIG_DFL)
