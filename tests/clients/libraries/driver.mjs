@@ -1,0 +1,69 @@
+// Exposes queen-jobs to the tests. With arguments it is a worker; without, it makes one call for each line of its input.
+import { once } from 'node:events';
+import fs from 'node:fs';
+import readline from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FakeJobs, Jobs, PermanentError } from 'queen-jobs';
+
+const raise = (error) => { throw error; };
+const never = () => new Promise(() => {});
+const circular = { message: 'no user' };
+circular.self = circular;
+
+const BEHAVIOURS = {
+    fail: () => raise(new Error('no user')),
+    permanent: () => raise(new PermanentError('no user')),
+    postponeThenFail: (job) => (job.attempt === 1 ? job.postpone(0) : raise(new Error('no user'))),
+    caughtPostpone: (job) => (async () => job.postpone(3600))().catch(() => {}),
+    hang: never,
+    async hold(job) {
+        while (!fs.existsSync(job.id) && !job.signal.aborted) await sleep(50);
+        console.log(`${job.signal.aborted ? 'stopped' : 'released'} ${job.id}`);
+    },
+    unawaitedProgress: (job) => void job.progress(100),
+    circularResult: () => circular,
+    deepResult: () => JSON.parse('['.repeat(600) + ']'.repeat(600)),
+    largeResult: () => 'x'.repeat(70000),
+    oddResult: () => '\0\ud800',
+    oddText: () => raise(new Error(`no user \0\ud800${'x'.repeat(100000)}`)),
+    * generator() {},
+    circular: () => raise(circular),
+    aggregate: () => raise(new AggregateError([new Error('no user')])),
+    foreignStack: () => raise(Object.assign(new Error('no user'), { stack: new Error().stack })),
+    inTimer: () => never(setTimeout(BEHAVIOURS.fail)),
+    inPromise: () => never(Promise.reject(new Error('no user'))),
+    afterEnd: () => void setTimeout(BEHAVIOURS.fail),
+    nothing: () => raise(undefined),
+    unreadable: () => raise(new Proxy({}, { getPrototypeOf: BEHAVIOURS.fail })),
+    inListener: (job) => never(job.signal.addEventListener('abort', BEHAVIOURS.fail)),
+};
+
+function handle(payload, job) {
+    console.log(`start ${job.id} ${job.attempt} ${job.lastAttempt}`);
+    return payload in BEHAVIOURS ? BEHAVIOURS[payload](job) : { payload, queue: job.queue };
+}
+const handlersOf = (queues) => Object.fromEntries(queues.map((queue) => [queue, handle]));
+
+if (process.argv[2]) {
+    const [queues, options] = JSON.parse(process.argv[2]);
+    const worker = new Jobs().work(handlersOf(queues), options);
+    process.on('SIGUSR2', () => raise(new Error('outside any job')));
+    await once(process, 'SIGTERM');
+    await worker.stop();
+} else {
+    const jobs = process.env.FAKE ? new FakeJobs() : new Jobs({ group: process.env.GROUP });
+    jobs.commit = async (...args) => {
+        const client = new (await import('pg')).default.Client(process.env.DATABASE_URL);
+        await client.connect();
+        return jobs.addInTransaction(client, ...args).finally(() => client.end());
+    };
+    for await (const line of readline.createInterface(process.stdin)) {
+        const [method, args, options] = JSON.parse(line, (key, value) => (key === 'runAt' ? new Date(value) : value === 'NaN' ? NaN : value));
+        try {
+            const value = await jobs[method](...(['run', 'work'].includes(method) ? [handlersOf(args)] : args), options ?? undefined);
+            console.log(JSON.stringify({ value }));
+        } catch (error) {
+            console.log(JSON.stringify({ error: error.message }));
+        }
+    }
+}

@@ -1,0 +1,126 @@
+"""Like driver.mjs, for queen_jobs. With ASYNC set, the client and the handler are async, and each call has its own event loop."""
+import asyncio
+import json
+import os
+import re
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+
+from queen_jobs import Added, AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs, PermanentError
+
+ASYNC = "ASYNC" in os.environ
+circular = []
+circular.append(circular)
+
+
+def say(text):
+    os.write(1, f"{text}\n".encode())
+
+
+def throw(error):
+    raise error
+
+
+class Unreadable(Exception):
+    def __str__(self):
+        raise ValueError
+
+
+def caught_postpone(job):
+    try:
+        job.postpone(3600)
+    except BaseException:
+        pass
+
+
+def hold(job):
+    while not os.path.exists(job.id) and not job.signal.wait(0.05):
+        pass
+    say(f"{'stopped' if job.signal.is_set() else 'released'} {job.id}")
+
+
+async def async_hold(job):
+    try:
+        while not os.path.exists(job.id):
+            await asyncio.sleep(0.05)
+        say(f"released {job.id}")
+    except asyncio.CancelledError:
+        say(f"stopped {job.id}")
+
+
+async def coroutine(job):
+    await job.progress(1)
+    raise ValueError("no user")
+
+
+BEHAVIOURS = {
+    "fail": lambda job: throw(ValueError("no user")),
+    "permanent": lambda job: throw(PermanentError("no user")),
+    "postponeThenFail": lambda job: job.postpone(0) if job.attempt == 1 else throw(ValueError("no user")),
+    "caughtPostpone": caught_postpone,
+    "hang": lambda job: (asyncio if ASYNC else time).sleep(3600),
+    "hold": async_hold if ASYNC else hold,
+    "unawaitedProgress": lambda job: job.progress(100) and None,
+    "circularResult": lambda job: circular,
+    "deepResult": lambda job: json.loads("[" * 600 + "]" * 600),
+    "largeResult": lambda job: "x" * 70000,
+    "oddResult": lambda job: "\0\ud800",
+    "oddText": lambda job: throw(ValueError("no user \0\ud800" + "x" * 100000)),
+    "generator": lambda job: (yield),
+    "coroutine": coroutine,
+    "future": lambda job: ThreadPoolExecutor().submit(throw, ValueError("no user")),
+    "exit": lambda job: sys.exit("no user"),
+    "interrupt": lambda job: throw(KeyboardInterrupt("no user")),
+    "cancelledError": lambda job: throw(asyncio.CancelledError("no user")),
+    "nothing": lambda job: throw(StopIteration()),
+    "unreadable": lambda job: throw(Unreadable()),
+}
+
+
+def handle(payload, job):
+    say(f"start {job.id} {job.attempt} {json.dumps(job.last_attempt)}")
+    return BEHAVIOURS[payload](job) if str(payload) in BEHAVIOURS else {"payload": payload, "queue": job.queue}
+
+
+async def async_handle(payload, job):
+    return handle(payload, job)
+
+
+def snake(name):
+    return re.sub("[A-Z]", lambda match: f"_{match[0].lower()}", name)
+
+
+def revive(fields):
+    return {snake(name): datetime.fromisoformat(value) if name == "runAt" else float(value) if value == "NaN" else value
+            for name, value in fields.items()}
+
+
+def plain(value):
+    return [plain(each) for each in value] if isinstance(value, list) else value._asdict() if isinstance(value, Added) else value
+
+
+async def commit(*args, **options):
+    import psycopg
+    async with await psycopg.AsyncConnection.connect(os.environ["DATABASE_URL"]) as connection:
+        id = jobs.add_in_transaction(connection, *args, **options)
+        return await id if ASYNC else id
+
+
+def call(method, args, options):
+    if method in ("run", "work"):
+        args = [dict.fromkeys(args, async_handle if ASYNC else handle)]
+    value = (commit if method == "commit" else getattr(jobs, snake(method)))(*args, **options or {})
+    return asyncio.run(value) if asyncio.iscoroutine(value) else value
+
+
+jobs = (FakeJobs, AsyncFakeJobs)[ASYNC]() if "FAKE" in os.environ else (Jobs, AsyncJobs)[ASYNC](group=os.environ.get("GROUP"))
+if sys.argv[1:]:
+    call("work", *json.loads(sys.argv[1], object_hook=revive))
+else:
+    for line in sys.stdin:
+        try:
+            say(json.dumps({"value": plain(call(*json.loads(line, object_hook=revive)))}, default=vars))
+        except Exception as error:
+            say(json.dumps({"error": f"{'OSError ' if isinstance(error, OSError) else ''}{error}"}))
