@@ -59,6 +59,7 @@ create table queen.queues (
     sqs jsonb,                                        -- {"attributes": {...}, "tags": {...}} of the SQS endpoint
     sqs_changed_at timestamptz,                       -- when SetQueueAttributes last changed something
     sqs_closed_until timestamptz,                     -- DeleteQueue has begun, and SQS does not find the queue until then
+    unconfigured boolean,
     primary key (id),
     unique (name)
 );
@@ -71,7 +72,9 @@ create index queues_namespace on queues (namespace);
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
+create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
+create trigger queue_changed after insert or update on queues for each row execute function log_wakeup_add_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
 create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
 create trigger sqs_queue_deleted after delete on queues for each row execute function sqs_queue_deleted_v1();
@@ -211,6 +214,7 @@ create table queen.log_groups (
     unique (id),
     foreign key (queue_id) references queues(id) on delete cascade
 );
+create trigger group_changed after delete or update of id, sought_at on log_groups for each row execute function log_wakeup_add_v1();
 
 -- The cursor and lease of one group in one partition. Find it through log_cursor_v1, and change it by the rules in functions/cursor/.
 -- The released_* columns describe the ack that ended the last lease, so that its repeat gets the same answer.
@@ -251,6 +255,7 @@ create table queen.log_consumers (
     job_leases job_lease[],                          -- of a job cursor, for job_width_v1
     passed_over bigint,                              -- due rows have had their share of the new messages up to here
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
+    shelved boolean,
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -387,10 +392,20 @@ create table queen.log_work (
     "position" bigint not null default nextval('log_work_position_seq'),
     partition_id uuid not null,
     dead bigint not null default 0,  -- dead letters added or removed since log_catalog counted them
+    shelved_until timestamptz not null default '-infinity',
     primary key (queue_id, group_id, "position")
 );
 create index log_work_partition on log_work (partition_id);
 create index log_work_position on log_work ("position") where "position" > 0;
+create index log_work_shelf on log_work (group_id, shelved_until, "position") where group_id > 0 and shelved_until <= 'infinity';
+
+-- One row for each recent change, other than a push, that may have made messages ready (log_recent_changes_v1).
+create table queen.log_wakeups (
+    queue_id uuid not null,
+    group_id bigint not null default 0,  -- log_groups.id; 0 or a removed group = all groups
+    changed_at timestamptz not null default clock_timestamp()
+);
+create index log_wakeups_time on log_wakeups (changed_at);
 
 -- One row: how far log_sweep_v1 has come in log_work.
 create table queen.log_sweeps (
@@ -486,8 +501,10 @@ create table queen.outbox (
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
     undelayed boolean,                                    -- true = queen.push_unique was given no time
+    original_held boolean,
     primary key (id)
 );
+create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
 create constraint trigger outbox_renumber after insert on outbox deferrable initially deferred for each row execute function outbox_renumber();
 
@@ -653,6 +670,7 @@ create table queen.push_receipts (
     message_id uuid not null,
     delivered_at timestamptz not null,
     kept_until timestamptz not null,
+    undelayed_hash bytea,
     primary key (queue_id, digest)
 );
 create index push_receipts_expiry on push_receipts (kept_until);
@@ -934,6 +952,37 @@ create table queen.queue_fetches (
     fetched_at timestamptz not null,
     primary key (queue_id)
 );
+
+-- What age limits have deleted unread in a queue without a consumer. The roll-up deletes a row an hour after its last loss.
+create table queen.queue_losses (
+    queue_id uuid not null,
+    messages bigint not null,
+    oldest timestamptz not null,  -- when the first of them was pushed
+    lost_at timestamptz not null,
+    primary key (queue_id)
+);
+
+-- The roll-up's count of a cursor's retries that wait until valid_until or longer (functions/jobs/README.md).
+create table queen.retry_tallies (
+    group_id bigint not null,
+    partition_id uuid not null,
+    valid_until timestamptz not null,
+    head bigint not null,          -- no row from this offset on is counted
+    others bigint[] not null,      -- the offsets below head whose open rows are not counted either
+    retries bigint not null,
+    copies bigint not null,
+    first bigint,                  -- the lowest offset that is no copy
+    copied_at timestamptz,         -- the earliest
+    ended_at timestamptz,          -- the latest
+    next_at timestamptz not null,  -- the earliest due_at
+    primary key (group_id, partition_id)
+);
+
+-- The groups whose tallies are void. Rows may repeat, and the roll-up deletes them.
+create table queen.retry_changes (
+    group_id bigint not null
+);
+create index retry_changes_group on retry_changes (group_id);
 
 -- One row for each message that became a dead letter, was dropped or was replayed to its group since the last roll-up of the queue metrics.
 create table queen.log_failures (
