@@ -103,12 +103,12 @@ void hints_wake_noted(struct hints *h)
 }
 
 void hints_note_push(struct hints *h, struct slice queue, struct slice partition,
-                     struct uuid partition_id, int64_t last)
+                     struct uuid partition_id, int64_t last, size_t count)
 {
     const struct slice none = {0};
     struct board_event push = {
         .key.queue = table_hash(queue, none), .partition = partition_id, .last = last};
-    board_pushed(h->keeper->shm, push.key.queue, &push.partition, push.last);
+    board_pushed(h->keeper->shm, push.key.queue, &push.partition, push.last, count);
     hosts_tell_push(h->hosts, &push);
     h->noted[h->noted_count++] =
         (struct wake_record){push.key.queue, table_hash(partition, none), 0};
@@ -124,7 +124,7 @@ void hints_wake_stored(struct hints *h, const struct store_segment *segments, si
             continue;
         const struct store_segment *s = &segments[store_row_segment(r, row, count)];
         hints_note_push(h, s->queue, s->partition, pg_get_uuid(r, row, STORE_PARTITION_ID),
-                        pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1);
+                        pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1, s->count);
     }
     hints_wake_noted(h);
 }

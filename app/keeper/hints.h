@@ -16,7 +16,7 @@ void hints_wake_all(struct hints *hints);
 /* Tells the ready board and the other hosts of messages that were stored up to the offset `last`.
  * Call hints_wake_noted() after the last partition: it wakes the polls of this host. */
 void hints_note_push(struct hints *hints, struct slice queue, struct slice partition,
-                     struct uuid partition_id, int64_t last);
+                     struct uuid partition_id, int64_t last, size_t count);
 void hints_wake_noted(struct hints *hints);
 /* Both for the segments that a result with STORE_COLUMNS shows as stored. */
 void hints_wake_stored(struct hints *hints, const struct store_segment *segments, size_t count,

@@ -159,7 +159,8 @@ static void timers_wake(struct timers *t, const PGresult *r)
         if (!pg_is_null(r, row, FIRE_QUEUE))
             hints_note_push(t->hints, pg_get_bytes(r, row, FIRE_QUEUE),
                             pg_get_bytes(r, row, FIRE_PARTITION),
-                            pg_get_uuid(r, row, FIRE_PARTITION_ID), pg_get_int8(r, row, FIRE_LAST));
+                            pg_get_uuid(r, row, FIRE_PARTITION_ID), pg_get_int8(r, row, FIRE_LAST),
+                            (size_t)pg_get_int8(r, row, FIRE_FIRED));
     hints_wake_noted(t->hints);
 }
 

@@ -144,7 +144,11 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;
     if (e != NULL) {
-        turn->backlog = e->more = jobs && e->more;
+        e->more = jobs && e->more;
+        turn->leaves_jobs = terms.jobs > 0 && e->jobs > terms.jobs;
+        turn->backlog = e->more || turn->leaves_jobs;
+        if (!terms.peek)
+            board_jobs_count(e, turn->leaves_jobs ? e->jobs - terms.jobs : 0);
         turn->since_us = jobs || e->last >= 0 ? e->since : 0;
         if (!turn->backlog && !terms.peek) {
             board_entry_move(v, e, ENTRY_CLAIMED, false);
@@ -390,7 +394,7 @@ bool board_released(struct shm *shm, struct board_key key, const struct uuid *pa
 }
 
 void board_list_pushed(const struct shm *shm, const struct board_visit *v, struct board_list *list,
-                       const struct uuid *partition, int64_t last)
+                       const struct uuid *partition, int64_t last, size_t count)
 {
     uint64_t now = clock_mono_us(), doubted = atomic_load(&board_head(shm)->doubted);
     if (now - list->used > BOARD_UNUSED) {
@@ -402,7 +406,9 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
         return;
     }
     if (job_id_is(partition)) {
-        (void)board_jobs_ready(v, list, partition, last);
+        struct board_entry *jobs = board_jobs_ready(v, list, partition, last);
+        if (jobs != NULL)
+            board_jobs_count(jobs, jobs->jobs + (int64_t)count);
         return;
     }
     struct board_entry *e = board_entry_find(v, list, partition);
@@ -432,7 +438,8 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
     }
 }
 
-void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition, int64_t last)
+void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition, int64_t last,
+                  size_t count)
 {
     struct board_visit v = board_enter(shm, queue);
     struct board_list *next;
@@ -440,7 +447,7 @@ void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition,
          l = next) {
         next = board_list_at(&v, l->next);
         if (l->key.queue == queue)
-            board_list_pushed(shm, &v, l, partition, last);
+            board_list_pushed(shm, &v, l, partition, last, count);
     }
     board_leave(&v);
 }

@@ -33,6 +33,7 @@ struct board_turn {
     int64_t from;
     struct uuid partition; /* BOARD_TAKEN, BOARD_JOBS */
     bool backlog;          /* BOARD_JOBS: several are ready */
+    bool leaves_jobs;      /* BOARD_JOBS: the board has counted more than this pop takes */
     int64_t again_ms;      /* BOARD_EMPTY: look here again after so long; -1 = when woken */
     bool sure;             /* BOARD_EMPTY: PostgreSQL's last answer still holds */
     bool blocked;          /* BOARD_EMPTY: a pause or a limit is in the way */
@@ -46,6 +47,7 @@ struct board_turn {
 struct board_terms {
     uint32_t least; /* if so many are ready; 1 = always, UINT32_MAX = never */
     uint32_t few;   /* or if at most so many are; 0 = no such exception */
+    uint32_t jobs;  /* how many jobs it takes; 0 = all */
     bool all;       /* it takes several, so the board must be sure that it knows of those few */
     bool peek;      /* the partition stays ready, and nothing follows the answer */
     bool further;   /* for a pop that has a partition already, so a job partition is passed over */
@@ -110,9 +112,10 @@ void board_missed_all(struct shm *shm, struct board_key key, uint64_t asked_us);
  * board_served() said or what was pushed since makes it claimable. Returns whether it may be. */
 bool board_released(struct shm *shm, struct board_key key, const struct uuid *partition,
                     bool again);
-/* A push to the partition was committed, up to the offset `last`: for every group of the queue that
- * is served here. */
-void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition, int64_t last);
+/* A push of `count` messages to the partition was committed, up to the offset `last`: for every
+ * group of the queue that is served here. */
+void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition, int64_t last,
+                  size_t count);
 
 /* What PostgreSQL answered (log_pop_ready_v1), which looks at a part of a large queue at a time. */
 #define BOARD_START INT64_MIN

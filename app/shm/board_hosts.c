@@ -40,7 +40,7 @@ static void list_heard_push(struct shm *shm, const struct board_visit *v, struct
     }
     /* If the partition is held here, the other host's claim gets nothing. */
     if (!taken || (e != NULL && e->state != ENTRY_GONE && !job_id_is(&push->partition)))
-        board_list_pushed(shm, v, list, &push->partition, push->last);
+        board_list_pushed(shm, v, list, &push->partition, push->last, 0); /* hints have no count */
 }
 
 static bool list_heard_release(const struct board_visit *v, struct board_list *list,

@@ -1,6 +1,7 @@
 /* A job partition on the ready board. Its jobs do not wait for each other, so it is never leased:
- * every claim says whether it is still ready. With `more`, it has several jobs, and stays ready for
- * all who take it. Otherwise one pop claims it, and the others wait for the result.
+ * every claim says whether it is still ready. It stays ready until pops have turns for the jobs
+ * that were counted, and with `more`, which stands for an unknown number, for all who take it.
+ * After the last turn, the others wait for the results.
  *
  * It alternates with all other partitions together: after each turn it stands second in the line.
  */
@@ -16,6 +17,11 @@ void board_jobs_line_up(const struct board_visit *v, struct board_list *list, st
         board_entry_move(v, board_entry_at(v, e->after), ENTRY_READY, true);
 }
 
+void board_jobs_count(struct board_entry *e, int64_t jobs)
+{
+    e->jobs = (uint16_t)(jobs < 0 ? 0 : jobs < UINT16_MAX ? jobs : UINT16_MAX);
+}
+
 struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_list *list,
                                      const struct uuid *id, int64_t last)
 {
@@ -28,6 +34,7 @@ struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_l
     if (e->state != ENTRY_READY) {
         e->last = e->state == ENTRY_GONE ? -1 : e->last;
         e->more = false;
+        e->jobs = 0;
         board_jobs_line_up(v, list, e);
     }
     e->last = e->last > last ? e->last : last;
@@ -39,12 +46,16 @@ static bool list_jobs_claimed(const struct board_visit *v, struct board_list *li
                               const struct board_jobs_claim *claim)
 {
     struct board_entry *e = board_entry_find(v, list, &claim->partition);
+    bool counted = e != NULL && claim->upto >= 0 && e->last != BOARD_END;
+    int64_t left = counted ? e->last - claim->upto : 0;
     if (claim->next_ms == 0) {
-        bool known = e != NULL && e->state == ENTRY_READY && e->more;
+        bool known = e != NULL && e->state == ENTRY_READY && (e->more || (left > 0 && e->jobs > 0));
         e = board_jobs_ready(v, list, &claim->partition, claim->upto + 1);
-        if (e != NULL)
-            e->more = true;
-        if (e != NULL && !claim->named) /* it has had a turn that the board did not give */
+        if (e == NULL)
+            return true;
+        e->more |= left <= 0;
+        board_jobs_count(e, left);
+        if (!claim->named) /* it has had a turn that the board did not give */
             board_jobs_line_up(v, list, e);
         return !known;
     }
@@ -56,6 +67,8 @@ static bool list_jobs_claimed(const struct board_visit *v, struct board_list *li
     if (e == NULL)
         return false;
     e->more = false;
+    if (counted || !claim->named)
+        board_jobs_count(e, left);
     if (e->last <= claim->upto || !board_entry_heard_since(e, claim->asked_us))
         board_entry_done(v, e);
     return false;

@@ -30,6 +30,7 @@ struct board_entry {
     board_ref before, after; /* in the queue of its state */
     uint8_t state;           /* enum board_state */
     bool more; /* leased: with something behind the batch; claimed: if in vain, then once more */
+    uint16_t jobs;  /* ready: new jobs that are known, and that no pop has got a turn for */
     uint32_t heard; /* the low bits of the time when it was last said to have work */
 };
 
@@ -147,7 +148,7 @@ void board_list_free(const struct board_visit *v, struct board_list *list);
 
 /* board_pushed() and board_released() for one list. The first may free it. */
 void board_list_pushed(const struct shm *shm, const struct board_visit *v, struct board_list *list,
-                       const struct uuid *partition, int64_t last);
+                       const struct uuid *partition, int64_t last, size_t count);
 bool board_list_released(const struct board_visit *v, struct board_list *list,
                          const struct uuid *partition, bool again);
 
@@ -167,5 +168,8 @@ void board_jobs_line_up(const struct board_visit *v, struct board_list *list,
  * own, or that of a job. NULL: there is no room. */
 struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_list *list,
                                      const struct uuid *id, int64_t last);
+
+/* Sets e->jobs, as far as it can hold the number. */
+void board_jobs_count(struct board_entry *e, int64_t jobs);
 
 #endif

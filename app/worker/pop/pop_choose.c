@@ -96,6 +96,7 @@ static struct board_terms choose_terms(const struct pop_call *call)
     struct board_terms terms = {.least = want == 1 ? 1 : CHOOSE_PLENTY * want,
                                 .few = call->set != NULL ? (uint32_t)call->set->members
                                                          : pop_call_trusts_board(call),
+                                .jobs = (uint32_t)width,
                                 .all = want > 1};
     if (call->at.partitions == 0 || (call->at.batch == 0 && want > 1))
         terms.least = UINT32_MAX; /* under a backlog, autopilot has something to choose */
@@ -169,6 +170,8 @@ bool pop_choose(struct pop_call *call, struct uuid *partition)
         call->has_jobs_turn = true;
         call->jobs_backlog = turn.backlog;
         call->job_partition = turn.partition;
+        if (turn.leaves_jobs && call->set != NULL)
+            pop_park_wake_next(call->set);
         return choose_step(call, POP_SEARCH_ONE);
     case BOARD_CLOSED:
         return choose_step(call, POP_SEARCH_ONE);

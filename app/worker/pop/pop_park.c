@@ -145,6 +145,11 @@ static bool pop_set_probe(struct pop_set *set)
     return false;
 }
 
+void pop_park_wake_next(struct pop_set *set)
+{
+    (void)pop_set_probe(set);
+}
+
 /* False: the call has no such entry. */
 static bool pop_call_select_queue(struct pop_call *call, struct slice queue, struct board_key key)
 {

@@ -30,6 +30,9 @@ int32_t pop_park_hold_ms(const struct pop_call *call);
 /* The ready board was refreshed for a queue and group, so their polls try again. */
 void pop_park_looked(struct pop_engine *engine, struct board_key key, bool registered);
 
+/* Lets one more member claim, in the same statement as those that are queued. */
+void pop_park_wake_next(struct pop_set *set);
+
 /* Takes out a parked call that waits for the partition's next message. Its claim counts as in
  * flight from now on. NULL if there is no such call, or if more than that message is claimable.
  * segments: how many the push stores. */

@@ -4,11 +4,11 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "pg/retry.h"
-#include "worker/wait/wake.h"
 #include "worker/pop/pop.h"
 #include "worker/pop/pop_handover.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -200,7 +200,7 @@ static void push_segment_stored(struct worker *w, struct push_segment *s,
 {
     const struct push_partition *p = s->partition;
     WORKER_COUNT(w, push_segments, 1);
-    wake_pushed(w, p->queue, p->partition, partition_id, base + (int64_t)s->count - 1);
+    wake_pushed(w, p->queue, p->partition, partition_id, base, s->count);
     push_segment_landed(w, s);
 }
 

@@ -179,8 +179,8 @@ static void whole_stored(struct whole *whole, const PGresult *r)
         struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
         if (store_note_row(push_store(w), s, r, row))
             push_fusion_contested(w);
-        wake_pushed(w, s->queue, s->partition, &partition_id,
-                    pg_get_int8(r, row, STORE_BASE) + (int64_t)s->count - 1);
+        wake_pushed(w, s->queue, s->partition, &partition_id, pg_get_int8(r, row, STORE_BASE),
+                    s->count);
     }
     whole_settle(whole->batch, PUSH_QUEUED, NULL);
 }

@@ -132,7 +132,7 @@ static void commit_read_row(const struct fifo_commit *commit, const PGresult *r,
         wake_send(commit->w, table_hash(item->queue, (struct slice){0}), 0, 0);
     } else {
         struct uuid partition_id = pg_get_uuid(r, row, SEND_PARTITION_ID);
-        wake_pushed(commit->w, item->queue, item->partition, &partition_id, offset);
+        wake_pushed(commit->w, item->queue, item->partition, &partition_id, offset, 1);
     }
 }
 

@@ -58,7 +58,7 @@ static void move_committed(struct move *move, const PGresult *r)
     wake_released(w, table_hash(move->call->queue->stored, (struct slice){0}), group,
                   &received->partition_id, false);
     wake_pushed(w, move->target, pg_get_bytes(r, 0, MOVE_PARTITION), &copy_partition,
-                pg_get_int8(r, 0, MOVE_OFFSET));
+                pg_get_int8(r, 0, MOVE_OFFSET), 1);
     WORKER_COUNT(w, ack_items, 1);
     WORKER_COUNT(w, push_messages, 1);
     WORKER_COUNT(w, push_segments, 1);

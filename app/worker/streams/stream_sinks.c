@@ -4,8 +4,8 @@
 #include "pg/result.h"
 #include "wire/json_write.h"
 #include "worker/push/push_params.h"
-#include "worker/wait/wake.h"
 #include "worker/streams/streams.h"
+#include "worker/wait/wake.h"
 
 int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
                        const struct uuid *source, struct stream_sinks *out, struct err *err)
@@ -73,7 +73,7 @@ void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const 
             s->items[k]->offset = base + (int64_t)k;
         if (!retry)
             (void)store_note_row(push_store(w), &sinks->segments[i], r, row);
-        wake_pushed(w, s->queue, s->partition, &id, base + (int64_t)s->count - 1);
+        wake_pushed(w, s->queue, s->partition, &id, base, s->count);
     }
 }
 

@@ -277,8 +277,7 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
             store_note(push_store(w), g, news);
         if (g->probe)
             continue;
-        wake_pushed(w, g->queue, g->partition, &news.partition_id,
-                    news.base + (int64_t)g->count - 1);
+        wake_pushed(w, g->queue, g->partition, &news.partition_id, news.base, g->count);
         WORKER_COUNT(w, push_messages, g->count);
         WORKER_COUNT(w, push_segments, 1);
     }

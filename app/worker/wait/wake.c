@@ -204,10 +204,11 @@ void wake_send(struct worker *w, uint64_t queue, uint64_t partition, uint64_t gr
 }
 
 void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
-                 const struct uuid *partition_id, int64_t last)
+                 const struct uuid *partition_id, int64_t base, size_t count)
 {
+    int64_t last = base + (int64_t)count - 1;
     uint64_t hash = table_hash(queue, (struct slice){0});
-    board_pushed(w->shm, hash, partition_id, last);
+    board_pushed(w->shm, hash, partition_id, last, count);
     wake_tell(w, (struct wake_record){hash, table_hash(partition, (struct slice){0}), 0},
               &(struct wake_detail){*partition_id, last});
 }

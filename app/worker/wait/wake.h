@@ -21,9 +21,10 @@ void wake_stop(struct worker *w);
  * every 5 ms, each distinct record once. Pops ask PostgreSQL next, whatever the ready board says.
  */
 void wake_send(struct worker *w, uint64_t queue, uint64_t partition, uint64_t group);
-/* The same for what the ready board can be told: a push was committed, up to the offset `last`; */
+/* The same for what the ready board can be told: messages were committed, from the offset `base`;
+ */
 void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
-                 const struct uuid *partition_id, int64_t last);
+                 const struct uuid *partition_id, int64_t base, size_t count);
 /* a group's lease on a partition has ended; queue is a hash, 0 = not known. again: it has messages
  * left for certain. Nobody is woken for a partition that has none. */
 void wake_released(struct worker *w, uint64_t queue, struct slice group,

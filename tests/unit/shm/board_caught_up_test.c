@@ -22,7 +22,7 @@ static bool jobs_claimed(uint64_t asked_us, int64_t upto, int64_t next_ms)
 /* Returns when the claim of the job began. */
 static uint64_t push_and_take_job(int64_t offset)
 {
-    board_pushed(shm, A.queue, &JOBS, offset);
+    board_pushed(shm, A.queue, &JOBS, offset, 1);
     assert_int_equal(take_few(1, false), BOARD_JOBS);
     return clock_mono_us();
 }
@@ -105,7 +105,7 @@ static void test_a_claim_hides_no_later_push_or_nack(void **state)
     (void)state;
     open_list(A);
     uint64_t asked = push_and_take_job(0);
-    board_pushed(shm, A.queue, &JOBS, 1);
+    board_pushed(shm, A.queue, &JOBS, 1, 1);
     assert_false(jobs_claimed(asked, 0, -1));
     assert_int_equal(take_few(1, false), BOARD_JOBS);
     asked = clock_mono_us();

@@ -107,7 +107,7 @@ static void crowd(uint64_t seed)
         case 4:
         case 5:
         case 6:
-            board_pushed(shm, key.queue, &id, i);
+            board_pushed(shm, key.queue, &id, i, 1);
             break;
         case 7:
             if (random_next(&x) % 20 == 0)

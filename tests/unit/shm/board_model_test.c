@@ -163,7 +163,7 @@ static void run(size_t at)
     jobs[at] = jobs[--job_count];
     switch (job.kind) {
     case TELL_PUSH:
-        board_pushed(shm, QUEUE, &id, job.offset);
+        board_pushed(shm, QUEUE, &id, job.offset, 1);
         break;
     case CLAIM:
         claim(job.p, job.g, false);

@@ -52,13 +52,14 @@ static void test_a_full_shard(void **state)
     for (uint64_t k = 0; k < 10; k++)
         for (uint64_t i = 0; i < room; i++) {
             struct uuid id = uuid_number(i);
-            board_pushed(shm, keys[k].queue, &id, 0);
+            board_pushed(shm, keys[k].queue, &id, 0, 1);
         }
     struct board_stats full = stats();
     assert_int_equal(full.entries, room);
     assert_true(full.overflows > 0);
     struct uuid id = uuid_number(1);
-    board_pushed(shm, keys[15].queue, &id, 0); /* not entered, so the list is not sure any more */
+    board_pushed(shm, keys[15].queue, &id, 0,
+                 1); /* not entered, so the list is not sure any more */
     pass_ms(50);
     assert_int_equal(take(keys[15]), NOTHING);
     assert_true(last.ask);

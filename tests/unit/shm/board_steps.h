@@ -20,7 +20,7 @@ static inline int take(struct board_key key)
 static inline void push(uint64_t partition, int64_t offset)
 {
     struct uuid id = uuid_number(partition);
-    board_pushed(shm, A.queue, &id, offset);
+    board_pushed(shm, A.queue, &id, offset, 1);
 }
 
 static inline void served(struct board_key key, uint64_t partition, int64_t batch_end, bool more)
