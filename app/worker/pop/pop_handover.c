@@ -9,73 +9,133 @@
 #include "worker/pop/pop_park.h"
 #include "worker/pop/pop_ready.h"
 #include "worker/pop/pop_return.h"
+#include "worker/pop/pop_size.h"
 
 #include <stdlib.h>
 
-void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
-                        struct slice queue, const struct uuid *partition)
+enum { HANDOVER_CALLS_MAX = 64, HANDOVER_CALL = POP_MORE + 1 };
+
+struct pop_handover {
+    struct worker *w;
+    uint64_t asked_us;
+    struct uuid partitions[POP_HANDOVER_MAX]; /* by segment */
+    size_t count;
+    struct pop_call *calls[HANDOVER_CALLS_MAX];
+    uint8_t segments[HANDOVER_CALLS_MAX];
+    struct pop_return *backs[HANDOVER_CALLS_MAX]; /* see pop_handover_lost() */
+};
+
+/* The most calls that can share it. */
+static size_t segment_demand(const struct pop_handover_segment *segment)
 {
-    struct pop_call *call = pop_park_offer(w->pop, queue, partition, count);
-    if (call == NULL)
-        return;
-    if (*handover == NULL) {
-        *handover = mem_zalloc(sizeof **handover + count * sizeof(*handover)->segments[0]);
-        (*handover)->w = w;
-        (*handover)->count = count;
-        (*handover)->asked_us = clock_mono_us();
+    return job_id_is(&segment->partition) ? segment->messages : 1;
+}
+
+/* Adds the call, and others of its set while jobs are left. Returns the demand that they meet. */
+static size_t handover_fill(struct pop_handover *h, size_t segment, size_t demand,
+                            struct pop_call *call)
+{
+    for (size_t met = 0;;) {
+        h->segments[h->count] = (uint8_t)segment;
+        h->calls[h->count++] = call;
+        met += (size_t)pop_call_width(call);
+        if (met >= demand)
+            return demand;
+        if (h->count == HANDOVER_CALLS_MAX || (call = pop_park_offer_next(call)) == NULL)
+            return met;
     }
-    (*handover)->segments[i].call = call;
-    (*handover)->segments[i].partition = *partition;
+}
+
+struct pop_handover *pop_handover_offer(struct worker *w,
+                                        const struct pop_handover_segment *segments, size_t count)
+{
+    struct pop_handover *h = NULL;
+    size_t demand = 0;
+    for (size_t i = 0; i < count; i++)
+        demand += segment_demand(&segments[i]);
+    for (size_t i = 0; i < count && (h == NULL || h->count < HANDOVER_CALLS_MAX); i++) {
+        const struct pop_handover_segment *s = &segments[i];
+        struct pop_call *call =
+            pop_park_offer(w->pop, s->queue, &s->partition, count == 1 ? 1 : demand);
+        if (call == NULL)
+            continue;
+        if (h == NULL) {
+            h = mem_zalloc(sizeof *h);
+            h->w = w;
+            h->asked_us = clock_mono_us();
+        }
+        h->partitions[i] = s->partition;
+        demand -= handover_fill(h, i, segment_demand(s), call);
+    }
+    return h;
 }
 
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params)
 {
-    struct pop_call *calls[POP_HANDOVER_MAX];
+    struct pop_call *const *calls = handover->calls;
     size_t count = handover->count;
-    for (size_t i = 0; i < count; i++)
-        calls[i] = handover->segments[i].call;
-    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->at.group);
-    PG_ARRAY_IF(params, PG_INT4, count, calls[i],
-                job_id_is(&handover->segments[i].partition) ? pop_call_budget(calls[i])
-                                                            : pop_call_ordered_budget(calls[i]));
-    PG_ARRAY_IF(params, PG_INT4, count, calls[i], calls[i]->at.lease_seconds);
-    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], pop_call_lease(calls[i]));
+    PG_ARRAY(params, PG_TEXT, count, calls[i]->at.group);
+    PG_ARRAY(params, PG_INT4, count, pop_call_ordered_budget(calls[i]));
+    PG_ARRAY(params, PG_INT4, count, calls[i]->at.lease_seconds);
+    PG_ARRAY(params, PG_TEXT, count, pop_call_lease(calls[i]));
     pop_bind_chosen(params, calls, count);
-    PG_ARRAY_IF(params, PG_INT4, count, calls[i], pop_call_width(calls[i]));
-    PG_ARRAY_IF(params, PG_TEXT, count, calls[i], calls[i]->at.queue);
+    PG_ARRAY(params, PG_INT4, count, pop_call_width(calls[i]));
+    PG_ARRAY(params, PG_TEXT, count, calls[i]->at.queue);
     pop_bind_labels(params, calls, count);
+    PG_ARRAY(params, PG_INT4, count, handover->segments[i] + 1);
+    PG_ARRAY(params, PG_BOOL, count, calls[i]->set->parked.length > 0);
+    pg_param_int4(params, pop_size_most(handover->w, count));
+}
+
+/* The index of the call that the row is for; -1 = none. r may be NULL. */
+static int row_call(const PGresult *r, int row)
+{
+    return row >= PQntuples(r) || pg_is_null(r, row, HANDOVER_CALL)
+               ? -1
+               : pg_get_int4(r, row, HANDOVER_CALL) - 1;
+}
+
+/* The last lease of each segment tells the ready board what is left. */
+static void handover_note(const struct pop_handover *h, const PGresult *r)
+{
+    for (int row = 0; row < PQntuples(r); row++) {
+        int i = row_call(r, row), next = row_call(r, row + 1);
+        if (i < 0 || (next >= 0 && h->segments[next] == h->segments[i]))
+            continue;
+        if (pop_row_is_job(r, row))
+            pop_ready_jobs(h->calls[i], r, row, h->asked_us);
+        else
+            pop_ready_leased(h->calls[i], r, row, pg_get_bool(r, row, POP_MORE));
+    }
 }
 
 void pop_handover_end(struct pop_handover *handover, const PGresult *r)
 {
-    for (int row = 0; r != NULL && row < PQntuples(r); row++) {
-        struct pop_call **call = &handover->segments[pg_get_int4(r, row, POP_CLAIM) - 1].call;
-        if (pg_is_null(r, row, POP_BATCH_END))
+    struct pop_call **calls = handover->calls;
+    handover_note(handover, r);
+    for (int first = 0, last = 1; first < PQntuples(r); first = last++) {
+        int i = row_call(r, first);
+        if (i < 0)
             continue;
+        while (row_call(r, last) == i)
+            last++;
         WORKER_COUNT(handover->w, pop_handovers, 1);
-        if (pop_row_is_job(r, row))
-            pop_ready_jobs(*call, r, row, handover->asked_us);
-        else
-            pop_ready_leased(*call, r, row, pg_get_bool(r, row, POP_MORE));
-        pop_ready_deliver(*call, r, row, row + 1);
-        *call = NULL;
+        pop_ready_deliver(calls[i], r, first, last);
+        calls[i] = NULL;
     }
-    for (size_t i = 0; i < handover->count; i++)
-        if (handover->segments[i].call != NULL)
-            pop_call_again(handover->segments[i].call,
-                           pop_call_first_step(handover->segments[i].call));
+    for (size_t i = handover->count; i-- > 0;) /* each goes to the front of its line */
+        if (calls[i] != NULL)
+            pop_call_again(calls[i], pop_call_first_step(calls[i]));
     free(handover);
 }
 
 void pop_handover_lost(struct pop_handover *handover)
 {
     for (size_t i = 0; i < handover->count; i++) {
-        struct pop_call *call = handover->segments[i].call;
-        if (call == NULL)
-            continue;
-        handover->segments[i].back = pop_return_new(call, 1);
-        pop_return_add(handover->segments[i].back, call->at.key.queue,
-                       &handover->segments[i].partition);
+        struct pop_call *call = handover->calls[i];
+        handover->backs[i] = pop_return_new(call, 1);
+        pop_return_add(handover->backs[i], call->at.key.queue,
+                       &handover->partitions[handover->segments[i]]);
         pop_call_failed(call); /* goes on with another lease id */
     }
 }
@@ -83,7 +143,6 @@ void pop_handover_lost(struct pop_handover *handover)
 void pop_handover_return(struct pop_handover *handover)
 {
     for (size_t i = 0; i < handover->count; i++)
-        if (handover->segments[i].back != NULL)
-            pop_return_send(handover->segments[i].back);
+        pop_return_send(handover->backs[i]);
     free(handover);
 }

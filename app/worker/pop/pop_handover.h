@@ -1,4 +1,4 @@
-/* Handover: a push leases what it stores to a call that waits for it, in its own transaction
+/* Handover: a push leases what it stores to calls that wait for it, in its own transaction
  * (log_push_lease_v1). The message is on its way one statement, one commit and two wake-ups
  * earlier than by a claim after the push. */
 #ifndef WORKER_POP_HANDOVER_H
@@ -6,40 +6,39 @@
 
 #include "worker/pop/pop_sql.h"
 
-/* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. */
+/* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. A row with an ordinal is the
+ * verdict on a segment, and one with a call is a lease. Some are both. */
 #define POP_HANDOVER_COLUMNS                                                                       \
-    "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text, null::int8[]")
+    "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms", "null::text, null::int8[]") ", call"
 
 #define POP_HANDOVER_ARGS                                                                          \
     "p_groups => " POP_IF_LABELLED(                                                                \
         "$11", "null", "$17", "$18",                                                               \
         "$19") ", p_budgets => $12,"                                                               \
-               " p_lease_seconds => $13, p_workers => $14, p_chosen => $15, p_jobs => $16"
+               " p_lease_seconds => $13, p_workers => $14, p_chosen => $15, p_jobs => $16,"        \
+               " p_segments => $20, p_spare => $21, p_most_bytes => $22"
 #define POP_HANDOVER_TYPES                                                                         \
     PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY,      \
-        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY
+        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BOOL_ARRAY, PG_INT4
 
 /* Segments in a statement. With more to do, claims that travel together cost less. */
 enum { POP_HANDOVER_MAX = 4 };
 
-/* What a statement may serve: for each segment the parked call that is to get it, or NULL. */
-struct pop_handover {
-    struct worker *w;
-    size_t count;
-    uint64_t asked_us;
-    struct {
-        struct pop_call *call;
-        struct uuid partition;
-        struct pop_return *back; /* see pop_handover_lost() */
-    } segments[];
+struct pop_handover_segment {
+    struct slice queue;
+    struct uuid partition;
+    size_t messages;
 };
 
-/* Looks for a call that waits for segment i of `count`, which goes to this partition. *handover is
- * made with the first one that is found. */
-void pop_handover_offer(struct pop_handover **handover, struct worker *w, size_t i, size_t count,
-                        struct slice queue, const struct uuid *partition);
+/* The calls that a statement may serve. */
+struct pop_handover;
 
-/* Appends the parameters $11 to $19. */
+/* Takes out parked calls for the segments: one for a batch, and as many as jobs need. NULL: there
+ * are none. */
+struct pop_handover *pop_handover_offer(struct worker *w,
+                                        const struct pop_handover_segment *segments, size_t count);
+
+/* Appends the parameters $11 to $22. */
 void pop_handover_bind(const struct pop_handover *handover, struct pg_params *params);
 
 /* Ends it: delivers the rows that were leased, the other calls look again. r: NULL = nothing was.

@@ -165,32 +165,50 @@ static bool pop_call_select_queue(struct pop_call *call, struct slice queue, str
     return false;
 }
 
+/* With autoAck, the message would be lost with the connection. */
+static struct pop_call *pop_set_offer(struct pop_set *set, struct slice queue, struct board_key key)
+{
+    struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
+    if (call == NULL || loop_now_ms(call->w->loop) >= call->claim_until_ms || call->auto_ack ||
+        !pop_ready_serves(call) || !pop_call_select_queue(call, queue, key))
+        return NULL;
+    pop_call_move(call, POP_CLAIMING, NULL, false);
+    pop_call_begin(call);
+    return call;
+}
+
+/* Whether the claims on their way take all the work that is known in its queues. */
+static bool pop_set_keeps_up(const struct pop_set *set)
+{
+    for (size_t i = 0; i < set->watch_count; i++)
+        if (!board_is_idle(set->engine->w->shm, set->watches[i].key))
+            return false;
+    return true;
+}
+
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
-                                const struct uuid *partition, size_t segments)
+                                const struct uuid *partition, size_t polls)
 {
     struct worker *w = engine->w;
-    uint64_t now = loop_now_ms(w->loop);
     if (w->stopping)
         return NULL;
     FOR_WATCHES(watch, w, table_hash(queue, (struct slice){0}))
     {
         struct pop_set *set = watch->set;
-        struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
-        /* Another segment may be for a queue that goes first, unless the set has a poll for each.
-         */
-        bool in_order = pop_set_is_single(set) || segments == 1 ||
-                        (segments <= set->parked.length && !job_id_is(partition));
-        /* With autoAck the message would be lost with the connection. */
-        if (call == NULL || set->probing > 0 || now >= call->claim_until_ms || call->auto_ack ||
-            !in_order || !pop_ready_serves(call) ||
-            !board_is_drained(w->shm, watch->key, partition) ||
-            !pop_call_select_queue(call, queue, watch->key))
+        if (set->parked.length < (pop_set_is_single(set) ? 1 : polls))
             continue;
-        pop_call_move(call, POP_CLAIMING, NULL, false);
-        pop_call_begin(call);
-        return call;
+        bool is_next = set->probing == 0 ? board_is_drained(w->shm, watch->key, partition)
+                                         : job_id_is(partition) && pop_set_keeps_up(set);
+        struct pop_call *call = is_next ? pop_set_offer(set, queue, watch->key) : NULL;
+        if (call != NULL)
+            return call;
     }
     return NULL;
+}
+
+struct pop_call *pop_park_offer_next(const struct pop_call *offered)
+{
+    return pop_set_offer(offered->set, offered->at.queue, offered->at.key);
 }
 
 struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key)

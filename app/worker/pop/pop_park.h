@@ -35,9 +35,12 @@ void pop_park_wake_next(struct pop_set *set);
 
 /* Takes out a parked call that waits for the partition's next message. Its claim counts as in
  * flight from now on. NULL if there is no such call, or if more than that message is claimable.
- * segments: how many the push stores. */
+ * polls: how many a list must have parked, because the push may also store in a queue that goes
+ * first. */
 struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
-                                const struct uuid *partition, size_t segments);
+                                const struct uuid *partition, size_t polls);
+/* The same for one more call of that call's set. */
+struct pop_call *pop_park_offer_next(const struct pop_call *offered);
 
 /* The oldest parked call that takes any partition of just this queue for the group, or NULL. */
 struct pop_call *pop_park_first(struct pop_engine *engine, struct board_key key);

@@ -31,7 +31,7 @@ enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
 PG_STATEMENT(lease_statement, "push_lease",
              "select " POP_HANDOVER_COLUMNS ", told"
              " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
-             " p_tell => $10, " POP_HANDOVER_ARGS ", p_limited => $20)",
+             " p_tell => $10, " POP_HANDOVER_ARGS ", p_limited => $23)",
              STORE_KNOWN_TYPES, PG_INT4, POP_HANDOVER_TYPES, PG_BOOL);
 
 /* For limited segments whose answer was lost. */
@@ -118,10 +118,13 @@ static void push_flush_offer(struct push_flush *flush)
 {
     if (flush->count > POP_HANDOVER_MAX || !pg_lane_has_idle(flush->w->push_lane))
         return; /* a call must not wait for whatever holds the connections */
-    for (size_t i = 0; i < flush->count; i++)
-        pop_handover_offer(&flush->handover, flush->w, i, flush->count,
-                           flush->segments[i]->partition->queue,
-                           &flush->segments[i]->vouch.partition_id);
+    struct pop_handover_segment segments[POP_HANDOVER_MAX];
+    for (size_t i = 0; i < flush->count; i++) {
+        const struct push_segment *s = flush->segments[i];
+        segments[i] =
+            (struct pop_handover_segment){s->partition->queue, s->vouch.partition_id, s->count};
+    }
+    flush->handover = pop_handover_offer(flush->w, segments, flush->count);
     if (flush->handover != NULL)
         flush->job.statement = &lease_statement;
 }
@@ -223,6 +226,8 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
     int base = leases ? POP_BASE : KNOWN_BASE, created = leases ? POP_CREATED : KNOWN_CREATED;
     int told = PQnfields(r) - 1;
     for (int row = 0; row < PQntuples(r); row++) {
+        if (pg_is_null(r, row, STORE_ORDINAL)) /* only a lease */
+            continue;
         struct push_segment *s = push_flush_take(flush, r, row);
         struct store_segment view = push_segment_view(s);
         struct dedup_news news = {.partition_id = s->vouch.partition_id,

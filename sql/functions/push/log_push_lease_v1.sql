@@ -1,17 +1,21 @@
 -- log_push_lease_v1: stores segments like log_allocate_v1, and leases them to consumers that wait for just that.
 --
 -- Parameters: p_partition_ids .. p_unknown_at, p_tell, p_limited  as of log_allocate_v1
---             p_groups, p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers  aligned: the call that is to
---                              get the segment; a NULL group = none
---             p_chosen, p_jobs  aligned: as of log_pop_serve_v1, and how many jobs the call takes; NULL = none
--- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the batch as
---             log_pop_serve_v1 gives it, or a job as log_pop_multi_v1 does; else batch_end and all behind it are NULL.
--- Algorithm:  leased is what a claim right after the commit would lease: the group has consumed everything before
---             the segment, the cursor is free, and the claim is undelayed and has room. Anything else is left to the next claim,
---             and so are several jobs for one call, a due row and a batch that autopilot may have to shorten.
+--             p_groups, p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers  by call; a NULL group = none
+--             p_chosen, p_jobs  by call: as of log_pop_serve_v1, and how many jobs it takes; NULL = none
+--             p_segments       by call: the one that it waits for. Only jobs may have several calls, all of one group.
+--                              NULL = the one of its own number, and it gets at most one job.
+--             p_spare          by call: further polls wait, which can take the rows that are due
+--             p_most_bytes     as of log_pop_multi_v1
+-- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the call and its batch
+--             as log_pop_serve_v1 gives it, or its job as log_pop_multi_v1 does; else these columns are NULL.
+--             Jobs that job_deal_v2 hands out have rows of their own, without an ordinal.
+-- Algorithm:  leased is what a claim right after the commit would lease, if the cursor is free, and the claim is
+--             undelayed and has room. A batch must begin with the segment. Anything else is left to the next claim,
+--             and so are due rows and a batch that autopilot may have to shorten.
 --             Rows are read in a later statement than the one that locks the cursor, or the floor could pass a nacked job.
 -- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_undelayed_claim_v1 (read),
---             those of group_charge_v1
+--             those of group_charge_v1 and job_deal_pushed_v1
 -- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of group_admit_v1: never waits.
 --             Fails with 55P03 where the former would wait for long: the consumers may have other things to get.
 create or replace function queen.log_push_lease_v1(p_partition_ids uuid[], p_counts int[], p_hashes bytea[],
@@ -19,10 +23,12 @@ create or replace function queen.log_push_lease_v1(p_partition_ids uuid[], p_cou
                                                    p_known_upto bigint[], p_known_at timestamptz[],
                                                    p_unknown_at timestamptz[], p_groups text[], p_budgets int[],
                                                    p_lease_seconds int[], p_workers text[], p_chosen text[] default null,
-                                                   p_jobs int[] default null, p_tell int default 0, p_limited boolean default false)
+                                                   p_jobs int[] default null, p_tell int default 0, p_limited boolean default false,
+                                                   p_segments int[] default null, p_spare boolean[] default null,
+                                                   p_most_bytes int default null)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, queue text, partition_id uuid,
                partition text, batch_end bigint, lease_seconds int, attempt int, start_idx int, take int,
-               blob bytea, more boolean, retry_after_ms int, told bytea)
+               blob bytea, more boolean, retry_after_ms int, told bytea, call int)
 language plpgsql
 set lock_timeout = '100ms'
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -36,65 +42,73 @@ declare
     k record;   -- its cursor
     v_sizing queen.lease_sizing;
     v_admitted record;
+    v_free boolean;
 begin
     for s in
         select a.ordinal as i, a.base_offset, a.created_at, p_partition_ids[a.ordinal] as id, p_counts[a.ordinal] as count,
-               least(p_counts[a.ordinal], p_budgets[a.ordinal]) as take, a.told
+               least(p_counts[a.ordinal], p_budgets[n.call]) as take, a.told, n.call,
+               p_segments is not null and queen.job_partition_is_v1(p_partition_ids[a.ordinal]) as deals
         from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, p_request_id, p_known_from,
-                                   p_known_upto, p_known_at, p_unknown_at, p_tell, p_limited) as a
+                                   p_known_upto, p_known_at, p_unknown_at, p_tell, p_limited) as a,
+             lateral (select case when p_segments is null then a.ordinal
+                                  else array_position(p_segments, a.ordinal) end as call) as n
     loop
         v_now := clock_timestamp();
         select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds, q.dies_whole, q.limited into k
         from (select x.ctid as place, x as cursor
               from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-              where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.i]) as r)
-                and x.committed = s.base_offset - 1 and x.batch_end is null and hold.reason is null
+              where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.call]) as r)
+                and (x.committed = s.base_offset - 1 or s.deals) and x.batch_end is null and hold.reason is null
               for update of x skip locked) as c
         cross join queen.log_partition_v1(s.id) as p
-        cross join lateral queen.log_undelayed_claim_v1(p.queue_id, null, p_groups[s.i], p_lease_seconds[s.i]) as q;
+        cross join lateral queen.log_undelayed_claim_v1(p.queue_id, null, p_groups[s.call], p_lease_seconds[s.call]) as q;
         if k.limited then
             select q as queue, a.usage, a.messages into v_admitted
-            from queen.queues q, queen.group_admit_v1(q, p_groups[s.i]) as a
+            from queen.queues q, queen.group_admit_v1(q, p_groups[s.call]) as a
             where q.id = k.queue_id and (a.places = 0) is not true;
             s.take := least(s.take, v_admitted.messages);
         end if;
-        if found and queen.job_partition_is_v1(s.id) then
+        v_free := found;
+        if found and s.deals and (s.count > 1 or (k.cursor).committed <> s.base_offset - 1) then
+            found := false; -- the short way is for one job
+        elsif found and queen.job_partition_is_v1(s.id) then
             return query
             with moved as (
                 update queen.log_consumers c
                 set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now, passed_over = null,
-                    job_leases = case when p_chosen[s.i] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, f.group_id, v_now) end,
+                    job_leases = case when p_chosen[s.call] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, f.group_id, v_now) end,
                     last_change = f.change, generation = queen.cursor_generation_v1(row(c.*), f.change)
                 from (select g.id as group_id, w.ms, nextval('queen.log_cursor_changes') as change
-                      from queen.log_group_v1(k.queue_id, p_groups[s.i]) as g
+                      from queen.log_group_v1(k.queue_id, p_groups[s.call]) as g
                       cross join lateral queen.job_wait_ms_v1(g.id, s.id, (k.cursor).jobs_floor, v_now, 0) as w
-                      where (p_jobs[s.i] = 1 or p_jobs[s.i] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.i], g.keeps_state)
+                      where (p_jobs[s.call] = 1 or p_jobs[s.call] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.call], g.keeps_state)
                       offset 0) as f
                 where c.ctid = k.place and f.ms > 0
                 returning f.*
             ), leased as (
                 insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash, created_at)
-                select m.group_id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, k.lease_seconds, p_chosen[s.i] is not null),
-                       v_now, 1, p_workers[s.i], substr(p_hashes[s.i], 1, 16), s.created_at
+                select m.group_id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, k.lease_seconds, p_chosen[s.call] is not null),
+                       v_now, 1, p_workers[s.call], substr(p_hashes[s.i], 1, 16), s.created_at
                 from moved m
             )
             select s.i, s.base_offset, s.created_at, k.queue, queen.job_id_v1(s.id, s.base_offset), 'Default', s.base_offset,
-                   k.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else m.ms end, s.told
+                   k.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else m.ms end, s.told,
+                   s.call
             from moved m;
         elsif found then
-            v_sizing := case when p_chosen[s.i] is not null
+            v_sizing := case when p_chosen[s.call] is not null
                              then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, k.lease_seconds, k.dies_whole) end;
             return query
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
                  batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
-                = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[s.i], k.lease_seconds, s.base_offset,
+                = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[s.call], k.lease_seconds, s.base_offset,
                                                         s.base_offset + s.take - 1, false, null, v_sizing)),
                 last_change = nextval('queen.log_cursor_changes'),
                 generation = greatest(c.generation, c.total_consumed / 32)
             where c.ctid = k.place and c.jobs_floor is null and (s.take = 1 or not queen.lease_sizing_isolates_v1(v_sizing))
             returning s.i, s.base_offset, s.created_at, k.queue, s.id, k.partition, c.batch_end, k.lease_seconds, c.attempt_count, 0,
-                      s.take, p_blobs[s.i], s.take < s.count, null::int, s.told;
+                      s.take, p_blobs[s.i], s.take < s.count, null::int, s.told, s.call;
         end if;
         if not found then
             ordinal := s.i;
@@ -102,6 +116,14 @@ begin
             created_at := s.created_at;
             told := s.told;
             return next;
+            continue when not (v_free and s.deals);
+            return query
+            select null::int, d.base_offset, d.created_at, k.queue, queen.job_id_v1(s.id, d."offset"), 'Default',
+                   d."offset" + d.take - 1, d.lease_seconds, 1, (d."offset" - d.base_offset)::int, d.take, d.blob,
+                   d.wait_ms = 0, d.wait_ms, null::bytea, d.claim
+            from queen.job_deal_pushed_v1(k.cursor, array_positions(p_segments, s.i), p_spare[s.call],
+                                          (p_jobs, null, p_lease_seconds, p_workers, null, null, p_most_bytes, null,
+                                           p_chosen, null)) as d;
         elsif k.limited and queen.job_partition_is_v1(s.id) then
             perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[queen.job_id_v1(s.id, s.base_offset)], 1);
         elsif k.limited then
