@@ -197,6 +197,7 @@ static bool flusher_start(struct flusher *f, struct err *err)
                                   .statement_timeout_ms = (uint64_t)s->statement_timeout_ms,
                                   .lock_timeout_ms = LOCK_MS};
     f->committer.lane = pg_lane_new(f->loop, &lane);
+    pg_lane_warm(f->committer.lane);
     committer_init(&f->committer);
     f->flush.run = flusher_flush_task;
     f->heartbeat.fire = flusher_heartbeat;

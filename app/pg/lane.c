@@ -9,6 +9,7 @@
 #include "pg/primary.h"
 #include "pg/retry.h"
 #include "pg/turns.h"
+#include "pg/warmup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,6 +67,7 @@ struct pg_lane {
     bool at_limit; /* why the first connection last failed */
     uint64_t outage_logged_ms;
     char outage_text[256];
+    struct warmup *warmups; /* one for each connection; NULL = they serve at once */
     int connection_count;
     struct connection connections[];
 };
@@ -106,6 +108,24 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
     if (lane->kind == PG_LANE_STANDING)
         connection_open(&lane->connections[0], primary_host());
     return lane;
+}
+
+void pg_lane_warm(struct pg_lane *lane)
+{
+    lane->warmups = mem_zalloc((size_t)lane->connection_count * sizeof *lane->warmups);
+    for (int i = 0; i < lane->connection_count; i++)
+        warmup_init(&lane->warmups[i], &lane->connections[i], lane->name,
+                    lane->statement_timeout_ms);
+}
+
+/* A connection has a new session. */
+static void lane_offer_warmup(struct pg_lane *lane)
+{
+    int serving = 0;
+    for (int i = 0; i < lane->connection_count; i++)
+        serving += lane->connections[i].state >= CONN_IDLE && !warmup_is(lane->connections[i].job);
+    for (int i = 0; lane->warmups != NULL && i < lane->connection_count; i++)
+        warmup_offer(&lane->warmups[i], serving > 1);
 }
 
 static void job_leave(struct pg_lane *lane, struct pg_job *job)
@@ -198,9 +218,10 @@ static void lane_grow(struct loop_timer *timer)
 {
     struct pg_lane *lane = TABLE_OWNER(timer, struct pg_lane, grow_timer);
     size_t coming = 0;
-    for (int i = 1; i < lane->connection_count; i++)
-        coming +=
-            lane->connections[i].state != CONN_UNUSED && lane->connections[i].state <= CONN_IDLE;
+    for (int i = 1; i < lane->connection_count; i++) {
+        const struct connection *c = &lane->connections[i];
+        coming += (c->state != CONN_UNUSED && c->state <= CONN_IDLE) || warmup_is(c->job);
+    }
     for (int i = 1; i < lane->connection_count && coming < lane_ready(lane); i++) {
         if (lane->connections[i].state == CONN_UNUSED && lane_may_grow(lane)) {
             connection_open(&lane->connections[i], primary_host());
@@ -358,11 +379,12 @@ void lane_connection_up(struct pg_lane *lane)
         logger_info(lane->name, "connected to the database");
     lane->outage_logged = false;
     lane->refusal_logged &= lane->up == 1;
-    lane_freed(lane);
+    lane_connection_renewed(lane);
 }
 
 void lane_connection_renewed(struct pg_lane *lane)
 {
+    lane_offer_warmup(lane);
     lane_freed(lane);
 }
 
@@ -400,7 +422,8 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
     double took_ms = (double)(loop_now_ms(lane->loop) - job->started_ms);
     if (took_ms > 2 * BACKLOG_MS)
         took_ms = 2 * BACKLOG_MS;
-    lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
+    if (!warmup_is(job))
+        lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
     job_leave(lane, job);
     if (job->blocked && pg_outcome_is_blocked(outcome) && lane_ready(lane) > 0) {
         uint64_t now = loop_now_ms(lane->loop);
@@ -420,6 +443,10 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
 
 void lane_job_again(struct pg_lane *lane, struct pg_job *job)
 {
+    if (warmup_is(job)) {
+        job_finish(lane, job, PG_NOT_SENT, "the connection was lost");
+        return;
+    }
     job->state = PG_JOB_QUEUED;
     loop_timer_set(lane->loop, &job->timer, job->until_ms);
     turns_end(&lane->turns, job, 0);
@@ -439,6 +466,8 @@ void pg_lane_free(struct pg_lane *lane)
         struct pg_job *job = c->job;
         bool may_happen = c->state == CONN_EXECUTING && !c->unsent;
         connection_close(c);
+        if (lane->warmups != NULL)
+            warmup_stop(&lane->warmups[i]);
         if (job != NULL)
             job_finish(lane, job, may_happen ? PG_UNKNOWN : PG_NOT_SENT, "shutting down");
     }
@@ -452,6 +481,7 @@ void pg_lane_free(struct pg_lane *lane)
     loop_task_cancel(lane->loop, &lane->dispatch_task);
     loop_timer_cancel(lane->loop, &lane->grow_timer);
     LIST_REMOVE(lane, link);
+    free(lane->warmups);
     free(lane);
 }
 

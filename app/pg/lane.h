@@ -121,6 +121,9 @@ struct pg_lane_config {
  * checked to be writable (target_session_attrs of the conninfo is the operator's). */
 struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *config);
 
+/* Makes a new lane warm up its connections (warmup.h). warm_session_v1 must know its name. */
+void pg_lane_warm(struct pg_lane *lane);
+
 /* Queued and running jobs get PG_NOT_SENT or PG_UNKNOWN. */
 void pg_lane_free(struct pg_lane *lane);
 

@@ -197,6 +197,9 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_dispatch_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
     w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
+    pg_lane_warm(w->push_lane);
+    pg_lane_warm(w->pop_lane);
+    pg_lane_warm(w->ack_lane);
     w->admin_lane = worker_lane(w, "admin", s->admin_connections, lock_ms, NULL);
     w->kv_lane = worker_lane(w, "kv", s->kv_connections, lock_ms, NULL);
     w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, lock_ms, NULL);

@@ -16,7 +16,7 @@ const ONLY_BESIDE = { fires: 'delayedPushes', outboxReads: 'outboxStores' };
 const BACKGROUND_SESSIONS = /^(psql|queen-(keeper|hosts|dedup|reclaim|spool|timers|probe))$/;
 const BACKGROUND_STATEMENTS = /(parked_add|queues_limited|sessions_progress)_v/;
 /** A process opens another connection when a statement has waited for one, so the machine's speed decides whether this runs. */
-const SESSION_SET_UP = /pg_postmaster_start_time/;
+const SESSION_SET_UP = /pg_postmaster_start_time|warm_session_v/;
 
 /** The statement that reads a queue's options, as countLoad() names it. */
 export const QUEUE_READ = 'queue_get_v1';

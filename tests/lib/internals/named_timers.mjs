@@ -13,6 +13,8 @@ export const QUEUE_CONFIRM = 'queue-confirm';
 export const KEY_ABANDON = 'key-abandon';
 /** A job or timer route waits for the keeper to move a push from SQL. */
 export const OUTBOX_PATIENCE = 'outbox-patience';
+/** A new connection waits for a pause in which to warm up. */
+export const WARM_UP = 'warm-up';
 /** A scrape waits for the database's figures. */
 export const SCRAPE = 'scrape';
 /** After a job's crash, the runner waits for other jobs to crash with it. This timer also ends when its hold does. */

@@ -27,13 +27,13 @@ export const WRITES = {
 
 let hooks = 0;
 
-/* Runs a PL/pgSQL statement before each of these writes. Resolves to a function that ends this.
+/* Runs a PL/pgSQL statement before each of these writes, except in a connection's warm-up. Resolves to a function that ends this.
  * Each table has its own transaction, which cannot deadlock with the broker. */
 export async function beforeWrites(instance, writes, statement) {
     const names = [];
     for (const { table, condition, event } of writes) {
         const name = `test_hook_${process.pid}_${hooks++}`;
-        await instance.psql(`create function queen.${name}() returns trigger language plpgsql as $$ begin if ${condition} then ${statement}; end if; return coalesce(new, old); end $$;
+        await instance.psql(`create function queen.${name}() returns trigger language plpgsql as $$ begin if (${condition}) and current_query() !~ 'warm_session_v' then ${statement}; end if; return coalesce(new, old); end $$;
             create trigger ${name} before ${event} on queen.${table} for each row execute function queen.${name}()`);
         names.push(name);
     }
