@@ -38,17 +38,19 @@ const WARMUP_MESSAGES = 2 * PARTITIONS; // so that each of two hosts has written
 const LEAST_MESSAGES = 50; // of a run, however low its rate is
 const PROFILE = process.env.QUEEN_BENCH_PROFILE === '1';
 
+/** Only PostgreSQL runs, so the peers do not pay for Queen's background work. @param {(host: Instance) => Promise<void>} body */
+export const onPeerDatabase = (body) => onPlainInstance({ workers: 1, up: false }, async (instance) => {
+  await installJobPeers();
+  await run(path.join(checkout, 'deploy/private-postgres.sh'), ['start', instance.runDir], { env: instance.env });
+  await body(instance);
+});
+
 /** The first host has the database. @satisfies {Record<string, (body: (...hosts: Instance[]) => Promise<void>) => Promise<void>>} */
 const SERVERS = {
   'one worker': (body) => onPlainInstance({ workers: 1 }, body),
   'four workers': (body) => onPlainInstance({ workers: 4 }, body),
   'two hosts': (body) => onPlainInstance({ workers: 1 }, (first) => withSecondHost(first, (second) => body(first, second))),
-  // Only PostgreSQL runs, so the peers do not pay for Queen's background work.
-  peers: (body) => onPlainInstance({ workers: 1, up: false }, async (instance) => {
-    await installJobPeers();
-    await run(path.join(checkout, 'deploy/private-postgres.sh'), ['start', instance.runDir], { env: instance.env });
-    await body(instance);
-  }),
+  peers: onPeerDatabase,
 };
 
 /** @param {string} name @param {Parameters<typeof queenQueue>[2] & Partial<Load>} settings @returns {Load} */

@@ -18,8 +18,8 @@ const BACKLOGS = [
 
 /** @typedef {import('./job_systems.mjs').JobSystem} JobSystem */
 
-const isSlow = (/** @type {number} */ n) => n % 100 === 50;
-const failsOnce = (/** @type {number} */ n) => n % 20 === 7;
+export const isSlow = (/** @type {number} */ n) => n % 100 === 50;
+export const failsOnce = (/** @type {number} */ n) => n % 20 === 7;
 const jobsFrom = (/** @type {number} */ first, /** @type {number} */ count) => Array.from({ length: count }, (_, i) => ({ n: first + i }));
 
 /** Consumes `count` jobs. Resolves to the seconds until the last one is done, and to when each was first started.

@@ -18,6 +18,7 @@ import { SUSTAINED, sustained } from './soak.mjs';
 import { sqs } from './sqs.mjs';
 import { standby } from './standby.mjs';
 import { statements } from './statements.mjs';
+import { waits } from './waits.mjs';
 import { work } from './work.mjs';
 
 const BROKERS = { queen: queenLoads, ...peers, latency };
@@ -63,6 +64,7 @@ export const PARTS = {
   plans,
   previous,
   statements,
+  waits,
   ...jobRows,
 };
 

@@ -79,17 +79,17 @@ export const pythonClient = (sizes) => async ({ hosts: [{ url }], queue, group, 
   return stop;
 };
 
-/** Pushes take turns among the hosts, and carry a transactionId, as those of the libraries do. The queue's namespace is its name.
- * @param {Instance[]} hosts @param {string} queue @param {{client: Client, options?: Record<string, unknown>, groups?: number}} settings
+/** Pushes take turns among the hosts, and by default carry a transactionId, as those of the libraries do. The queue's namespace is its name.
+ * @param {Instance[]} hosts @param {string} queue @param {{client: Client, options?: Record<string, unknown>, groups?: number, ids?: boolean}} settings
  * @returns {Promise<import('./job_systems.mjs').JobSystem>} */
-export async function queenQueue(hosts, queue, { client, options = {}, groups = 1 }) {
+export async function queenQueue(hosts, queue, { client, options = {}, groups = 1, ids = true }) {
   const producers = hosts.map(({ url }) => apiClient(url));
   const partitionOf = (/** @type {number} */ n) => (options.profile === 'jobs' ? undefined : `p${n % PARTITIONS}`);
   const producerOf = (/** @type {number} */ n) => producers[(n + Math.floor(n / PARTITIONS)) % producers.length]; // also within a partition
   await producers[0].call('configure', { queue, options: { namespace: queue, ...options } });
   return {
     add: (jobs) => producerOf(jobs[0].n).call('push',
-      { items: jobs.map((payload) => ({ queue, partition: partitionOf(payload.n), transactionId: randomUUID(), payload })) }),
+      { items: jobs.map((payload) => ({ queue, partition: partitionOf(payload.n), transactionId: ids ? randomUUID() : undefined, payload })) }),
     async consume(consumers, handle) {
       const stops = await Promise.all(Array.from({ length: groups }, (_, i) => client({ hosts, queue, group: `group${i}`, consumers, handle })));
       return () => Promise.all([...stops, ...producers.map(({ close }) => close)].map((stop) => stop()));

@@ -1,4 +1,4 @@
-// QUEEN_BENCH_LOADS: a regular expression that selects loads by name, in the parts everyday, previous and sqs.
+// QUEEN_BENCH_LOADS: a regular expression that selects loads by name, in the parts everyday, previous, sqs and waits.
 export const LOAD_PATTERN = process.env.QUEEN_BENCH_LOADS ?? '';
 
 /** @param {string} name */
