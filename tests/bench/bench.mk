@@ -13,3 +13,8 @@ bench-guards:
 bench bench-patterns: test-tools
 
 $(BUILD)/bin/peer-loadgen: $(BUILD)/tests/bench/pace.o
+
+$(BUILD)/bin/slow-disk: $(BUILD)/tests/bench/disk/slow_disk.o
+	@mkdir -p $(@D)
+	$(call show,linking)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^
+bench bench-patterns: $(BUILD)/bin/slow-disk

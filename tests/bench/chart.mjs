@@ -25,7 +25,7 @@ export function chart(brokers, rows) {
     `<g transform="translate(${16 + (i % 2) * PANEL_WIDTH} ${TOP + (i >> 1) * panelHeight})">\n${panel(load, brokers, rates)}\n</g>`);
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12" fill="#1f2328">
 <rect width="100%" height="100%" fill="#fff"/>
-<text x="16" y="24" font-size="14">Messages per second. Longer is better; each load has its own scale.</text>
+<text x="16" y="24" font-size="14">Messages per second on the plain disk. Longer is better; each load has its own scale.</text>
 ${panels.join('\n')}
 </svg>
 `;

@@ -8,6 +8,7 @@
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
 import { APPLICATION_LOADS, byNamespace } from './applications.mjs';
+import { checkCommits } from './disk/delay.mjs';
 import { startProfile } from './function_profile.mjs';
 import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
 import { BULLMQ_VERSION, bullmqJobs, GRAPHILE_VERSION, graphileJobs, installJobPeers } from './job_systems.mjs';
@@ -42,6 +43,7 @@ const PROFILE = process.env.QUEEN_BENCH_PROFILE === '1';
 export const onPeerDatabase = (body) => onPlainInstance({ workers: 1, up: false }, async (instance) => {
   await installJobPeers();
   await run(path.join(checkout, 'deploy/private-postgres.sh'), ['start', instance.runDir], { env: instance.env });
+  await checkCommits(instance);
   await body(instance);
 });
 

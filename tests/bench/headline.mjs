@@ -1,42 +1,41 @@
 // The README's section "Speed", which repeats figures of the performance page.
-import { EVERYDAY } from './everyday.mjs';
 import { markdown } from './results.mjs';
 import { sectionOf, tableOf } from './sections.mjs';
 
-const LOADS = ['push 1', 'pop 1 + ack', 'ack with next 1', 'push 100', 'pop 100 + ack'];
+const LOADS = ['push 1', 'pop 1 + ack', 'push 100'];
+const DISKS = ['Plain disk', 'Slow disk'];
 
-const ratioIn = (/** @type {string} */ cell) => Number(/\(([\d.]+)×\)/.exec(cell)?.[1] ?? Infinity);
+/** Ascending, as the page shows them. @param {string[]} cells */
+const ratiosIn = (cells) => cells.flatMap((cell) => /\(([\d.]+)×\)/.exec(cell)?.[1] ?? []).sort((a, b) => Number(a) - Number(b));
 
-/** The lowest and highest cell of a column, as the page shows them. @param {string[][]} rows @param {number} column */
-function rangeOf(rows, column) {
-  const cells = rows.map((row) => row[column]).sort((a, b) => parseFloat(a) - parseFloat(b));
-  return `${cells[0]} to ${cells.at(-1)}`;
+/** The rows that each disk has for a load. @param {string} page @param {string} heading @returns {string[][][]} */
+function byLoad(page, heading) {
+  const [plain, slow] = DISKS.map((_, disk) => tableOf(page, heading, disk).slice(1));
+  return plain.map((row, i) => [row, slow[i]]);
 }
 
-/** @param {string} page */
-function everyday(page) {
-  const alone = tableOf(page, '## Everyday load'), [, ...applications] = tableOf(page, '## Everyday load', 1);
-  const [job, bullmq] = ['jobs, queenctl work', 'BullMQ'].map((name) => alone.find(([load]) => load.startsWith(name))?.[1]);
-  if (!job || !bullmq || applications.length === 0) return '';
-  const [database, ratio, broker] = [1, 3, 4].map((column) => rangeOf(applications, column));
-  return `Over the [loads of whole applications](docs/performance.md#whole-applications), at up to ${EVERYDAY.rate} jobs a second, a job costs PostgreSQL ${database} ms of CPU time.
-That is ${ratio} times what a job of graphile-worker costs it. The broker itself uses another ${broker} ms.
-On one plain queue, a job of BullMQ, run on PostgreSQL, costs the database ${bullmq} ms, and a job of Queen ${job} ms.
-
-`;
+/** They always include the load with Queen's worst ratio. @param {string} page */
+function rates(page) {
+  const loads = byLoad(page, '## Throughput'), [worst] = ratiosIn(loads.flat(2));
+  const cell = (/** @type {string[]} */ row) => {
+    const ratios = ratiosIn(row);
+    return ratios.length > 0 ? `${row[1]} (${ratios[0]} to ${ratios.at(-1)}×)` : row[1];
+  };
+  return loads.filter((rows) => LOADS.includes(rows[0][0]) || ratiosIn(rows.flat()).includes(worst)).map((rows) => [`${rows[0][0]}, msg/s`, ...rows.map(cell)]);
 }
 
-/** It always includes the load with Queen's worst ratio. @param {string} page @returns {string} */
+const waits = (/** @type {string} */ page) => byLoad(page, '## Waits of jobs').map((rows) => [`median wait at ${rows[0][0]}, ms`, ...rows.map((row) => row[1])]);
+
+/** @param {string} page @returns {string | undefined} nothing unless the page has the throughput on both disks */
 export function headline(page) {
-  const [[, ...brokers], ...rows] = tableOf(page, '## Throughput');
-  const [cores] = /\d+ cores/.exec(sectionOf(page, '## Throughput'));
-  const worst = Math.min(...rows.flat().map(ratioIn));
-  const shown = rows.filter((row) => LOADS.includes(row[0]) || row.map(ratioIn).includes(worst));
+  const throughput = sectionOf(page, '## Throughput'), fsyncs = throughput.match(/(?<=An fsync took ).+? ms/g);
+  if (fsyncs?.length !== DISKS.length) return undefined;
   return `## Speed
 
-${everyday(page)}Messages a second with durable writes, on ${cores} shared with the load generator. Queen's relative rate is in parentheses, and **bold marks where Queen is slower**.
+With durable writes, on ${/\d+ cores/.exec(throughput)} shared with the load generator. The slow disk adds a delay to each fsync, and stands for a network disk.
 
-${markdown(['Load', ...brokers], shown.map((row) => row.map((cell) => (ratioIn(cell) < 1 ? `**${cell}**` : cell))))}
+${markdown(['Load', ...DISKS.map((disk, i) => `${disk}: fsync ${fsyncs[i]}`)], [...rates(page), ...waits(page)])}
 
-A load's number is its messages per request. With \`next\`, an ack also fetches a message. [Performance](docs/performance.md) has the method, more loads, latency and a sustained run.`;
+In parentheses are Queen's rate relative to RabbitMQ, NATS and Valkey (below 1×, Queen is slower), and the wait with graphile-worker.
+The number after push or pop is the messages per request. [Performance](docs/performance.md) has the method, each broker's figures and the cost of a job.`;
 }

@@ -4,7 +4,9 @@ import net from 'node:net';
 import path from 'node:path';
 import { run } from '../lib/instance.mjs';
 import { measure, onInstance, onPlainInstance } from './measure.mjs';
+import { SECONDS } from './patterns.mjs';
 import { line, round } from './report.mjs';
+import { isSelected } from './selection.mjs';
 
 export const DELAY_MS = 2;
 
@@ -22,10 +24,14 @@ export const LOADS = [
 ];
 export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
 
-export const LATENCY_LOADS = [200, 2000].map((rate) => ({ scenario: 'cycle', prefix: `at${rate}`, queues: 20, connections: 100, rate }));
+/** A selected load needs the earlier ones with its prefix, which fill its queue. */
+export const SELECTED_LOADS = LOADS.filter(({ options: { prefix } }, i) => LOADS.slice(i).some(({ name, options }) => name && isSelected(name) && options.prefix === prefix));
+
+export const LATENCY_LOADS = [200, 2000].filter((rate) => isSelected(`latency at ${rate}`))
+  .map((rate) => ({ scenario: 'cycle', prefix: `at${rate}`, queues: 20, connections: 100, rate }));
 
 export const QUEEN = 'Queen';
-export const DELAYED = 'Queen, delayed';
+const DELAYED = 'Queen, delayed';
 
 export function reportLoad(broker, load, { rate, cores, mib, walBytes }) {
   const wal = walBytes === undefined ? [] : [round(walBytes)];
@@ -47,7 +53,7 @@ export function perMessage(step, m) {
 
 /** Yields the name, the step whose messages count, and the measurement of each load.
  * `instance` has the database; the load goes to `second` if there is one. */
-export async function* standardLoads(instance, seconds, { second, loads = LOADS } = {}) {
+export async function* standardLoads(instance, seconds, { second, loads = SELECTED_LOADS } = {}) {
   const pushed = {};
   for (const { name, options } of loads) {
     const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
@@ -57,13 +63,22 @@ export async function* standardLoads(instance, seconds, { second, loads = LOADS 
   }
 }
 
-async function runLoads(broker, seconds, instance, options) {
-  for await (const [name, step, m] of standardLoads(instance, seconds, options)) {
+async function runLoads(broker, instance, options) {
+  for await (const [name, step, m] of standardLoads(instance, SECONDS, options)) {
     reportLoad(broker, name, { ...perMessage(step, m), cores: total(m.cpu), mib: total(m.memory) });
   }
 }
 
-export const queenLoads = ({ seconds }) => onInstance({}, (instance) => runLoads(QUEEN, seconds, instance));
+/** @param {import('../lib/instance.mjs').Instance} instance */
+async function runLatencies(instance) {
+  for (const options of LATENCY_LOADS) {
+    const { load, cpu } = await measure(instance, { ...options, seconds: SECONDS });
+    reportLatency(QUEEN, options.rate, load.delivery, total(cpu));
+  }
+}
+
+export const latency = () => onInstance({}, runLatencies);
+export const queenLoads = () => onInstance({}, (instance) => runLatencies(instance).then(() => runLoads(QUEEN, instance)));
 
 /** A loopback relay that holds back everything sent to the server. @param {net.NetConnectOpts} address */
 export async function startDelay(address) {
@@ -85,24 +100,15 @@ async function roundTripMs(url) {
   return times[times.length >> 1];
 }
 
-export function delayedLoads({ seconds }) {
+export function delayedLoads() {
   return onInstance({}, async (instance) => {
     const relay = await startDelay({ path: path.join(instance.runDir, 'postgres', '.s.PGSQL.5432') });
     const url = `host=127.0.0.1 port=${relay.address().port} user=queen dbname=queen sslmode=disable`;
     try {
       line('Delay', ['added, ms', 'round trip, ms'], [DELAY_MS, round(await roundTripMs(url), 2)]);
-      await onPlainInstance({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, seconds, instance, { second }));
+      await onPlainInstance({ workers: '', env: { QUEEN_DATABASE_URL: url } }, (second) => runLoads(DELAYED, instance, { second }));
     } finally {
       relay.close();
-    }
-  });
-}
-
-export function latency({ seconds }) {
-  return onInstance({}, async (instance) => {
-    for (const options of LATENCY_LOADS) {
-      const { load, cpu } = await measure(instance, { ...options, seconds });
-      reportLatency(QUEEN, options.rate, load.delivery, total(cpu));
     }
   });
 }

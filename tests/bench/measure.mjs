@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { checkout, startInstance } from '../lib/instance.mjs';
+import { checkCommits } from './disk/delay.mjs';
 import { usage } from './usage.mjs';
 import { sleep } from '../lib/wait.mjs';
 
@@ -58,6 +59,7 @@ async function using(started, body) {
     const stop = () => (stopped ??= started.then((instance) => instance.stop()));
     if (stops.add(stop).size === 1) process.once('SIGINT', interrupted).once('SIGTERM', interrupted);
     try {
+        await checkCommits(await started);
         return await body(await started);
     } finally {
         await stop().finally(() => stops.delete(stop));

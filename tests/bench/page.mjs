@@ -1,92 +1,75 @@
-// Rewrites the measured sections of performance.md, and its chart, the page of details and the README's headline.
+// Rewrites the measured sections of performance.md, its chart and the README's headline.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
-import { detailsPage } from './details_page.mjs';
+import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { EVERYDAY } from './everyday.mjs';
 import { headline } from './headline.mjs';
-import { IDLE } from './idle_consumers.mjs';
 import { JOB_LOAD } from './jobs.mjs';
 import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
-import { WHOLE_MINUTE } from './measure.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
+import { BROKER_LOADS, BROKER_RUNS } from './published.mjs';
 import { PARTITIONS } from './queen_clients.mjs';
 import { markdown, ratio, Results, show, whenAndWhere } from './results.mjs';
 import { withSection } from './sections.mjs';
-import { SUSTAINED } from './soak.mjs';
 import { SQS_LOAD } from './sqs.mjs';
-import { WAIT_SECONDS } from './sqs_clients.mjs';
+import { PEER, WAIT_FIGURES, WAITS } from './waits.mjs';
 import { WORK_SLOTS } from './work.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
+const LOADS = LOAD_NAMES.filter((name) => new RegExp(BROKER_LOADS).test(name));
+
+const fromRuns = (runs = RUNS) => (runs > 1 ? `Each figure is the median of ${runs} alternating runs` : 'Each figure comes from one run');
+
+/** @param {Results} results @param {(disk: Results) => string} table */
+const onBothDisks = (results, table) => `**Plain disk**\n\n${table(results.onDisk(0))}\n\n**Slow disk**\n\n${table(results.onDisk(SLOW_DISK_MS))}`;
 
 const everyday = (/** @type {Results} */ results) => `## Everyday load
 
 What one message costs when single messages arrive at ${EVERYDAY.rate} a second and ${EVERYDAY.consumers} consumers wait for them. The wait lasts from the push to the handler.
 Queen MQ's client libraries use [autopilot](concepts.md#batch-sizes) by default.
 
-${results.table('Everyday', Infinity)}
+${results.table('Everyday')}
 
 - CPU time is per delivery, and includes the push, the ack and background work. The broker's includes nginx. The clients' is not counted.
-- Queen has one worker on each host unless stated. Ordered messages go round ${PARTITIONS} partitions. The Python consumers get ${EVERYDAY.pythonRate} messages a second.
+- At a few jobs a second, background work is a larger share, and a job can cost PostgreSQL more with Queen than with graphile-worker.
+- Queen has one worker. Ordered messages go round ${PARTITIONS} partitions.
 - graphile-worker and BullMQ run with their defaults and a concurrency of ${EVERYDAY.consumers}, on a PostgreSQL with the same settings.
 
-Each figure is the median of ${RUNS} alternating runs of ${EVERYDAY.seconds} s. ${whenAndWhere()}
+${fromRuns()} of ${EVERYDAY.seconds} s. ${whenAndWhere()}
 
 ### Whole applications
 
-Jobs arrive at random times, ${EVERYDAY.rate} a second unless stated, and \`queenctl work --concurrency ${EVERYDAY.consumers} --post\` runs them. The ordered queues have ${EVERYDAY.consumers} polls with autopilot instead.
+Jobs arrive at random times, ${EVERYDAY.rate} a second, and \`queenctl work --concurrency ${EVERYDAY.consumers} --post\` runs them.
 The ratio is PostgreSQL's CPU time for a job, divided by its time for a job of graphile-worker with the same arrivals: above 1, Queen costs more.
 
-${results.table('Applications', Infinity)}
+${results.table('Applications')}
 
-- graphile-worker has a task for each queue and a named queue for each named partition. It delays with \`runAt\`, and adds from SQL with \`add_job\`. It runs without limits.
-- Neither system gets an id to deduplicate by. The wait of a delayed job starts at its due time.
-- At five jobs a second, both systems run at the same time for ${WHOLE_MINUTE} s, after a warm-up of that length. So each run includes the work that comes once a minute.
+- graphile-worker delays with \`runAt\`, and adds from SQL with \`add_job\`.
+- Neither system gets an id to deduplicate by. The wait of a delayed job starts at its due time.`;
 
-### Idle consumers
+const rates = (/** @type {Results} */ results) => LOADS.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
 
-What PostgreSQL uses while a consumer waits on empty queues, and without that consumer, over ${IDLE.seconds} s. Both are measured at the same time, on separate instances that were just vacuumed. The other queue gets ${IDLE.pushRate} pushes a second.
-
-${results.table('Idle', Infinity)}`;
-
-const sustained = (/** @type {Results} */ results) => `## Sustained load
-
-A job queue and an ordered queue each get ${show(SUSTAINED.rate)} single messages a second for ${SUSTAINED.minutes} minutes, and each has ${SUSTAINED.consumers} consumers with autopilot.
-The waits are the medians over those minutes. Payloads are about 100 bytes, and no message is deleted in this time. Sizes include indexes, but not the WAL.
-
-${results.table('Sustained', Infinity)}
-
-This was each queue's worst minute, by the 99th percentile of its waits:
-
-${results.table('Worst minute', 8)}
-
-Both queues run at the same time and on the same cores, each with its own broker and PostgreSQL, so the waits include waiting for a core.
-Autovacuum is on, and a checkpoint starts every five minutes, which is PostgreSQL's default.
-${whenAndWhere()}`;
-
-const rates = (/** @type {Results} */ results) => LOAD_NAMES.map((name) => [name, ...BROKERS.map((broker) => results.load(broker, name).rate)]);
-
-/** @param {Results} results @param {number} seconds */
-function throughput(results, seconds) {
-  const rows = rates(results).map(([load, ours, ...theirs]) =>
+/** @param {Results} results */
+function throughput(results) {
+  const rows = (/** @type {Results} */ disk) => rates(disk).map(([load, ours, ...theirs]) =>
     [load, ours, ...theirs.map((rate) => (rate && ours ? `${show(rate)} (${ratio(ours, rate)}×)` : rate))]);
   return `## Throughput
 
 Messages per second on one machine, with durable writes. Queen's rate relative to each broker is in parentheses: below 1×, Queen is slower.
 
-${markdown(['load', ...BROKERS], rows)}
+${onBothDisks(results, (disk) => disk.table('Loads', ['load', ...BROKERS], rows(disk)))}
 
-![The table above as a bar chart](performance.svg)
+![The rates on the plain disk as a bar chart](performance.svg)
 
-${method(results, seconds)}`;
+${method(results)}`;
 }
 
-function method(results, seconds) {
+function method(results) {
   const [postgres] = /\d+\.\d+/.exec(execFileSync(path.join(postgresBin, 'postgres'), ['--version'], { encoding: 'utf8' }));
   const durability = [[QUEEN, `PostgreSQL ${postgres}`, 'Messages, leases and acks are on disk before they are answered.'], ...results.distinct('Durability')];
   return `### Method
@@ -99,9 +82,9 @@ Each broker runs alone and shares these cores with the load generator. Queen run
 - With **pop 1 + ack**, a consumer of Queen, NATS or Valkey makes two round trips for each message.
 - With **ack with next 1**, it makes one: Queen's ack fetches a message with \`next\`, and NATS and Valkey get the ack and the next fetch in one write.
   RabbitMQ does the same work in both rows: with a prefetch of 1 for each queue, it sends a message when the last one is acked.
-- In the **thin cycle**, single messages pass through 100 queues, each with one consumer that waits, receives and acks.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
-- The brokers take turns, and each figure is the median of ${RUNS} runs. A run starts with empty storage and lasts up to ${seconds} s, so checkpoints and vacuum are not included.
+- ${fromRuns(BROKER_RUNS)}. A run starts with empty storage and a load lasts up to ${SECONDS} s, so checkpoints and vacuum are not included.
+- NATS has synchronous files in place of fsync, so the slow disk delays its writes of messages. It answers acks before it writes them, and these writes are not delayed.
 - Compare the ratios, not the rates: on a shared virtual machine, the rates can halve from one hour to the next.
 - A run counts only if no request failed and the broker holds the number of messages that the generator counted.
 
@@ -110,28 +93,30 @@ ${markdown(['broker', 'version', 'durability'], durability)}
 }
 
 function latency(results) {
-  const rows = LATENCY_LOADS.flatMap(({ rate }) => BROKERS.map((broker) => {
-    const [p50, p99, cores] = results.medians('Latency', broker, rate);
-    return [broker, rate, p50, p99, cores];
-  }));
+  const [{ rate, queues }] = LATENCY_LOADS;
+  const rows = (/** @type {Results} */ disk) => BROKERS.map((broker) => {
+    const [p50, p99, cores] = disk.medians('Latency', broker, rate);
+    return [broker, p50, p99, cores];
+  });
   return `## Latency
 
-The time from when a push was due until a waiting consumer has the message. Single messages arrive at a fixed rate in ${LATENCY_LOADS[0].queues} queues, each with one consumer. These figures and those under Sizing come from the throughput runs.
+The time from when a push was due until a waiting consumer has the message. Single messages arrive at ${rate} a second in ${queues} queues, each with one consumer. These figures and those under Sizing come from the throughput runs.
 
-${markdown(['broker', 'msg/s', 'median, ms', '99th percentile, ms', 'cores'], rows)}
+${onBothDisks(results, (disk) => disk.table('Latency', ['broker', 'median, ms', '99th percentile, ms', 'cores'], rows(disk)))}
 `;
 }
 
 function sizing(results) {
-  const rows = LOAD_NAMES.map((name) => {
-    const { cores, mib, walBytes } = results.load(QUEEN, name);
+  const plain = results.onDisk(0);
+  const rows = LOADS.map((name) => {
+    const { cores, mib, walBytes } = plain.load(QUEEN, name);
     return [name, cores, mib, walBytes];
   });
   return `## Sizing
 
-What nginx, the broker and PostgreSQL use together at the rates above, and what PostgreSQL writes to its log (WAL).
+What nginx, the broker and PostgreSQL use together at the plain disk's rates, and what PostgreSQL writes to its log (WAL).
 
-${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
+${plain.table('Loads', ['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 
 - **Batch first.** Most of the cost is per request, not per message.
 - **Give an ordered queue at least as many partitions as a group has consumers.** A partition has one lease per group at a time. A job queue leases each job by itself, and needs no partitions.
@@ -141,72 +126,71 @@ ${markdown(['load', 'cores', 'memory, MiB', 'WAL bytes per message'], rows)}
 `;
 }
 
-function backgroundJobs(results) {
-  if (results.rows('Jobs').length === 0) return '## Background jobs\n\nNot measured in this run.';
-  const { jobs, emptyJobs, consumers, quickMs, slowMs, steadyPerSecond } = JOB_LOAD;
-  return `## Background jobs
+/** @param {Results} disk */
+function waitsTable(disk) {
+  const heading = 'Waits of jobs', titles = [WAIT_FIGURES.p50, WAIT_FIGURES.p99, WAIT_FIGURES.database];
+  return disk.table(heading, ['load', ...titles], disk.distinct(heading).map(([load]) => {
+    const [ours, theirs] = [QUEEN, PEER].map((system) => disk.medians(heading, load, system));
+    return [load, ...titles.map((_, i) => `${show(ours[i])} (${show(theirs[i])})`)];
+  }));
+}
 
-${consumers} consumers in one Node process work off a backlog, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL. Each figure is the median of ${RUNS} alternating runs.
+const waits = (/** @type {Results} */ results) => `## Waits of jobs
+
+The time from a push until the job's handler starts, and PostgreSQL's CPU time for a job. graphile-worker gets the same arrivals and durations, and its figures are in parentheses.
+
+${onBothDisks(results, waitsTable)}
+
+- **Single jobs** arrive evenly for ten consumers, and do nothing. Queen's consumers use autopilot.
+- **Random arrivals** keep ten slots 80% busy, with handlers of ${WAITS.meanHandlerMs} ms on average. So some jobs wait for a slot with any system. \`queenctl work --post\` runs Queen's.
+- **Mixed jobs** are pushed five at a time to ${JOB_LOAD.consumers} consumers. 1% take ${JOB_LOAD.slowMs / 1000} s and the others ${JOB_LOAD.quickMs} ms, and 5% fail once.
+  Queen's consumers pop one at a time, and graphile-worker fetches ahead into its local queue. For the other loads it has its defaults.
+
+${fromRuns()} of ${WAITS.seconds} s, after a warm-up of ${WAITS.warmupSeconds} s. If a system cannot keep up, its waits grow with the length of the run.
+${whenAndWhere()}`;
+
+const backgroundJobs = (/** @type {Results} */ results) => `## Background jobs
+
+${JOB_LOAD.consumers} consumers in one Node process work off a backlog of jobs that do nothing, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL.
 A rate counts the time until the last job is done. The ratio is Queen's rate divided by graphile-worker's: below 1, Queen is slower.
 
-- Of the ${show(jobs)} **mixed jobs**, 1% take ${slowMs / 1000} s and the others ${quickMs} ms, and 5% fail once. Each system retries after its default pause.
-- With **a local queue**, the consumers share up to 500 jobs that are fetched ahead. **One at a time**, each fetches its own next job.
+${onBothDisks(results, (disk) => disk.table('Jobs'))}
+
+- **One at a time**, each consumer fetches its own next job, of ${show(JOB_LOAD.jobs)}.
 - With **\`next\`**, the answer to an ack brings that job. With **two requests**, a pop fetches it. Only consumers that use \`next\` wait for their acks.
-- **In batches**, both systems fetch up to 500 of ${show(emptyJobs)} jobs at once. graphile-worker always batches its completions.
+- **In batches**, both systems fetch up to 500 of ${show(JOB_LOAD.emptyJobs)} jobs at once. graphile-worker always batches its completions.
 
-${results.table('Jobs', 4)}
-
-This is how long the quick jobs waited, with mixed jobs arriving at ${steadyPerSecond} a second. Queen's consumers pop one at a time, and graphile-worker has its local queue.
-
-${results.table('Waits of jobs', 4)}
-
-${whenAndWhere()}`;
-}
+${fromRuns()}. ${whenAndWhere()}`;
 
 const worker = (results) => `## queenctl work
 
-One \`queenctl work --concurrency ${WORK_SLOTS}\` posts a backlog of jobs to a handler that does nothing: an nginx on the same cores that answers 200. Each figure is the median of ${RUNS} runs.
+One \`queenctl work --concurrency ${WORK_SLOTS}\` posts a backlog of jobs to a handler that does nothing: an nginx on the same cores that answers 200. Each figure ${RUNS > 1 ? `is the median of ${RUNS} runs` : 'comes from one run'}.
 Cores and memory are those of the runner alone. RSS counts shared libraries in full; PSS divides them among the processes that use them.
 
-${results.table('Worker', Infinity)}
+${results.table('Worker')}
 
 ${whenAndWhere()}`;
 
-/** @param {Results} results */
-function sqs(results) {
-  const [first] = results.rows('SQS rates');
-  if (!first) return '## The SQS endpoint\n\nNot measured in this run.';
-  const peer = first.length > 4 ? 'ElasticMQ keeps its messages in memory, while Queen answers once they are on disk. It runs alone, after a warm-up.'
-    : 'ElasticMQ was not installed, so its column is left out.';
-  return `## The SQS endpoint
+const sqs = (/** @type {Results} */ results) => `## The SQS endpoint
 
 A standard queue is compared with the native calls on a job queue with the same options. Each ratio is the SQS figure divided by the native one.
 ${SQS_LOAD.clients} clients send to one queue for ${SECONDS} s, and then receive and delete for up to ${SECONDS} s. Payloads are 100 bytes. Only the SQS requests carry the headers of an SDK, including its signature.
 
-${results.table('SQS rates', Infinity)}
+${results.table('SQS rates')}
 
-${peer}
+${fromRuns()}. ${whenAndWhere()}`;
 
-For the costs, single messages arrive at ${EVERYDAY.rate} a second, and ${EVERYDAY.consumers} consumers each poll for one. The idle polls last ${WAIT_SECONDS} s, one on each of ${SQS_LOAD.idleQueues} empty queues.
-Background work is included. An SQS request with a message also makes its worker look the queue up, at most once a second.
-
-${results.table('SQS costs', Infinity)}
-
-The idle polls run once, for ${WHOLE_MINUTE} s, on two instances at the same time. Each other figure ${RUNS > 1 ? `is the median of ${RUNS} alternating runs` : 'comes from one run'}.
-${whenAndWhere()}`;
-}
-
-/** By the names of SECTIONS in parts.mjs. */
-const WRITERS = { everyday: [everyday], sustained: [sustained], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], sqs: [sqs], details: [] };
+/** By the names of SECTIONS in published.mjs. */
+const WRITERS = { everyday: [everyday], waits: [waits], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], sqs: [sqs] };
 
 /** Everything but `sections` stays as it is in the checkout.
- * @param {{manual: string, details: string, readme?: string}} folders
- * @param {{lines: object[], sections: string[], seconds: number}} run lines: {heading, header, cells} as report.mjs records them */
-export function writePages({ manual, details, readme }, { lines, sections, seconds }) {
+ * @param {{manual: string, readme?: string}} folders
+ * @param {{lines: object[], sections: string[]}} run lines: {heading, header, cells, machine} as report.mjs records them */
+export function writePages({ manual, readme }, { lines, sections }) {
   const results = new Results(lines), read = (/** @type {string} */ file) => fs.readFileSync(path.join(checkout, file), 'utf8');
-  const page = sections.flatMap((name) => WRITERS[name]).map((write) => write(results, seconds)).reduce(withSection, read('docs/performance.md'));
+  const page = sections.flatMap((name) => WRITERS[name]).map((write) => write(results)).reduce(withSection, read('docs/performance.md'));
   fs.writeFileSync(path.join(manual, 'performance.md'), page);
-  if (sections.includes('brokers')) fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates(results)));
-  if (sections.includes('details')) fs.writeFileSync(path.join(details, 'README.md'), detailsPage(results, seconds));
-  if (readme) fs.writeFileSync(path.join(readme, 'README.md'), withSection(read('README.md'), headline(page)));
+  if (sections.includes('brokers')) fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates(results.onDisk(0))));
+  const speed = headline(page);
+  if (readme && speed) fs.writeFileSync(path.join(readme, 'README.md'), withSection(read('README.md'), speed));
 }

@@ -6,7 +6,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkout, freePort, run } from '../lib/instance.mjs';
-import { LATENCY_LOADS, LOADS, reportLatency, reportLoad } from './loads.mjs';
+import { FSYNC_DELAY_MS, isDelayed } from './disk/delay.mjs';
+import { LATENCY_LOADS, reportLatency, reportLoad, SELECTED_LOADS } from './loads.mjs';
+import { SECONDS } from './patterns.mjs';
 import { brokers } from './peers/brokers.mjs';
 import { line } from './report.mjs';
 import { usage } from './usage.mjs';
@@ -94,17 +96,23 @@ async function measure(it, { name, options: load }, held, seconds) {
     if (load.rate) reportLatency(it.broker.name, load.rate, steps.delivery, cores);
 }
 
+/* Whether the pushes of a single client wait for the slow disk. */
+async function feelsDelay({ broker, ports }, held) {
+    const { push, total } = await generate(broker.peer, ports[0], { scenario: 'push', prefix: 'probe', queues: 1, connections: 1, seconds: 1, warmup: 0 });
+    held.probe = total.confirmed;
+    return isDelayed(broker.name, push.p50_ms);
+}
+
 async function runLoads(broker, seconds) {
     if (!fs.existsSync(broker.program)) throw new Error('not installed; run tests/bench/install-peers.sh');
     await withBroker(broker, async (it) => {
         const held = {};
         line('Durability', ['broker', 'version', 'durability'], [broker.name, broker.version(), it.durability]);
-        for (const load of LOADS) await measure(it, load, held, seconds);
-    });
-    await withBroker(broker, async (it) => {
-        for (const options of LATENCY_LOADS) await measure(it, { options }, {}, seconds);
+        if (FSYNC_DELAY_MS > 0 && !await feelsDelay(it, held)) return;
+        for (const options of LATENCY_LOADS) await measure(it, { options }, held, seconds);
+        for (const load of SELECTED_LOADS) await measure(it, load, held, seconds);
     });
 }
 
 /* A part of the benchmark for each broker: redis, nats, amqp. */
-export const peers = Object.fromEntries(brokers.map((broker) => [broker.peer, ({ seconds }) => runLoads(broker, seconds)]));
+export const peers = Object.fromEntries(brokers.map((broker) => [broker.peer, () => runLoads(broker, SECONDS)]));

@@ -11,7 +11,7 @@ import { AUTOPILOT_NAMES, autopilotLoads } from './autopilot.mjs';
 import { BATCHED_NAMES, batchedLoads } from './batched.mjs';
 import { EVERYDAY_FIGURES, EVERYDAY_LOADS, runEveryday } from './everyday.mjs';
 import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
-import { LOADS, perMessage, standardLoads, total } from './loads.mjs';
+import { perMessage, SELECTED_LOADS, standardLoads, total } from './loads.mjs';
 import { onInstance, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round, showRatio } from './report.mjs';
@@ -19,9 +19,7 @@ import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
 /** @typedef {Record<string, {now: Record<string, number>, before: Record<string, number>}[]>} Pairs of runs, by load */
 
-/** A selected load needs the earlier ones with its prefix, which fill its queue. */
-const RELEASED_LOADS = LOADS.filter(({ options: { prefix } }, i) => prefix !== 'next'
-  && LOADS.slice(i).some(({ name, options }) => name && isSelected(name) && options.prefix === prefix));
+const RELEASED_LOADS = SELECTED_LOADS.filter(({ options }) => options.prefix !== 'next');
 const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
 
 /** The options of its instances. A release also brings its scripts and its nginx configuration. */

@@ -1,4 +1,6 @@
 // The lines that a benchmark reports: figures of runs, and ratios against targets.
+import { conditions, describeConditions } from './conditions.mjs';
+
 const FIGURES = ['scenario', 'step', 'requests/s', 'msg/s', 'p50 ms', 'p99 ms', 'p99.9 ms', 'nginx', 'workers', 'flusher', 'PostgreSQL',
     'statements', 'commits', 'WAL B', 'rows/commit', 'MiB', 'PostgreSQL MiB', 'generator'];
 
@@ -10,11 +12,12 @@ export const note = (heading, text) => notes.set(heading, text);
 
 /* Prints a line of the table under the heading, and passes it to the process that writes the page. */
 export function line(heading, header, cells) {
-    if (heading !== lastHeading) console.log([heading, notes.get(heading), header.join(' | ')].filter(Boolean).join('\n'));
+    const machine = conditions();
+    if (heading !== lastHeading) console.log([heading, notes.get(heading), describeConditions([machine]), header.join(' | ')].filter(Boolean).join('\n'));
     lastHeading = heading;
     notes.delete(heading);
     console.log(cells.join(' | '));
-    process.send?.({ heading, header, cells });
+    process.send?.({ heading, header, cells, machine });
 }
 
 export const round = (n, digits = 3) => Number(Number(n).toPrecision(digits));

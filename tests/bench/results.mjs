@@ -1,5 +1,6 @@
 // The lines of a benchmark run, as the figures and tables of a page.
 import os from 'node:os';
+import { describeConditions } from './conditions.mjs';
 import { median, showRatio } from './report.mjs';
 
 export const show = (cell) => (cell === undefined ? 'not measured' : cell.toLocaleString('en-US', { maximumFractionDigits: 4 }));
@@ -15,10 +16,17 @@ export class Results {
     return this.lines.filter((line) => line.heading === heading).map((line) => line.cells);
   }
 
-  /** The first columns. The others appear only in the output of the run. */
-  table(heading, columns = 3) {
-    const first = this.lines.find((line) => line.heading === heading);
-    return first ? markdown(first.header.slice(0, columns), this.rows(heading).map((row) => row.slice(0, columns))) : 'Not measured in this run.';
+  /** @param {number} delayMs added to each fsync */
+  onDisk(delayMs) {
+    return new Results(this.lines.filter(({ machine }) => machine.delayMs === delayMs));
+  }
+
+  /** A table, and the conditions of the heading's runs. By default it shows their lines as they are.
+   * @param {string} heading @param {string[]} [header] @param {unknown[][]} [rows] */
+  table(heading, header, rows = this.rows(heading)) {
+    const lines = this.lines.filter((line) => line.heading === heading);
+    if (lines.length === 0) return 'Not measured in this run.';
+    return `${markdown(header ?? lines[0].header, rows)}\n\n${describeConditions(lines.map(({ machine }) => machine))}`;
   }
 
   /** The median of each remaining column, over the rows that start with `key`. */

@@ -2,7 +2,7 @@
 //
 //   QUEEN_BENCH_LOADS=mixed   only the loads whose names match this regular expression: mixed, random or single
 //   QUEEN_BENCH_RUNS (3)      alternating runs behind each figure
-//   QUEEN_BENCH_SECONDS (6)   of a run, after its warm-up
+//   QUEEN_BENCH_SECONDS (4)   of a run, after its warm-up
 //   QUEEN_BENCH_PREVIOUS      a build directory, which takes its turns as a third system
 import { random } from '../lib/random.mjs';
 import { sleep, until } from '../lib/wait.mjs';
@@ -29,9 +29,9 @@ import { isSelected, LOAD_PATTERN } from './selection.mjs';
  * @property {(host: Instance, queue: string) => Promise<JobSystem>} queen
  * @property {number} [localQueue] of graphile-worker */
 
-export const WAITS = { seconds: Number(process.env.QUEEN_BENCH_SECONDS || 6), warmupSeconds: 2, meanHandlerMs: 80 };
-const FIGURES = { p50: 'median, ms', p99: '99th percentile, ms', database: "PostgreSQL's CPU, ms", emptySlot: 'empty slot, ms', generator: "generator's CPU, ms" };
-const PEER = 'graphile-worker';
+export const WAITS = { seconds: Number(process.env.QUEEN_BENCH_SECONDS || 4), warmupSeconds: 2, meanHandlerMs: 80 };
+export const WAIT_FIGURES = { p50: 'median, ms', p99: '99th percentile, ms', database: "PostgreSQL's CPU, ms", emptySlot: 'empty slot, ms', generator: "generator's CPU, ms" };
+export const PEER = 'graphile-worker';
 const DRAIN_LIMIT_MS = 120_000;
 
 /** @type {Load['plan']} */
@@ -70,7 +70,7 @@ function used(host) {
   return { generatorBefore: generator(), database: 1000 * parts(host).postgres.cpu, generatorAfter: generator() };
 }
 
-/** One run. Resolves to FIGURES. @param {Load} load @param {JobSystem} system @param {Instance} host @param {number} seed */
+/** One run. Resolves to WAIT_FIGURES. @param {Load} load @param {JobSystem} system @param {Instance} host @param {number} seed */
 async function runLoad({ rate, perPush, slots, plan }, system, host, seed) {
   /** @type {(Plan & Partial<Times>)[]} */
   const jobs = [];
@@ -114,8 +114,8 @@ async function runLoad({ rate, perPush, slots, plan }, system, host, seed) {
 
 /** @param {string} load @param {Record<string, Record<string, number | undefined>[]>} runs by system */
 function report(load, runs) {
-  const typical = (/** @type {string} */ system) => Object.keys(FIGURES).map((figure) => round(median(runs[system].flatMap((run) => run[figure] ?? []))));
-  const row = (/** @type {unknown[]} */ ...cells) => line('Waits of jobs', ['load', 'system', ...Object.values(FIGURES), 'median of each run, ms'], [load, ...cells]);
+  const typical = (/** @type {string} */ system) => Object.keys(WAIT_FIGURES).map((figure) => round(median(runs[system].flatMap((run) => run[figure] ?? []))));
+  const row = (/** @type {unknown[]} */ ...cells) => line('Waits of jobs', ['load', 'system', ...Object.values(WAIT_FIGURES), 'median of each run, ms'], [load, ...cells]);
   const [ours, ...others] = Object.keys(runs);
   for (const system of [ours, ...others]) row(system, ...typical(system).map((figure) => figure || '–'), runs[system].map(({ p50 }) => round(p50)).join(' '));
   for (const other of others) row(`${ours} / ${other}`, ...typical(other).map((theirs, i) => typical(ours)[i] / theirs).map((ratio) => (ratio ? showRatio(ratio) : '–')));

@@ -1,4 +1,5 @@
-// queenctl work with a handler that does nothing: a constant answer of nginx. The comparison with the previous build is only printed.
+// queenctl work with a handler that does nothing: a constant answer of nginx. The comparison with the previous build is only printed,
+// and QUEEN_BENCH_LOADS=current leaves it out.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -10,6 +11,7 @@ import { RUNS } from './patterns.mjs';
 import { previousBuild } from './previous.mjs';
 import { compared, line, median, round } from './report.mjs';
 import { fill } from './scenarios.mjs';
+import { isSelected } from './selection.mjs';
 import { usage } from './usage.mjs';
 
 export const WORK_SLOTS = 50;
@@ -61,7 +63,7 @@ const runBuild = (build, handler, seconds) => onPlainInstance({ ...build, worker
 /** @param {{seconds: number}} context */
 export const work = ({ seconds }) => onNullWorkers(async (port) => {
   const handler = `http://127.0.0.1:${port}/constant`;
-  const before = await previousBuild().catch((error) => console.log(`no comparison: ${error.message}`));
+  const before = isSelected('previous') && await previousBuild().catch((error) => console.log(`no comparison: ${error.message}`));
   /** @type {Figures[]} */
   const current = [], previous = [];
   for (let i = 0; i < RUNS; i++) {

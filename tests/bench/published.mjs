@@ -1,0 +1,29 @@
+// The runs behind the performance page.
+import { SLOW_DISK_MS } from './disk/delay.mjs';
+import { brokers } from './peers/brokers.mjs';
+
+/** @typedef {{name: string, part: string, loads: string, delayMs: number}} Run loads is its QUEEN_BENCH_LOADS */
+
+/** Fewer than of the other parts, because each starts its broker anew. */
+export const BROKER_RUNS = Number(process.env.QUEEN_BENCH_RUNS || 2);
+export const BROKER_LOADS = '^(push|pop|ack) |^latency at 200$';
+const EVERYDAY_LOADS = '^(jobs, queenctl work|ordered, autopilot)$|^graphile|^BullMQ|^application: (each job delayed|pushed by)';
+
+/** @param {string} part @returns {Run} */
+const run = (part, loads = '', delayMs = 0, turn = 1) => ({ name: `${part}:${turn}${delayMs > 0 ? ':slow' : ''}`, part, loads, delayMs });
+
+/** @param {string[]} parts @returns {Run[]} */
+const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((delayMs) => parts.map((part) => run(part, loads, delayMs, turn)));
+
+/** By the names that QUEEN_BENCH_SECTIONS takes. A part that runs once alternates its systems itself. @type {Record<string, Run[]>} */
+export const SECTIONS = {
+  brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
+  waits: onBothDisks(['waits']),
+  jobs: onBothDisks(['jobs'], '^empty'),
+  everyday: [run('everyday', EVERYDAY_LOADS)],
+  work: [run('work', 'current')],
+  sqs: [run('sqs', 'rates')],
+};
+
+/** QUEEN_BENCH_SECTIONS also takes these names, whose figures are only printed. */
+export const PRINTED_SECTIONS = ['sustained', 'details'];
