@@ -2,13 +2,12 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import http from 'node:http';
 import path from 'node:path';
 import readline from 'node:readline';
-import { json } from 'node:stream/consumers';
 import { pythonWith } from '../clients/venv.mjs';
 import { checkout } from '../lib/instance.mjs';
 import { apiClient } from './api_client.mjs';
+import { bareServer } from './bare_http.mjs';
 
 export const PARTITIONS = 100;
 
@@ -63,7 +62,7 @@ function startProgram(program, args, stderr) {
 
 /** The queenctl of the host's build posts to a handler in this process. @type {Client} */
 export async function queenctlWork({ hosts: [{ url, env }], queue, queues = [queue], group, consumers, handle }) {
-  const server = http.createServer((request, response) => json(request).then(handle).then(() => response.end(), () => response.destroy()));
+  const server = bareServer(handle);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { stop } = startProgram(path.resolve(checkout, env.QUEEN_BUILD_DIR || 'build', 'bin/queenctl'),
     ['work', ...queues, '--url', url, '--group', group, '--concurrency', String(consumers), '--post', `http://127.0.0.1:${server.address().port}/`], 'ignore');
@@ -79,17 +78,17 @@ export const pythonClient = (sizes) => async ({ hosts: [{ url }], queue, group, 
   return stop;
 };
 
-/** Pushes take turns among the hosts, and by default carry a transactionId, as those of the libraries do. The queue's namespace is its name.
- * @param {Instance[]} hosts @param {string} queue @param {{client: Client, options?: Record<string, unknown>, groups?: number, ids?: boolean}} settings
+/** Pushes take turns among the hosts, and carry a transactionId, as those of the libraries do. The queue's namespace is its name.
+ * @param {Instance[]} hosts @param {string} queue @param {{client: Client, options?: Record<string, unknown>, groups?: number}} settings
  * @returns {Promise<import('./job_systems.mjs').JobSystem>} */
-export async function queenQueue(hosts, queue, { client, options = {}, groups = 1, ids = true }) {
+export async function queenQueue(hosts, queue, { client, options = {}, groups = 1 }) {
   const producers = hosts.map(({ url }) => apiClient(url));
   const partitionOf = (/** @type {number} */ n) => (options.profile === 'jobs' ? undefined : `p${n % PARTITIONS}`);
   const producerOf = (/** @type {number} */ n) => producers[(n + Math.floor(n / PARTITIONS)) % producers.length]; // also within a partition
   await producers[0].call('configure', { queue, options: { namespace: queue, ...options } });
   return {
     add: (jobs) => producerOf(jobs[0].n).call('push',
-      { items: jobs.map((payload) => ({ queue, partition: partitionOf(payload.n), transactionId: ids ? randomUUID() : undefined, payload })) }),
+      { items: jobs.map((payload) => ({ queue, partition: partitionOf(payload.n), transactionId: randomUUID(), payload })) }),
     async consume(consumers, handle) {
       const stops = await Promise.all(Array.from({ length: groups }, (_, i) => client({ hosts, queue, group: `group${i}`, consumers, handle })));
       return () => Promise.all([...stops, ...producers.map(({ close }) => close)].map((stop) => stop()));

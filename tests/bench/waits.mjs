@@ -6,13 +6,14 @@
 //   QUEEN_BENCH_PREVIOUS      a build directory, which takes its turns as a third system
 import { random } from '../lib/random.mjs';
 import { sleep, until } from '../lib/wait.mjs';
+import { bareClient } from './bare_http.mjs';
 import { onPeerDatabase } from './everyday.mjs';
 import { graphileJobs, queenJobs } from './job_systems.mjs';
 import { failsOnce, isSlow, JOB_LOAD } from './jobs.mjs';
-import { onPlainInstance, parts } from './measure.mjs';
+import { configure, onPlainInstance, parts } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { previousBuild } from './previous.mjs';
-import { longPolls, queenctlWork, queenQueue } from './queen_clients.mjs';
+import { longPolls, queenctlWork } from './queen_clients.mjs';
 import { line, median, round, showRatio } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
@@ -48,7 +49,17 @@ export function randomly(count, spanMs, seed) {
 }
 
 /** @param {import('./queen_clients.mjs').Client} client @returns {Load['queen']} */
-const jobQueue = (client) => (host, queue) => queenQueue([host], queue, { client, options: { profile: 'jobs' }, ids: false });
+const jobQueue = (client) => async (host, queue) => {
+  const { post, close } = bareClient(host.port);
+  await configure(host, queue, { profile: 'jobs' });
+  return {
+    add: (jobs) => post('/api/v1/push', { items: jobs.map((payload) => ({ queue, payload })) }),
+    async consume(consumers, handle) {
+      const stop = await client({ hosts: [host], queue, group: 'group', consumers, handle });
+      return () => stop().finally(close);
+    },
+  };
+};
 
 /** @type {Load[]} */
 const LOADS = [
