@@ -9,6 +9,8 @@ import { line, round } from './report.mjs';
 import { isSelected } from './selection.mjs';
 
 export const DELAY_MS = 2;
+/** Of pushes in batches: a slow broker takes most of a second for one round of them. */
+export const BATCH_SECONDS = Math.max(SECONDS, 3);
 
 /** Consumers drain what an earlier load pushed under the same prefix. A load without a name only fills. */
 export const LOADS = [
@@ -19,7 +21,7 @@ export const LOADS = [
   { name: 'thin cycle', options: { scenario: 'cycle', prefix: 'cycle', queues: 100, partitions: 1 } },
   { options: { scenario: 'push', prefix: 'each', messages: 20, warmup: 0 } },
   { name: 'pop 20, ack each', options: { scenario: 'each', prefix: 'each', batch: 20 } },
-  { name: 'push 100', options: { scenario: 'push', prefix: 'batch', messages: 100 } },
+  { name: 'push 100', options: { scenario: 'push', prefix: 'batch', messages: 100, seconds: BATCH_SECONDS } },
   { name: 'pop 100 + ack', options: { scenario: 'drain', prefix: 'batch', batch: 100 } },
 ];
 export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);

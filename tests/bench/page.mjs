@@ -9,7 +9,7 @@ import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { EVERYDAY } from './everyday.mjs';
 import { headline } from './headline.mjs';
 import { JOB_LOAD } from './jobs.mjs';
-import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
+import { BATCH_SECONDS, LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { BROKER_LOADS, BROKER_RUNS } from './published.mjs';
@@ -83,7 +83,7 @@ Each broker runs alone and shares these cores with the load generator. Queen run
 - With **ack with next 1**, it makes one: Queen's ack fetches a message with \`next\`, and NATS and Valkey get the ack and the next fetch in one write.
   RabbitMQ does the same work in both rows: with a prefetch of 1 for each queue, it sends a message when the last one is acked.
 - With **ack each**, a consumer waits for the answer to one ack before it sends the next. RabbitMQ does not answer acks, so its consumers never wait.
-- ${fromRuns(BROKER_RUNS)}. A run starts with empty storage and a load lasts up to ${SECONDS} s, so checkpoints and vacuum are not included.
+- ${fromRuns(BROKER_RUNS)}. A run starts with empty storage and a load lasts up to ${SECONDS} s (push 100: ${BATCH_SECONDS} s), so checkpoints and vacuum are not included.
 - NATS has synchronous files in place of fsync, so the slow disk delays its writes of messages. It answers acks before it writes them, and these writes are not delayed.
 - Compare the ratios, not the rates: on a shared virtual machine, the rates can halve from one hour to the next.
 - A run counts only if no request failed and the broker holds the number of messages that the generator counted.

@@ -81,7 +81,7 @@ async function check({ broker, ports, env }, expected) {
 
 /* Runs a scenario; `held` has the number of messages not acked of each prefix. */
 async function measure(it, { name, options: load }, held, seconds) {
-    const ask = (options) => generate(it.broker.peer, it.ports[0], { queues: 100, connections: 64, ...load, seconds, ...options });
+    const ask = (options) => generate(it.broker.peer, it.ports[0], { queues: 100, connections: 64, seconds, ...load, ...options });
     const use = () => ({ ...usage([it.pid]), ms: performance.now() });
     const before = held[load.prefix] ?? 0;
     if (before === 0) await ask({ scenario: 'push', connections: 0 });
@@ -89,8 +89,11 @@ async function measure(it, { name, options: load }, held, seconds) {
     const { total, ...steps } = await ask(before > 0 ? { warmup: 0, expect: before } : {});
     const end = use();
     held[load.prefix] = before + total.confirmed - total.consumed;
-    await check(it, Object.values(held).reduce((a, b) => a + b));
     const step = { push: 'push', cycle: 'delivery' }[load.scenario] ?? 'pop';
+    if (!steps[step]) {
+        console.log(`${it.broker.name} finished no ${step} in time under ${name ?? load.prefix}, so that figure is left out`);
+        return;
+    }
     const cores = (1000 * (end.cpu - start.cpu)) / (end.ms - start.ms);
     if (name) reportLoad(it.broker.name, name, { rate: steps[step].msgs_per_s, cores, mib: end.mib });
     if (load.rate) reportLatency(it.broker.name, load.rate, steps.delivery, cores);
@@ -111,6 +114,7 @@ async function runLoads(broker, seconds) {
         if (FSYNC_DELAY_MS > 0 && !await feelsDelay(it, held)) return;
         for (const options of LATENCY_LOADS) await measure(it, { options }, held, seconds);
         for (const load of SELECTED_LOADS) await measure(it, load, held, seconds);
+        await check(it, Object.values(held).reduce((a, b) => a + b, 0));
     });
 }
 
