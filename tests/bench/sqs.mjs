@@ -1,6 +1,6 @@
 // The SQS endpoint against the native calls on a job queue, and beside ElasticMQ.
 //
-//   QUEEN_BENCH_LOADS=rates   only the steps that match: rates (with ElasticMQ: 'rates|elasticmq'), everyday, idle
+//   QUEEN_BENCH_LOADS=rates   only the steps that match: rates (with ElasticMQ: 'rates|elasticmq'), everyday, idle, fifo
 //   QUEEN_BENCH_RUNS (3)      alternating runs behind each figure
 //   QUEEN_BENCH_SECONDS       of a run: 2 for a rate, 4 at the everyday rate, and 60 for idle polls
 import { sleep } from '../lib/wait.mjs';
@@ -16,6 +16,7 @@ import { consumerLoops, longPolls, queenQueue } from './queen_clients.mjs';
 import { compared, line, median, round, target } from './report.mjs';
 import { isSelected } from './selection.mjs';
 import { receiveOne, SDK_HEADERS, sqsClient, sqsQueue, WAIT_SECONDS } from './sqs_clients.mjs';
+import { fifoCosts } from './sqs_fifo.mjs';
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
  * @typedef {object} Protocol
@@ -195,5 +196,6 @@ const idlePolls = async () => reportCost("PostgreSQL's with idle polls, ms/s", [
 
 export async function sqs() {
   if (isSelected('rates')) await rates();
+  if (isSelected('fifo')) await onEndpoint(1, fifoCosts);
   await Promise.all([isSelected('everyday') && everydayCost(), isSelected('idle') && idlePolls()]); // both leave the cores mostly free
 }
