@@ -28,8 +28,11 @@ begin
     if p_lane = 'push' then
         perform queen.log_push_multi_v1(q.queues, '{other}', '{1}', c_hash, '{-1}', '{x}', null, false,
                                         p_tell => 1, p_unlimited => true) from generate_series(1, 2);
-        perform queen.log_push_lease_v1(q.ids, '{1}', c_hash, '{x}', null, null, null, null, null,
-                                        '{g}', '{1}', '{0}', '{w}', p_jobs => '{1}');
+        for n in 1 .. 2 loop -- one job, and several
+            perform queen.log_push_lease_v1(q.ids, array[n], array[decode(repeat('00', 16 * n), 'hex')], '{x}', null,
+                                            null, null, null, null, '{g}', '{1}', '{0}', '{w}', p_jobs => '{1}',
+                                            p_segments => '{1}', p_spare => '{f}');
+        end loop;
     elsif p_lane = 'pop' then
         for n in 1 .. 3 loop -- the general claim, the short one of a job, and one that finds nothing
             if n < 3 then
