@@ -32,16 +32,19 @@ static void body_memory_stir(struct body_memory *m)
         loop_task_queue(m->loop, &m->admit);
 }
 
-static bool body_memory_fits(const struct body_memory *m, uint64_t n)
+/* One tenant can fill the memory with a single body, or with bodies that expand. So those who hold
+ * little may exceed it a little. */
+static bool body_memory_fits(const struct body_memory *m, const struct request *r, uint64_t n)
 {
-    return m->used == 0 || m->used + m->kept + n <= m->max;
+    bool holds_little = r->account != NULL && r->account->used + n <= m->max / 64;
+    return m->used == 0 || m->used + m->kept + n <= m->max + (holds_little ? m->max / 16 : 0);
 }
 
 /* A small body, or a tenant's only one, needs no more than room. */
 static bool body_memory_is_fair(const struct body_memory *m, const struct request *r, uint64_t n)
 {
     const struct memory_account *a = r->account;
-    return r->body_reserved + n <= FCGI_SMALL_BYTES || a == NULL || a->used == r->body_reserved ||
+    return n <= FCGI_SMALL_BYTES || a == NULL || a->used == 0 ||
            share_allows(BODY_SHARE, a->used + a->kept + n, m->used + m->kept + n, m->max);
 }
 
@@ -69,7 +72,7 @@ static struct channel *body_memory_next(struct body_memory *m)
         uint64_t n = c->request.head.content_length;
         if (a == NULL || n <= FCGI_SMALL_BYTES ||
             (a->passed_round != m->round && body_memory_is_fair(m, &c->request, n)))
-            return body_memory_fits(m, n) ? c : NULL;
+            return body_memory_fits(m, &c->request, n) ? c : NULL;
         a->passed_round = m->round;
     }
     return NULL;
@@ -122,7 +125,7 @@ bool body_memory_take(struct body_memory *m, struct channel *c)
     uint64_t n = c->request.head.content_length;
     if (n == 0)
         return true;
-    if (body_memory_fits(m, n) && body_memory_is_fair(m, &c->request, n) &&
+    if (body_memory_fits(m, &c->request, n) && body_memory_is_fair(m, &c->request, n) &&
         (n <= FCGI_SMALL_BYTES || TAILQ_EMPTY(&m->waiting))) {
         body_memory_grant(m, &c->request, (size_t)n);
         return true;
@@ -145,8 +148,7 @@ void body_memory_leave(struct body_memory *m, struct channel *c)
 
 bool body_memory_grow(struct body_memory *m, struct channel *c, size_t n)
 {
-    if (n > 0 && m->used > c->request.body_reserved &&
-        !(body_memory_fits(m, n) && body_memory_is_fair(m, &c->request, n))) {
+    if (n > 0 && m->used > c->request.body_reserved && !body_memory_fits(m, &c->request, n)) {
         body_memory_note_shortage(m);
         return false;
     }

@@ -15,7 +15,7 @@ struct memory_account {
 
 struct body_memory {
     size_t max;  /* bytes */
-    size_t used; /* bytes promised to requests; above max only for one body larger than max */
+    size_t used; /* bytes promised to requests; body_memory_fits() says when it exceeds max */
     size_t kept; /* bytes of kept_memory.h; at most half of max */
     struct memory_account accounts[MEMORY_ACCOUNTS];
     uint64_t round;               /* of admitting those who wait */

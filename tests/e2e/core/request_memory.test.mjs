@@ -79,6 +79,14 @@ describe('the memory of requests', () => {
         assert.deepEqual((await Promise.all(open)).map(({ status }) => status), [200, 200]);
     });
 
+    it('others go on beside a single body that fills it', async () => {
+        const release = await hold(c.instance, STOP_KEY_WRITES);
+        const large = padded('PUT', '/api/v1/kv/ns/k', { value: 1, forever: true }, 64 * MIB);
+        const push = () => tenant(c).post('push', { items: [{ queue: 'q', payload: 1 }] });
+        const pushed = await holds(64 * MIB, 64 * MIB).then(push).finally(release);
+        assert.deepEqual([pushed.status, (await large).status], [201, 200]);
+    });
+
     it('long lists are counted, and one tenant gets only its share', async () => {
         const [noisy, other] = [tenant(c), tenant(c)];
         const queues = times(500, (n) => ({ queue: `q${n}`.padEnd(512, 'q') }));
