@@ -59,7 +59,7 @@ create table queen.queues (
     sqs jsonb,                                        -- {"attributes": {...}, "tags": {...}} of the SQS endpoint
     sqs_changed_at timestamptz,                       -- when SetQueueAttributes last changed something
     sqs_closed_until timestamptz,                     -- DeleteQueue has begun, and SQS does not find the queue until then
-    unconfigured boolean,
+    unconfigured boolean,                             -- its first use created it, and nobody has configured it since
     primary key (id),
     unique (name)
 );
@@ -255,7 +255,7 @@ create table queen.log_consumers (
     job_leases job_lease[],                          -- of a job cursor, for job_width_v1
     passed_over bigint,                              -- due rows have had their share of the new messages up to here
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
-    shelved boolean,
+    shelved boolean,                                 -- its rows in log_work may be shelved
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -392,7 +392,7 @@ create table queen.log_work (
     "position" bigint not null default nextval('log_work_position_seq'),
     partition_id uuid not null,
     dead bigint not null default 0,  -- dead letters added or removed since log_catalog counted them
-    shelved_until timestamptz not null default '-infinity',
+    shelved_until timestamptz not null default '-infinity',  -- searches skip the row until then
     primary key (queue_id, group_id, "position")
 );
 create index log_work_partition on log_work (partition_id);
@@ -501,7 +501,7 @@ create table queen.outbox (
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
     undelayed boolean,                                    -- true = queen.push_unique was given no time
-    original_held boolean,
+    original_held boolean,                                -- a live lease held the unique job with this id at the push
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
@@ -670,7 +670,7 @@ create table queen.push_receipts (
     message_id uuid not null,
     delivered_at timestamptz not null,
     kept_until timestamptz not null,
-    undelayed_hash bytea,
+    undelayed_hash bytea,   -- the id's hash, if push_unique was given no time
     primary key (queue_id, digest)
 );
 create index push_receipts_expiry on push_receipts (kept_until);
