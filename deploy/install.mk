@@ -74,7 +74,8 @@ install-docs:
 	$(Q)$(call install_pages,$(READMES) sql/schema.sql,LINKS_OF_READMES)
 	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml $(wildcard docs/*.png docs/*.svg)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
-	$(Q)set -e; for file in $(NODE_SOURCES) $(PYTHON_SOURCES); do install -D -m 644 $$file "$(TO_DOC)/examples/$${file#app/}"; done
+	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/queen_jobs.*
+	$(Q)set -e; for file in $(NODE_SOURCES) $(PYTHON_SOURCES); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
 
 .PHONY: deb test-package test-systemd
 deb:
