@@ -117,7 +117,7 @@ export class Jobs {
         // The second argument is the key, or else a null partition.
         await client.query(`select queen.${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text, $4::text, $5::float8, $6::timestamptz)`,
             [queue, uniqueKey ?? null, toJson(payload), transactionId, delaySeconds ?? null, deliverAt ?? null]);
-        await this.#queues.check(queue);
+        void this.#queues.check(queue); // The caller's transaction must not wait for the broker.
         return transactionId;
     }
 
@@ -243,7 +243,7 @@ export class Jobs {
     async #read(queue, id, query) {
         try {
             return await this.#groups.within(queue, (consumerGroup = '') =>
-                this.#broker.request('GET', `${pathOf('jobs', queue, id)}?${new URLSearchParams({ consumerGroup, ...query })}`));
+                this.#broker.request('GET', `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`));
         } catch (error) {
             if (isNotFound(error)) return null;
             throw error;
@@ -253,7 +253,7 @@ export class Jobs {
     /** @type {(queue: string, id: string, action: string, body: object, tooLate: string[]) => Promise<boolean>} */
     async #change(queue, id, action, body, tooLate) {
         try {
-            await this.#groups.within(queue, (consumerGroup) => this.#broker.request('POST', `${pathOf('jobs', queue, id)}/${action}`, { ...body, consumerGroup }));
+            await this.#groups.within(queue, (consumerGroup) => this.#broker.request('POST', `${pathOf('jobs', queue, String(id))}/${action}`, { ...body, consumerGroup }));
             return true;
         } catch (error) {
             if (isNotFound(error) || (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))) return false;

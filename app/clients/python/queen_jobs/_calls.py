@@ -86,7 +86,7 @@ class Calls:
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key)
         await self._insert(cursor, item)
-        await self._queues.check(queue)
+        self._queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
         return str(item["transactionId"])
 
     async def debounce(self, queue: str, key: str, payload: object, *,

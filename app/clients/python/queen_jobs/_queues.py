@@ -1,12 +1,14 @@
 """Creates queues, and remembers their options."""
 import math
+import threading
 import time
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
 from ._attempt import Delivery
-from ._broker import REQUEST_SECONDS, Broker
+from ._broker import REQUEST_SECONDS, Broker, complete
 from ._errors import QueenError, is_not_found, log
 from ._input import path_of
 
@@ -29,6 +31,7 @@ class Queues:
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
         self._known: dict[str, Knowledge] = {}
+        self._checks: dict[str, threading.Thread] = {}
 
     async def create(self, queue: str, wanted: dict[str, object]) -> None:
         path_of("", queue)
@@ -55,6 +58,17 @@ class Queues:
         if knowledge.problem:
             log.warning("Queen warns: the queue %s %s", queue, knowledge.problem)
         knowledge.problem = None
+
+    def check_in_background(self, queue: str) -> None:
+        """Uses a thread, which outlasts the caller's event loop."""
+        known, running = self._known.get(queue), self._checks.get(queue)
+        if (known and not known.problem and time.monotonic() < known.until) or (running and running.is_alive()):
+            return
+        blocking = Queues(self._broker.with_mode(blocks=True))
+        blocking._known = self._known
+        self._checks[queue] = thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
+        with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
+            thread.start()
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. Deliveries that were postponed or expired have used no retry."""
