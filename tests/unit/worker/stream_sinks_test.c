@@ -27,9 +27,9 @@ void dedup_note(struct shm *shm, struct slice queue, struct slice partition,
 }
 
 void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
-                 const struct uuid *partition_id, int64_t last)
+                 const struct uuid *partition_id, int64_t base, size_t count)
 {
-    (void)w, (void)queue, (void)partition, (void)partition_id, (void)last;
+    (void)w, (void)queue, (void)partition, (void)partition_id, (void)base, (void)count;
     wakes++;
 }
 
