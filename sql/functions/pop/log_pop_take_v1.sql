@@ -13,7 +13,7 @@
 --             passing over rows that another call holds or has just leased; for those there is another
 --             round. What a locked row really gives is read by log_pop_serve_v1, under the lock.
 --             A work list that turns out to be untidy is mended first, and read again.
---             A target whose candidates were all held starts again with more, until its list has no others.
+--             If all candidates were held, it starts again with more, until the lists have no others.
 -- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
 -- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
@@ -37,7 +37,7 @@ declare
     v_end int[];
     v_left bigint[];        -- by target: what that claim still wants, in messages and partitions
     v_parts int[];
-    v_served boolean[];     -- by target
+    v_served boolean := false;
     v_dealt int[];
     v_taken text[] := '{}'; -- cursor rows, when there are several targets: two may want the same one
     v_key text;
@@ -144,7 +144,7 @@ begin
             claim := v_claims[v_turn[v_target]];
             partition_id := v_ids[v_row.candidate];
             return next;
-            v_served[v_target] := true;
+            v_served := true;
             v_left[v_target] := v_left[v_target] - v_sure[v_row.candidate];
             v_parts[v_target] := v_parts[v_target] - 1;
             if v_left[v_target] <= 0 or v_parts[v_target] <= 0 then
@@ -155,13 +155,13 @@ begin
         end loop;
     end loop;
 
-    for t in 1 .. coalesce(array_upper(v_last, 1), 0) loop
-        if v_served[t] is null and v_targets[v_last[t] - p_spare] = t then
+    -- Only while nothing is taken, because SKIP LOCKED would take the rows of this transaction again.
+    for t in 1 .. case when v_served then 0 else coalesce(array_upper(v_last, 1), 0) end loop
+        if v_targets[v_last[t] - p_spare] = t then
             return query
-            select * from queen.log_pop_take_v1(
-                p_targets, p_queue_ids, p_partitions, p_groups,
-                array(select case when c.target = t then t end from unnest(p_claim_targets) as c (target)),
-                p_budgets, p_max_partitions, p_spare => 16 * p_spare);
+            select * from queen.log_pop_take_v1(p_targets, p_queue_ids, p_partitions, p_groups, p_claim_targets,
+                                                p_budgets, p_max_partitions, p_spare => 16 * p_spare);
+            return;
         end if;
     end loop;
 end
