@@ -32,7 +32,9 @@ declare
 begin
     -- The seeding is read before the list, or a step that commits in between would be seen in neither.
     if p_partition is null then
-        select case when g.seeding then g.id end, g.seeding and queen.log_seed_lags_v1(g.id)
+        select case when g.seeding then g.id end,
+               g.seeding and (select queen.log_seed_lags_v1(w, p_group) from queen.log_walks w
+                              where w.queue_id = g.queue_id and w.group_id = g.id) is true
         into v_seeding, v_lags
         from unnest(p_queue_ids) as u (id), queen.log_group_v1(u.id, p_group) as g
         where g.seeding or (select true from queen.log_listed_v1(u.id, g.id) limit 1)
