@@ -134,7 +134,7 @@ struct pop_call {
     bool jobs_backlog;  /* with that turn: as in struct board_turn */
     bool leaves_more;   /* messages may follow those that it has claimed */
     struct uuid job_partition;
-    size_t skips_known;        /* skipped queues when its claim was queued: pop_skips.h */
+    uint64_t skips_known;      /* the newest skip when its claim was queued: pop_skips.h */
     const char *undecryptable; /* why it fails, once its leases are back; in the request's arena */
     enum pop_policy policy;    /* what its own claim was told */
     struct uuid lease_id;

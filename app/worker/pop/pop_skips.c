@@ -8,6 +8,7 @@ enum { SKIP_MS = 5000 }; /* the Retry-After of a pop of one such queue */
 
 struct skip {
     uint64_t queue;
+    uint64_t serial; /* rises with each skip of the worker */
     struct slice name;
     const char *reason;
 };
@@ -84,14 +85,15 @@ bool pop_skips_add(const struct pop_call *call, struct slice queue, const char *
     struct pop_skips *skips = skips_find(call);
     uint64_t hash = table_hash(queue, (struct slice){0});
     if (pop_skips_have(skips, hash))
-        return skips_index(skips, hash) >= call->skips_known;
+        return skips_at(skips, skips_index(skips, hash))->serial > call->skips_known;
     if (skips == NULL) {
         skips = mem_zalloc(sizeof *skips);
         skips->engine = call->w->pop;
         skips->end.fire = skips_end;
         table_insert(&skips->engine->skips, &skips->node, skips_key(call));
     }
-    struct skip skip = {hash, arena_copy(&skips->texts, queue),
+    static uint64_t serial;
+    struct skip skip = {hash, ++serial, arena_copy(&skips->texts, queue),
                         arena_cstr(&skips->texts, slice_of(reason))};
     buf_put(&skips->list, &skip, sizeof skip);
     loop_timer_set(call->w->loop, &skips->end, loop_now_ms(call->w->loop) + SKIP_MS);
@@ -111,8 +113,9 @@ static void skips_pick_rest(struct pop_call *call, const struct pop_skips *skips
 
 void pop_skips_apply(struct pop_call *call)
 {
-    call->skips_known = skips_count(skips_find(call));
-    const struct pop_skips *skips = call->skips_known == 0 ? NULL : pop_skips_of(call);
+    const struct pop_skips *all = skips_find(call);
+    call->skips_known = all == NULL ? 0 : skips_at(all, skips_count(all) - 1)->serial;
+    const struct pop_skips *skips = all == NULL ? NULL : pop_skips_of(call);
     for (size_t i = 0; i < skips_count(skips) && call->r != NULL; i++)
         request_warn(call->r, "the queue \"%.*s\" was skipped: %s",
                      INPUT_QUOTE(scope_plain_name(skips_at(skips, i)->name)),
