@@ -209,6 +209,15 @@ bool board_has_ready(struct shm *shm, struct board_key key)
     return board_count_ready(shm, key) > 0;
 }
 
+bool board_awaits_claim(struct shm *shm, struct board_key key)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    const struct board_list *list = board_list_find(&v, key);
+    bool awaits = list != NULL && list->queues[ENTRY_CLAIMED].length > 0;
+    board_leave(&v);
+    return awaits;
+}
+
 bool board_is_drained(struct shm *shm, struct board_key key, const struct uuid *partition)
 {
     struct board_visit v = board_enter(shm, key.queue);

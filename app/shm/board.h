@@ -72,6 +72,9 @@ MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
  */
 MUST_CHECK bool board_is_idle(struct shm *shm, struct board_key key);
 
+/* Whether a claim is on its way, which may find more work than the board knows of. */
+MUST_CHECK bool board_awaits_claim(struct shm *shm, struct board_key key);
+
 /* Whether board_take() would name a partition now. */
 MUST_CHECK bool board_has_ready(struct shm *shm, struct board_key key);
 

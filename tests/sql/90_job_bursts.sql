@@ -3,7 +3,7 @@
 select no_plan();
 
 -- Polls for so many jobs each. Returns what each got, and its retry_after_ms.
-create function pg_temp.burst(p_queue text, p_ids text[], p_jobs int[], p_spare boolean default false,
+create function pg_temp.burst(p_queue text, p_ids text[], p_jobs int[], p_spare int default 0,
                               p_bytes int default 1000000, p_group text default 'g') returns text language sql as $$
     select string_agg(format('%s:%s/%s', l.call, pg_temp.served(l.blob, l.start_idx, l.take), l.retry_after_ms), ' ')
     from (select array[cardinality(p_jobs)] as n) as x, queen.log_push_lease_v1(
@@ -27,11 +27,11 @@ select is((select string_agg(concat_ws(':', worker_id, alone), ' ' order by "off
 select is(pg_temp.burst('j', '{d,e}', '{1}'), '1:d/0', 'a job that is left is announced');
 select is(pg_temp.burst('j', '{f}', '{2}'), '1:e/0 1:f/1000', 'and goes before those of the next push');
 
-update queen.log_jobs set due_at = clock_timestamp() where "offset" = 1;
-select is(pg_temp.burst('j', '{g}', '{1}', true), '1:g/0', 'a due row is left to a spare poll');
-select is(pg_temp.burst('j', '{h,i}', '{1,1}'), null, 'and is not overtaken without one');
+update queen.log_jobs set due_at = clock_timestamp() where "offset" in (1, 2);
+select is(pg_temp.burst('j', '{g}', '{1}', 2), '1:g/0', 'due rows are left to spare polls');
+select is(pg_temp.burst('j', '{h,i}', '{1,1}', 1), null, 'and are not overtaken if those are too few');
 select is((select count(*) from queen.log_jobs j, queen.log_cursor_v1(j.partition_id, 'g') as c
-           where j.due_at < c.jobs_floor), 0::bigint, 'the floor has not passed it');
+           where j.due_at < c.jobs_floor), 0::bigint, 'the floor has not passed them');
 
 select pg_temp.make('limited', '{"maxConcurrency": 2}') \g /dev/null
 select is(pg_temp.burst('limited', '{a,b,c}', '{1,1,1}'), '1:a/0 2:b/0', 'a limit holds');

@@ -83,7 +83,7 @@ void pop_handover_bind(const struct pop_handover *handover, struct pg_params *pa
     PG_ARRAY(params, PG_TEXT, count, calls[i]->at.queue);
     pop_bind_labels(params, calls, count);
     PG_ARRAY(params, PG_INT4, count, handover->segments[i] + 1);
-    PG_ARRAY(params, PG_BOOL, count, calls[i]->set->parked.length > 0);
+    PG_ARRAY(params, PG_INT4, count, (int32_t)calls[i]->set->parked.length);
     pg_param_int4(params, pop_size_most(handover->w, count));
 }
 

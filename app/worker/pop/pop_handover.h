@@ -19,7 +19,7 @@
                " p_segments => $20, p_spare => $21, p_most_bytes => $22"
 #define POP_HANDOVER_TYPES                                                                         \
     PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY,      \
-        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_BOOL_ARRAY, PG_INT4
+        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4
 
 /* Segments in a statement. With more to do, claims that travel together cost less. */
 enum { POP_HANDOVER_MAX = 4 };

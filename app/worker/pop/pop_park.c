@@ -177,11 +177,14 @@ static struct pop_call *pop_set_offer(struct pop_set *set, struct slice queue, s
     return call;
 }
 
-/* Whether the claims on their way take all the work that is known in its queues. */
-static bool pop_set_keeps_up(const struct pop_set *set)
+/* Whether the claims on their way take all known work, and all are for the watch's queue. */
+static bool pop_watch_keeps_up(const struct pop_watch *watch)
 {
-    for (size_t i = 0; i < set->watch_count; i++)
-        if (!board_is_idle(set->engine->w->shm, set->watches[i].key))
+    const struct pop_set *set = watch->set;
+    struct shm *shm = set->engine->w->shm;
+    for (const struct pop_watch *each = set->watches; each < set->watches + set->watch_count;
+         each++)
+        if (!board_is_idle(shm, each->key) || (each != watch && board_awaits_claim(shm, each->key)))
             return false;
     return true;
 }
@@ -198,7 +201,7 @@ struct pop_call *pop_park_offer(struct pop_engine *engine, struct slice queue,
         if (set->parked.length < (pop_set_is_single(set) ? 1 : polls))
             continue;
         bool is_next = set->probing == 0 ? board_is_drained(w->shm, watch->key, partition)
-                                         : job_id_is(partition) && pop_set_keeps_up(set);
+                                         : job_id_is(partition) && pop_watch_keeps_up(watch);
         struct pop_call *call = is_next ? pop_set_offer(set, queue, watch->key) : NULL;
         if (call != NULL)
             return call;

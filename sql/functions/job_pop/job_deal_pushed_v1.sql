@@ -1,12 +1,12 @@
 -- job_deal_pushed_v1: job_deal_v2 within a push, for polls of an undelayed group that wait for its jobs.
 --
 -- Parameters: p_claims  their numbers in p_pops, whose budgets are jobs. None has autoAck.
---             p_spare   other polls can take the rows that are due
+--             p_spare   so many other polls can take the rows that are due
 -- Returns:    as job_deal_v2, but no row for a claim that is too large. wait_ms: as of job_wait_ms_v1, behind the row.
 -- Algorithm:  new jobs never take a poll, or a place under a limit, that a due row needs.
 -- Tables:     queues, log_groups, log_partitions (read), those of job_deal_v2 and group_charge_v1
 -- Locks:      the caller holds the cursor; those of group_admit_v1
-create or replace function queen.job_deal_pushed_v1(p_cursor queen.log_consumers, p_claims int[], p_spare boolean,
+create or replace function queen.job_deal_pushed_v1(p_cursor queen.log_consumers, p_claims int[], p_spare int,
                                                     p_pops queen.pop_requests)
 returns table (claim int, "offset" bigint, lease_seconds int, base_offset bigint, take int, created_at timestamptz,
                blob bytea, wait_ms int)
@@ -31,8 +31,14 @@ begin
     cross join lateral queen.job_wait_ms_v1(g.id, c_id, p_cursor.jobs_floor, c_now, 0) as w
     where p_cursor.epoch >= g.id and p_cursor.committed + 1 >= p.log_start and not g.seeding
       and not queen.job_group_is_ordered_v1(c_group, g.keeps_state);
-    if not found or v_seen.ms = 0 and (v_seen.limited or not p_spare) then
+    if not found then
         return;
+    elsif v_seen.ms = 0 then
+        perform from queen.job_wait_ms_v1(v_seen.group_id, c_id, p_cursor.jobs_floor, c_now, p_spare) as w
+        where w.ms > 0 and not v_seen.limited;
+        if not found then
+            return;
+        end if;
     end if;
     if v_seen.limited then
         v_admitted := queen.group_admit_v1(v_seen.q, c_group);

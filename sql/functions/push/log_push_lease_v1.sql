@@ -5,7 +5,7 @@
 --             p_chosen, p_jobs  by call: as of log_pop_serve_v1, and how many jobs it takes; NULL = none
 --             p_segments       by call: the one that it waits for. Only jobs may have several calls, all of one group.
 --                              NULL = the one of its own number, and it gets at most one job.
---             p_spare          by call: further polls wait, which can take the rows that are due
+--             p_spare          by call: how many further polls wait, and can take the rows that are due
 --             p_most_bytes     as of log_pop_multi_v1
 -- Returns:    per stored element what log_allocate_v1 returns. When it was leased as well, also the call and its batch
 --             as log_pop_serve_v1 gives it, or its job as log_pop_multi_v1 does; else these columns are NULL.
@@ -24,7 +24,7 @@ create or replace function queen.log_push_lease_v1(p_partition_ids uuid[], p_cou
                                                    p_unknown_at timestamptz[], p_groups text[], p_budgets int[],
                                                    p_lease_seconds int[], p_workers text[], p_chosen text[] default null,
                                                    p_jobs int[] default null, p_tell int default 0, p_limited boolean default false,
-                                                   p_segments int[] default null, p_spare boolean[] default null,
+                                                   p_segments int[] default null, p_spare int[] default null,
                                                    p_most_bytes int default null)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, queue text, partition_id uuid,
                partition text, batch_end bigint, lease_seconds int, attempt int, start_idx int, take int,

@@ -31,7 +31,7 @@ begin
         for n in 1 .. 2 loop -- one job, and several
             perform queen.log_push_lease_v1(q.ids, array[n], array[decode(repeat('00', 16 * n), 'hex')], '{x}', null,
                                             null, null, null, null, '{g}', '{1}', '{0}', '{w}', p_jobs => '{1}',
-                                            p_segments => '{1}', p_spare => '{f}');
+                                            p_segments => '{1}', p_spare => '{0}');
         end loop;
     elsif p_lane = 'pop' then
         for n in 1 .. 3 loop -- the general claim, the short one of a job, and one that finds nothing
