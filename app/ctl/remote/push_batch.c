@@ -54,8 +54,9 @@ static uint64_t batch_ask_dedup_end(struct push_batch *batch, uint64_t sent_ms)
     struct client *client = batch->client;
     int64_t window_s;
     client_path(client, "resources/queues/:?limit=1", batch->options->queue);
-    if (!client_send(client, "GET", SLICE_LITERAL("")) ||
-        !json_int64(queue_options_get(client->answer, "dedupWindowSeconds"), &window_s) ||
+    if (!client_send(client, "GET", SLICE_LITERAL("")))
+        terminal_note("queenctl: cannot read the queue's dedup window: %s", client->error.text);
+    if (!json_int64(queue_options_get(client->answer, "dedupWindowSeconds"), &window_s) ||
         window_s < REPEAT_TAKES_S)
         return 0;
     return sent_ms + (uint64_t)(window_s - REPEAT_TAKES_S) * DURATION_SECOND_MS;
