@@ -39,10 +39,12 @@ const age = (interval, except = '^$') => `
             end loop;
         end;`;
 
-/* No request may be under way. The advisory lock is the hash purge's, which does nothing while a keeper holds it. */
+/* No request may be under way. The first advisory lock is the hash purge's, which does nothing while a keeper holds it.
+ * The second is that of log_sweep_turn_v1, which every update of log_work needs. */
 const alone = (instance, statements) => instance.psql(`do $$
         begin
             perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
+            perform pg_advisory_xact_lock(hashtextextended('queen.log_sweep', 42));
             ${statements.join('\n')}
         end $$`);
 
