@@ -24,13 +24,15 @@ begin
         elsif c_fifo <> queen.sqs_attribute_value_v1('FifoQueue', coalesce(p_attributes ->> 'FifoQueue', 'false'))::boolean then
             raise exception 'QueueName must end in .fifo if FifoQueue is true, and only then' using errcode = '22Q03';
         end if;
+    end if;
+    if v_queue.id is null or (v_queue.made_by_schedule and (v_queue.sqs_closed_until > now()) is not true) then
         begin
             v_queue.name := p_queue;
             select * into answer, warnings, changed, weakened
-            from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags);
+            from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, false);
             return;
         exception when duplicate_object then
-            null; -- another call has created it meanwhile
+            null; -- another call has created it meanwhile, or it has been used
         end;
     end if;
     if v_queue.id is null or v_queue.unconfigured or v_queue.made_by_schedule then
@@ -42,8 +44,9 @@ begin
 
     if v_queue.sqs_closed_until > now() then
         raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
-    elsif (v_queue.unconfigured or v_queue.made_by_schedule) and coalesce(c_asks_fifo, c_fifo) = c_fifo then
-        select * into answer, warnings, changed, weakened from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags);
+    elsif v_queue.unconfigured and coalesce(c_asks_fifo, c_fifo) = c_fifo then
+        select * into answer, warnings, changed, weakened
+        from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, true);
         return;
     end if;
     v_given := queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue) or c_asks_fifo is true);

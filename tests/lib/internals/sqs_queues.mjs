@@ -32,9 +32,16 @@ export async function holdSqsLookups(server) {
     };
 }
 
-/* As if the queue had been created that interval ago. */
-export const ageQueue = (server, queue, interval) =>
-    server.psql(`update queen.queues set created_at = now() - interval ${literal(interval)} where name = ${literal(queue)}`);
+/* As if the queue's oldest messages were an hour old. */
+export const ageBacklog = (server, queue) => server.psql(`update queen.log_catalog set oldest_live_at = oldest_live_at - interval '1 hour'
+    where queue_id = (select id from queen.queues where name = ${literal(queue)})`);
+
+/* As if 0.7.0 had created the queue. */
+export const predateQueue = (server, queue) => server.psql(`update queen.queues set unconfigured = null where name = ${literal(queue)}`);
 
 /* How many hosts CreateQueue knows of. */
 export const reportingHosts = async (server) => Number(await server.psql('select count(*) from queen.metrics_last where queue_defaults is not null'));
+
+/* As if the queue had been created that interval ago. */
+export const ageQueue = (server, queue, interval) =>
+    server.psql(`update queen.queues set created_at = now() - interval ${literal(interval)} where name = ${literal(queue)}`);
