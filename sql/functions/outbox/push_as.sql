@@ -62,7 +62,7 @@ begin
         if transaction_id <> '' and v_partition = 'Default' and c_deliver_at > statement_timestamp() then
             select * into v_receipt from queen.push_receipts r where r.queue_id = v_queue_id and r.digest = v_digest;
             v_held := queen.push_fired_is_held_v1(v_queue_id, v_queue, v_partition, v_receipt.undelayed_hash,
-                                                  v_receipt.delivered_at);
+                                                  v_receipt.delivered_at, p_undelayed => true);
         end if;
     end if;
     insert into queen.outbox (message_id, queue, partition, transaction_id, payload, deliver_at, original_held)

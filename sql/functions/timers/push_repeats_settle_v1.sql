@@ -3,7 +3,7 @@
 --
 -- Parameters: p_queues, p_partitions, p_hashes  as of log_push_multi_v1; p_probes  its rows for the probes with duplicates
 --             p_overdue  messages whose time was in the future at their push, and may have come since
---             p_held     messages whose undelayed original had a live lease at their push
+--             p_held     messages whose undelayed original was delivered and not completed at their push
 -- Returns:    a row for each such timer: its segment and item, and the place of the message that it repeats.
 --             fired: that message had a delay. postponers: as of push_postponers_v1; none = it was deleted.
 -- Tables:     log_timers (read, delete), those of push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
@@ -24,7 +24,8 @@ begin
                r.fired_at is not null and r.undelayed_hash is null as fired,
                case when t.deliver_at > now() or t.message_id in (select unnest(p_overdue))
                     then queen.push_postponers_v1(m.partition_id, o.off,
-                                                  r.fired_at is not null and t.message_id <> all (p_held))
+                                                  r.fired_at is not null and r.undelayed_hash is null,
+                                                  r.undelayed_hash is not null and t.message_id <> all (p_held))
                     else '{}' end as postponers
         -- The concatenation reads a long value once and not once for each hash.
         from (select x.*, p_hashes[x.ordinal] || ''::bytea as hashes from unnest(p_probes) as x offset 0) as m

@@ -159,7 +159,7 @@ describe('repeats of a transactionId', () => {
             it(state, async () => {
                 for (const [name, push, ways] of [
                     ['over HTTP', (queue) => c.queen.pushItems([item(queue, { uniqueKey: 'key' })]), plain],
-                    ['without a time', fromSql('null'), state === 'is leased' ? ALL : []],
+                    ['without a time', fromSql('null'), state === 'is completed' ? [] : plain],
                     ['with a delay', fromSql(HOUR), delayed],
                     ['with a past time', fromSql(`null, '${PASSED.deliverAt}'`), delayed],
                 ]) {
