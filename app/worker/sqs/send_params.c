@@ -144,8 +144,6 @@ static bool check_fifo(struct reading *in)
     if (!in->call->queue->fifo)
         return message->deduplication_id.n == 0 ||
                err_set(err, "MessageDeduplicationId is valid only for a FIFO queue");
-    bool lacks_id = message->deduplication_id.n == 0 && !in->call->queue->content_deduplication;
-    in->fails_batch = lacks_id || message->group.n == 0;
     if (message->group.n == 0)
         return sqs_fail(in->fault, SQS_MISSING_PARAMETER,
                         "MessageGroupId is required for a FIFO queue");
@@ -153,7 +151,8 @@ static bool check_fifo(struct reading *in)
         return err_set(err, "DelaySeconds must be 0 for a FIFO queue; set the queue's attribute");
     if (message->deduplication_id.n > 0)
         return true;
-    if (lacks_id)
+    in->fails_batch = !in->call->queue->content_deduplication;
+    if (in->fails_batch)
         return err_set(err, "MessageDeduplicationId is required, because the queue does not have "
                             "ContentBasedDeduplication");
     struct buf digest = {0};

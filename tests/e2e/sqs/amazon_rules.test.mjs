@@ -30,12 +30,13 @@ describe('as at Amazon', { concurrency: true }, () => {
             Array(2).fill([MessageAttributes, attributesMd5(MessageAttributes)]));
     });
 
-    it('a FIFO batch is refused whole if an entry lacks its deduplication id or its group', async () => {
+    it('a FIFO batch is refused whole if an entry lacks its deduplication id, but not for a missing group', async () => {
         const queue = await SqsQueue.create(c.sqs, { FifoQueue: 'true' });
         const send = (bad) => queue.call('SendMessageBatch', { Entries: [entry('a', { MessageDeduplicationId: 'a' }), bad] });
         assertSqsError(await send(entry('b')), 'InvalidParameterValue', /entry b: MessageDeduplicationId/);
-        assertSqsError(await send(entry('b', { MessageDeduplicationId: 'b', MessageGroupId: undefined })), 'MissingParameter', /entry b: MessageGroupId/);
         assert.deepEqual(await queue.receive(), []);
+        const { json } = await send(entry('b', { MessageDeduplicationId: 'b', MessageGroupId: undefined }));
+        assert.deepEqual([json.Successful, json.Failed].map((list) => list.map(({ Id }) => Id)), [['a'], ['b']]);
     });
 
     it('a standard queue has no attribute FifoQueue', async () => {

@@ -68,7 +68,7 @@ describe('sends to a FIFO queue', () => {
 
     it('stores the rest of a batch in order, beside duplicates and a bad entry', async () => {
         const queue = await create(c.sqs), old = await queue.send('old');
-        const { Successful: ok, Failed } = await queue.batch([entry('a'), entry('old', 'h'), entry('x', 'h'), entry('bad', 'g', '\0'),
+        const { Successful: ok, Failed } = await queue.batch([entry('a'), entry('old', 'h'), entry('x', 'h'), { MessageBody: 'no group' },
             entry('b'), entry('a', 'h', 'repeat'), entry('old'), entry('c')]);
         assert.deepEqual(Failed.map((r) => r.Id), ['e3']);
         assert.deepEqual([ok[1], ok[4], ok[5]].map(identity), [old, ok[0], old].map(identity));
