@@ -45,11 +45,6 @@ const WRONG_RESULTS = [
             file: 'sqs/queues', test: 'SetQueueAttributes changes only what it names, and every worker obeys it at once', sometimes: true,
             error: 'CreateQueue has waited a second for the workers', corrects: 'CreateQueue waited although every worker knew the queue.',
         },
-        {
-            file: 'sqs/fifo_sends', test: 'stores the rest of a batch in order, beside duplicates and a bad entry',
-            error: 'SendMessageBatch: […]entry e3: MessageGroupId is required for a FIFO queue"} 400 !== 200',
-            corrects: 'A FIFO batch was stored in part although an entry lacked its group and its deduplication id.',
-        },
     ].map((exception) => ({ releases: ['0d308695'], ...exception })),
     ...[
         ['jobs/routes', 'counts the deliveries of a job that crashed its consumers, or was set aside before its turn', "[ + 'aside' - 'crash' ]"],
@@ -434,9 +429,10 @@ const REPEATED_JOBS = [
         ['does not complete the job of a lease other than those that the transaction names', "[…]'j1'[…]'j0 j1'[…]"],
         ['is a seek after an expired lease, also when another consumer has the job by then', "[…]''[…]'j0 j1 j2'[…]"],
     ].map(([test, error]) => ({ file: 'jobs/positions', test, error, corrects: 'A position after a running job rewound its group.' })),
-    ...['is completed', 'is a dead letter', 'has an expired lease'].map((test) => ({
-        file: 'push/postpone', test, error: 'without a time[…]', corrects: 'A delayed repeat ran a finished job of queen.push_unique again.',
-    })),
+    {
+        file: 'push/postpone', test: 'is completed', error: 'without a time[…]',
+        corrects: 'A delayed repeat ran a completed job of queen.push_unique again.',
+    },
 ].map((exception) => ({ releases: ['0d308695'], ...exception }));
 
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
