@@ -135,6 +135,12 @@ void request_park(struct request *r, void (*gone)(struct request *r))
     struct channel *c = channel_of(r);
     buf_free(&r->body);
     body_memory_release(&c->server->memory, c);
+    request_park_with_body(r, gone);
+}
+
+void request_park_with_body(struct request *r, void (*gone)(struct request *r))
+{
+    struct channel *c = channel_of(r);
     r->gone = gone;
     c->stage = CHANNEL_PARKED;
     /* A client that has left already is found in the loop's next round: never from inside this

@@ -101,6 +101,8 @@ void *request_audit(const struct request *r);
  * drops its state and must not touch the request again. To be un-parked by request_answer().
  * Frees the body, so call request_retain() first for what is still needed. */
 void request_park(struct request *r, void (*gone)(struct request *r));
+/* The same for a short wait: the body stays, and still counts against the worker's memory. */
+void request_park_with_body(struct request *r, void (*gone)(struct request *r));
 
 /* After this a client that leaves is no longer reported (a claim is on its way: the outcome must
  * be awaited); the request stays open until it is answered. */

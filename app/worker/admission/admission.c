@@ -417,7 +417,7 @@ static void ticket_release(struct ticket *t)
     admission_rest(t->r);
     if (t->polls)
         tenant_remove_poll(&t->w->slot, t->tenant);
-    t->polls = false;
+    t->polls = t->keeps = false;
     t->call = NULL;
     kept_memory_release(&t->kept);
 }

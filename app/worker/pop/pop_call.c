@@ -139,7 +139,10 @@ static void pop_call_enter(struct pop_call *call)
 {
     struct worker *w = call->w;
     request_set_state(call->r, call);
-    request_park(call->r, pop_gone);
+    if (call->wait)
+        request_park(call->r, pop_gone);
+    else
+        request_park_with_body(call->r, pop_gone);
     loop_timer_set(w->loop, &call->deadline_timer, call->deadline_ms);
     if (call->wait) {
         /* Counted before the first claim: whoever commits work after it sees the gauge. */
@@ -162,7 +165,7 @@ void pop_call_start(struct worker *w, struct request *r, const struct pop_params
                                                   .conflates = p->conflation == POP_YES});
         return;
     }
-    if (!admission_keep(r, pop_call_bytes(r, p) + (p->wait ? pop_set_bytes(p) : 0))) {
+    if (p->wait && !admission_keep(r, pop_call_bytes(r, p) + pop_set_bytes(p))) {
         caller->done(caller, &(struct pop_result){.outcome = POP_OVERLOADED});
         return;
     }

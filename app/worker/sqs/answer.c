@@ -2,6 +2,7 @@
 #include "worker/sqs/answer.h"
 
 #include "wire/json_write.h"
+#include "worker/admission/admission.h"
 #include "worker/sqs/actions.h"
 #include "worker/sqs/xml.h"
 
@@ -92,7 +93,7 @@ static void pause_abandoned(struct request *r)
 }
 
 /* Some consumers exit or stop polling after one failed receive. The pause keeps them from asking
- * again at once. */
+ * again at once, if there is room for what the request holds. */
 static void answer_nothing_later(struct sqs_call *call, struct buf *refusal)
 {
     struct buf text = {0};
@@ -101,6 +102,10 @@ static void answer_nothing_later(struct sqs_call *call, struct buf *refusal)
     request_add_header(call->r, "Queen-Warning", buf_slice(&text));
     buf_free(&text);
     buf_free(refusal);
+    if (request_ticket(call->r) != NULL && !admission_keep(call->r, 0)) {
+        pause_over(&call->pause);
+        return;
+    }
     call->pause.fire = pause_over;
     loop_timer_set(call->w->loop, &call->pause, loop_now_ms(call->w->loop) + PAUSE_MS);
     request_park(call->r, pause_abandoned);

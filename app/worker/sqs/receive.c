@@ -185,6 +185,10 @@ static void receive_pause(struct receive *rv)
 {
     struct loop *loop = rv->call->w->loop;
     uint64_t end_ms = loop_now_ms(loop) + PAUSED_MS;
+    if (!admission_keep(rv->call->r, 0)) {
+        receive_answer(rv);
+        return;
+    }
     request_set_state(rv->call->r, rv);
     request_park(rv->call->r, pause_gone);
     rv->pause_timer.fire = pause_over;

@@ -147,8 +147,8 @@ void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queu
     struct worker *w = poll->call.w;
     if (wait_ms > 0 && !admission_poll(poll->call.r))
         return;
-    if (!admission_keep(poll->call.r,
-                        count * (sizeof(struct poll_watch) + sizeof(struct fair_list)))) {
+    size_t bytes = count * (sizeof(struct poll_watch) + sizeof(struct fair_list));
+    if (wait_ms > 0 && !admission_keep(poll->call.r, bytes)) {
         admission_refuse(poll->call.r);
         return;
     }

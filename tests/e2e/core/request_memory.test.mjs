@@ -100,10 +100,29 @@ describe('the memory of requests', () => {
         assert.equal((await noisy.post('fetch', { entries, maxWaitMs: 30000 })).status, 429);
         assert.equal(await refusals(c, 'waiting', 'memory'), refused.length + 1);
 
-        assert.equal((await other.post('fetch', { entries })).status, 200);
+        assert.equal((await noisy.post('fetch', { entries })).status, 200, 'a fetch that does not wait');
+        const list = queues.map((entry, i) => ({ ...entry, consumerGroup: 'gh'[i % 2].repeat(512) }));
+        const pop = await noisy.post('pop/queues', { queues: list });
+        assert.equal(pop.status, 204, 'a pop that does not wait');
+
+        assert.equal((await other.post('fetch', { entries, maxWaitMs: 1 })).status, 200);
         noisy.get(`pop/queue/short?${WAIT}`);
         await parked(32 - refused.length + 1);
         noisy.leave();
+        await holds(0, 0);
+    });
+
+    it('so is an SQS receive that pauses in pop maintenance', async (t) => {
+        const { QueueUrl } = await c.sqs.create();
+        const body = `{"QueueUrl":"${QueueUrl}","WaitTimeSeconds":20,"MessageAttributeNames":["a"${' '.repeat(MIB)}]}`;
+        const receive = () => c.queen.request('POST', '/sqs', { body, headers: { 'X-Amz-Target': 'AmazonSQS.ReceiveMessage' } });
+        const maintain = (enabled) => c.queen.post('/api/v1/system/maintenance/pop', { enabled });
+        t.after(() => maintain(false));
+        await maintain(true);
+        await until(async () => {
+            assert.equal((await receive()).text, '{}');
+            return await counter('request_memory') >= MIB;
+        }, 'a heartbeat counts a paused receive');
         await holds(0, 0);
     });
 
