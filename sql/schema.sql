@@ -501,7 +501,7 @@ create table queen.outbox (
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
     undelayed boolean,                                    -- true = queen.push_unique was given no time
-    original_held boolean,                                -- a live lease held the unique job with this id at the push
+    original_held boolean,                                -- the unique job with this id was delivered and not completed at the push
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
