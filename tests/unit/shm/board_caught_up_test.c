@@ -89,7 +89,7 @@ static void test_one_pop_claims_a_job_and_all_claim_a_backlog(void **state)
 {
     (void)state;
     open_list(A);
-    uint64_t asked = push_and_take_job(2);
+    uint64_t asked = push_and_take_job(0);
     assert_int_equal(take(A), NOTHING);
     assert_true(jobs_claimed(asked, 0, 0));
     assert_int_equal(take_few(1, false), BOARD_JOBS);
@@ -98,6 +98,29 @@ static void test_one_pop_claims_a_job_and_all_claim_a_backlog(void **state)
     assert_false(jobs_claimed(asked, 1, 0));
     assert_false(jobs_claimed(asked, 2, -1));
     assert_quiet(A);
+}
+
+static int turns_for(uint32_t jobs)
+{
+    struct board_terms terms = {.least = 1, .jobs = jobs};
+    int turns = 0;
+    while (turns < 100 && board_take(shm, A, TRUST_MS, terms).answer == BOARD_JOBS)
+        turns++;
+    return turns;
+}
+
+static void test_counted_jobs_get_as_many_turns_as_they_need(void **state)
+{
+    (void)state;
+    open_list(A);
+    board_pushed(shm, A.queue, &JOBS, 4, 5);
+    assert_int_equal(turns_for(2), 3);
+    assert_false(jobs_claimed(clock_mono_us(), 4, -1));
+
+    board_pushed(shm, A.queue, &JOBS, 9, 0); /* as from another host, so the first claim counts */
+    assert_int_equal(turns_for(1), 1);
+    assert_true(jobs_claimed(clock_mono_us(), 5, 0));
+    assert_int_equal(turns_for(1), 4);
 }
 
 static void test_a_claim_hides_no_later_push_or_nack(void **state)
@@ -264,6 +287,7 @@ int main(void)
         TEST(jobs_that_were_served_before_the_first_answer_go_second),
         TEST(stale_partitions_go_unless_they_were_pushed_to_since),
         TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
+        TEST(counted_jobs_get_as_many_turns_as_they_need),
         TEST(a_claim_hides_no_later_push_or_nack),
         TEST(an_older_answer_keeps_the_due_time_of_a_job),
         TEST(an_older_claim_hides_no_job_that_an_answer_names),
