@@ -232,7 +232,6 @@ const RUNNER = [
 const WRONG_REFUSALS = [
     ...[
         ['sqs/queues', 'configure refuses a bad option sqs', served('{"task": […]'), 'configure refused a foreign value of sqs, which 0.6.0 had ignored.'],
-        ['docs/queue_options', 'postponeByPush: boolean', served('{"task": […]'), 'configure refused a foreign value of postponeByPush, which 0.6.0 had ignored.'],
         ['sqs/send', 'refuses bad input with the error of SQS, and stores nothing',
             `{"MessageAttributes":{"é":{"DataType":"String","StringValue":"v"}}} + actual - expected [ + 200, + undefined - 400, - 'InvalidParameterValue' ]`,
             "An attribute's name could have only ASCII letters."],

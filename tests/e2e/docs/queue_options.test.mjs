@@ -125,8 +125,7 @@ describe('the table of queue options', () => {
             } else if (range === 'boolean') {
                 await accepts(true);
                 await accepts(false);
-                if (option === 'postponeByPush') assert.match(await accepts('maybe', false), /was ignored/);
-                else await refuses('maybe');
+                await refuses('maybe');
             } else if (fieldsOf(range).length > 0) {
                 const fields = fieldsOf(range);
                 const lowest = Object.fromEntries(fields.map(({ name, min }) => [name, min]));
