@@ -30,7 +30,7 @@ describe('as the manual says,', { concurrency: true }, () => {
 
     it('a failed message in a named partition of a job queue is overtaken, unless the order is strict', async () => {
         await c.queen.take(await afterFailure(), ['second'], ONE);
-        await c.queen.nothing(await afterFailure({ retryMode: quoted('docs/queues.md', /For strict order, set `retryMode: "(\w+)"`/) }), ONE);
+        await c.queen.nothing(await afterFailure({ retryMode: quoted('docs/job-rules.md', /For strict order, set `retryMode: "(\w+)"`/) }), ONE);
     });
 
     for (const [page, pattern, reachesAll] of /** @type {const} */ ([
@@ -140,7 +140,7 @@ describe('as the manual says,', { concurrency: true }, () => {
         const queue = await jobQueue({ dedupWindowSeconds: 0 });
         const ready = async () => (await c.queen.get(`/api/v1/jobs/${queue}?state=ready`)).json.jobs.map((job) => job.offset);
         for (let i = 0; i < 3; i++) await c.queen.push(queue, ['a']);
-        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, JSON.parse(quoted('docs/queues.md', /with the cancel, as in `(.+?)`/)));
+        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, JSON.parse(quoted('docs/job-rules.md', /with the cancel, as in `(.+?)`/)));
         assert.deepEqual(await ready(), [0, 2]);
         await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, {});
         assert.deepEqual(await ready(), []);
