@@ -1,5 +1,5 @@
 // An Express 5 application with background jobs: exports with progress, and a receipt for each order.
-// recipes/applications.md says how to run it. It has no login, so add yours before you publish it.
+// jobs.md says how to run it. It has no login, so add yours before you publish it.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import express from 'express';

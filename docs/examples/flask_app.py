@@ -1,6 +1,6 @@
 """A Flask application with background jobs: exports with progress, and a receipt for each order.
 
-recipes/applications.md says how to run it. It has no login, so add yours before you publish it.
+jobs.md says how to run it. It has no login, so add yours before you publish it.
 """
 import os
 import time

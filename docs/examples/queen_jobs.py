@@ -1,4 +1,4 @@
-"""Forwards to the package queen_jobs, for programs that import this path. Do not copy it: see ../recipes/applications.md."""
+"""Forwards to the package queen_jobs, for programs that import this path. Do not copy it: see ../jobs.md."""
 import sys
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path

@@ -10,7 +10,7 @@ import { until, useQueen } from '../lib/queen.mjs';
 import { checkNodeTypes, nodeProject, packages, scratchWith } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
-const blocks = (language) => blocksOf('docs/recipes/applications.md').filter((block) => block.language === language).map(({ text }) => text);
+const blocks = (language) => blocksOf('docs/jobs.md').filter((block) => block.language === language).map(({ text }) => text);
 const [fromFiles, fromClone] = blocks('console').map((text) => text.match(/(?<=^\$ ).*/gm));
 
 describe('the guide to the packages', { timeout: 900000 }, () => {

@@ -217,7 +217,7 @@ start_worker() {
     rm -f /var/log/nginx/jobs.log
     systemctl restart nginx
     await curl -fsS -o /dev/null "$api/configure" -d '{"queue":"mail","options":{"profile":"jobs"}}'
-    (umask 077 && block recipes/jobs.md 'Run it as a service' >/etc/queen/work/mail.env)
+    (umask 077 && block runner.md 'Run it as a service' >/etc/queen/work/mail.env)
     [ $# -eq 0 ] || echo "$1" >>/etc/queen/work/mail.env
     systemctl restart queen-work@mail
 }

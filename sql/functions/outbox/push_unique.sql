@@ -1,4 +1,4 @@
--- push_unique: queen.push for a job with a uniqueKey (docs/recipes/unique-jobs.md). Its signature never changes either.
+-- push_unique: queen.push for a job with a uniqueKey (docs/jobs.md). Its signature never changes either.
 create or replace function queen.push_unique(queue text, unique_key text, payload anycompatible,
                                              transaction_id text default null, delay_seconds float8 default null,
                                              deliver_at timestamptz default null)

@@ -168,7 +168,7 @@ describe('queenctl work', { concurrency: 3 }, () => {
                     file_put_contents(__DIR__ . '/sent', json_encode($seen) . "\\n", FILE_APPEND);
                 }
                 require __DIR__ . '/recipe.php';`);
-            fs.writeFileSync(`${dir}/recipe.php`, blocksOf('docs/recipes/jobs.md').find(({ language }) => language === 'php').text);
+            fs.writeFileSync(`${dir}/recipe.php`, blocksOf('docs/runner.md').find(({ language }) => language === 'php').text);
             const url = await startPhpSite(t, dir, { JOB_SECRET: secret });
             await c.queen.configure(queue, { retryLimit: 0 });
             await pushRaw({ queue, transactionId: AWKWARD_ID, headers: { 'a.b_c': 'kept' } }, `{"to": "é", "text": "${'x'.repeat(200000)}"}`);
