@@ -29,14 +29,17 @@ export class FakeJobs extends Jobs {
     }
 
     /**
-     * Makes one attempt at each job that waits now, whatever its delay. It throws what a handler throws.
+     * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow. It throws what a handler throws.
      * @param {import('./attempt.mjs').Handlers} handlers
      */
     async run(handlers) {
         checkHandlers(handlers);
         const broker = new Broker(NOWHERE, undefined, this.#memory.fetch);
-        for (const job of Object.keys(handlers).flatMap((queue) => this.added(queue))) {
-            if (!WAITING.includes(job.state)) continue;
+        const untried = new Set(Object.keys(handlers).flatMap((queue) => this.added(queue)));
+        for (const job of untried) if (job.state === 'scheduled' && job.flow?.after) job.state = 'held';
+        this.#memory.release();
+        for (let job; (job = [...untried].find(({ state }) => WAITING.includes(state)));) {
+            untried.delete(job);
             Object.assign(job, { state: 'running', attempts: job.attempts + 1 });
             const { queue } = job, last = job.failures >= this.#memory.optionsOf(queue).retryLimit, data = JSON.parse(JSON.stringify(job.payload));
             const attempt = new Attempt(broker, { queue, transactionId: job.id, deliveryAttempt: job.attempts, leaseId: '', consumerGroup: '', offset: 0, data });
@@ -44,10 +47,9 @@ export class FakeJobs extends Jobs {
             if (job.state === 'cancelled') continue;
             if (status === 'completed') Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
             else if (status === 'retry') Object.assign(job, { state: 'retrying', delaySeconds });
-            else {
-                Object.assign(job, { state: last || status === 'dlq' ? 'dead' : 'retrying', failures: job.failures + 1, lastError: errorText(thrown) });
-                throw thrown;
-            }
+            else Object.assign(job, { state: last || status === 'dlq' ? 'dead' : 'retrying', failures: job.failures + 1, lastError: errorText(thrown) });
+            this.#memory.release();
+            if (status === 'failed' || status === 'dlq') throw thrown;
         }
     }
 

@@ -12,11 +12,17 @@
  * @property {number} [delaySeconds]
  * @property {string} [runAt]
  * @property {string} [uniqueKey]
+ * @property {import('./input.mjs').Flow} [flow]
  * @property {unknown} [progress]
  * @property {unknown} [result]
  */
 
 export const WAITING = ['scheduled', 'ready', 'retrying'];
+/** @type {Record<string, string>} */
+const STATE_IN_FLOW = { scheduled: 'held', held: 'held', ready: 'open', running: 'open', retrying: 'open', dead: 'failed', cancelled: 'failed' };
+
+/** @param {AddedJob} job */
+const shown = (job) => ({ ...job, transactionId: job.id, data: job.payload, consumerGroup: null });
 
 export class FakeBroker {
     /** @type {AddedJob[]} */
@@ -31,10 +37,27 @@ export class FakeBroker {
 
     /** @type {typeof fetch} */
     fetch = async (url, { method = '', body } = {}) => {
-        const path = new URL(String(url)).pathname.split('/').slice(3).map(decodeURIComponent);
-        const answer = this.#answer(method, path, body && JSON.parse(String(body)));
+        const { pathname, searchParams } = new URL(String(url)), path = pathname.split('/').slice(3).map(decodeURIComponent);
+        const answer = path[0] === 'flows' ? this.#flow(path[1], searchParams.get('state')) : this.#answer(method, path, body && JSON.parse(String(body)));
+        this.release();
         return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
     };
+
+    /** Makes each held job ready whose `after` is met. Later `after` jobs do not count. */
+    release() {
+        this.jobs.forEach((job, place) => {
+            if (job.state !== 'held') return;
+            const others = this.jobs.filter(({ flow }, i) => flow?.key === job.flow?.key && (i < place || !flow?.after));
+            if (others.every(({ state }) => state === 'completed' || (job.flow?.after === 'ended' && STATE_IN_FLOW[state] === 'failed'))) job.state = 'ready';
+        });
+    }
+
+    /** @type {(key: string, state: string | null) => object} */
+    #flow(key, state) {
+        const all = this.jobs.filter((job) => job.flow?.key === key && job.state !== 'completed');
+        const only = (/** @type {string} */ name) => all.filter((job) => STATE_IN_FLOW[job.state] === name);
+        return { key, held: only('held').length, open: only('open').length, failed: only('failed').length, jobs: (state ? only(state) : all).map(shown), nextAfter: null };
+    }
 
     /** @type {(method: string, path: string[], body: any) => any} */
     #answer(method, [route, queue, name, action], body) {
@@ -54,9 +77,9 @@ export class FakeBroker {
     #find = (queue, id) => this.jobs.filter((job) => job.queue === queue && job.id === id).at(-1);
 
     /** @param {any} item */
-    #store({ queue, transactionId: id, payload, uniqueKey, delaySeconds, deliverAt: runAt }) {
-        const state = delaySeconds > 0 || runAt ? 'scheduled' : 'ready';
-        this.jobs.push({ queue, id, payload, uniqueKey, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null });
+    #store({ queue, transactionId: id, payload, uniqueKey, flow, delaySeconds, deliverAt: runAt }) {
+        const state = delaySeconds > 0 || runAt ? 'scheduled' : flow?.after ? 'held' : 'ready';
+        this.jobs.push({ queue, id, payload, uniqueKey, flow, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null });
     }
 
     /** @param {any} item */
@@ -64,7 +87,7 @@ export class FakeBroker {
         const twin = this.#find(item.queue, item.transactionId) ?? this.jobs.find((job) =>
             item.uniqueKey && job.queue === item.queue && job.uniqueKey === item.uniqueKey && job.attempts === 0 && WAITING.includes(job.state));
         if (!twin) this.#store(item);
-        return { status: twin ? 'duplicate' : 'queued', transaction_id: twin?.id ?? item.transactionId };
+        return { status: twin ? 'duplicate' : 'queued', transaction_id: twin?.id ?? item.transactionId, flow: item.flow };
     };
 
     /** @param {any} timer */
@@ -81,8 +104,8 @@ export class FakeBroker {
         if (action === 'progress' && job.state === 'running') job.progress = body.progress;
         else if (action === 'cancel' && !['completed', 'dead'].includes(job.state)) job.state = 'cancelled';
         else if (action === 'run' && job.state === 'dead') Object.assign(job, { state: 'ready', attempts: 0, failures: 0 });
-        else if (action === 'run' && WAITING.includes(job.state)) job.state = 'ready';
+        else if (action === 'run' && [...WAITING, 'held'].includes(job.state)) job.state = 'ready';
         else if (action) return { status: 409, state: job.state };
-        return { ...job, data: job.payload, consumerGroup: null };
+        return shown(job);
     }
 }

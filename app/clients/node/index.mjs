@@ -5,6 +5,8 @@ export { Jobs } from './jobs.mjs';
 
 /**
  * @typedef {import('./input.mjs').AddOptions} AddOptions
+ * @typedef {import('./input.mjs').Flow} Flow
+ * @typedef {import('./jobs.mjs').FlowStatus} FlowStatus
  * @typedef {import('./jobs.mjs').Added} Added
  * @typedef {import('./jobs.mjs').Job} Job
  * @typedef {import('./attempt.mjs').RunningJob} RunningJob

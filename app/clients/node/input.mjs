@@ -10,7 +10,13 @@ import { randomUUID } from 'node:crypto';
  * @property {string} [id] makes the call safe to repeat within the queue's dedup window
  * @property {string} [uniqueKey] adds nothing while a job with this key waits
  *
- * @typedef {When & Identity} AddOptions
+ * @typedef {object} Flow
+ * @property {string} key shared by the jobs of one customer or batch, in any queue
+ * @property {number} [concurrency] the job waits until fewer jobs of its key are open
+ * @property {number} [cooldownSeconds] its place stays taken this long after its end
+ * @property {'completed' | 'ended'} [after] it waits for the other jobs of its key; dead and cancelled ones count as ended
+ *
+ * @typedef {When & Identity & { flow?: Flow }} AddOptions
  */
 
 /** @type {(options: object, ...names: string[]) => void} */
@@ -56,6 +62,16 @@ export function requiredTimeOf(when) {
     return timeOf(when);
 }
 
+/** The broker checks the limits, but would see NaN as no limit. @param {Flow} flow */
+function checkFlow(flow) {
+    checkOptions(flow, 'key', 'concurrency', 'cooldownSeconds', 'after');
+    const { key, concurrency, cooldownSeconds, after } = flow;
+    if (typeof key !== 'string') throw new TypeError('flow.key must be a string');
+    pathOf('', key);
+    if (![concurrency ?? 0, cooldownSeconds ?? 0].every(Number.isFinite)) throw new RangeError('flow.concurrency and flow.cooldownSeconds must be finite numbers');
+    if (!['completed', 'ended'].includes(after ?? 'ended')) throw new RangeError('flow.after must be "completed" or "ended"');
+}
+
 /**
  * @param {string} queue
  * @param {unknown} payload
@@ -63,8 +79,11 @@ export function requiredTimeOf(when) {
  */
 export function itemOf(queue, payload, options) {
     if (payload === undefined) throw new TypeError('a job needs a payload, which may be null');
-    checkOptions(options, 'id', 'delaySeconds', 'runAt', 'uniqueKey');
+    checkOptions(options, 'id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow');
+    const flow = options.flow ?? undefined;
+    if (flow !== undefined) checkFlow(flow);
+    if (flow && options.uniqueKey != null) throw new TypeError('give flow or uniqueKey, not both');
     const transactionId = options.id ?? randomUUID();
     pathOf('', queue, transactionId); // Refuses a job that could not be read later.
-    return { queue, payload, transactionId, uniqueKey: options.uniqueKey, ...timeOf(options) };
+    return { queue, payload, transactionId, uniqueKey: options.uniqueKey, flow, ...timeOf(options) };
 }

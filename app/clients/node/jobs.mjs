@@ -20,7 +20,9 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @property {boolean} duplicate whether nothing was added
  *
  * @typedef {object} Job The main fields; openapi.yaml has all.
- * @property {'scheduled' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
+ * @property {'scheduled' | 'held' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
+ * @property {string} queue
+ * @property {string} transactionId the id
  * @property {string | null} consumerGroup
  * @property {unknown} data the payload; null once retention has deleted it
  * @property {string | null} lastError
@@ -28,6 +30,15 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @property {string | null} [runAt] when a scheduled job or a retry is due
  * @property {unknown} [progress]
  * @property {unknown} [result]
+ * @property {import('./input.mjs').Flow & { waitsFor?: 'place' | 'jobs' | 'failure' }} [flow] until the job has completed
+ *
+ * @typedef {object} FlowStatus
+ * @property {string} key
+ * @property {number} held jobs that wait for the key
+ * @property {number} open jobs that are ready, running or retrying
+ * @property {number} failed jobs that are dead or cancelled
+ * @property {Job[]} jobs one page
+ * @property {string | null} nextAfter the `after` of the next page
  */
 
 export class Jobs {
@@ -112,11 +123,12 @@ export class Jobs {
      * @returns {Promise<string>} the id, which finds no job if another one with the key was waiting
      */
     async addInTransaction(client, queue, payload, options = {}) {
-        const { transactionId, uniqueKey, delaySeconds, deliverAt } = itemOf(queue, payload, options);
+        const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(queue, payload, options);
         if ('idleCount' in client) console.warn('Queen warns: addInTransaction got a pool, so the job is added outside your transaction');
-        // The second argument is the key, or else a null partition.
-        await client.query(`select queen.${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text, $4::text, $5::float8, $6::timestamptz)`,
-            [queue, uniqueKey ?? null, toJson(payload), transactionId, delaySeconds ?? null, deliverAt ?? null]);
+        // The second argument of push is the partition.
+        const [call, ...values] = flow ? ['push_flow($1::text, $2::text, $3::jsonb', toJson(payload), toJson(flow)]
+            : [`${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text`, uniqueKey ?? null, toJson(payload)];
+        await client.query(`select queen.${call}, $4::text, $5::float8, $6::timestamptz)`, [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null]);
         void this.#queues.check(queue); // The caller's transaction must not wait for the broker.
         return transactionId;
     }
@@ -181,6 +193,18 @@ export class Jobs {
     get = (queue, id) => this.#read(queue, id, {});
 
     /**
+     * Counts and lists the unfinished and failed jobs of a flow.
+     * @param {string} key
+     * @param {{ state?: 'held' | 'open' | 'failed', limit?: number, after?: string | null }} [options] choose the page of jobs
+     * @returns {Promise<FlowStatus>}
+     */
+    async flow(key, options = {}) {
+        checkOptions(options, 'state', 'limit', 'after');
+        const query = Object.entries(options).filter(([, value]) => value != null).map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
+        return this.#broker.request('GET', `${pathOf('flows', key)}?${query.join('&')}`);
+    }
+
+    /**
      * Waits until the job is completed, dead or cancelled.
      * @param {string} queue
      * @param {string} id
@@ -210,7 +234,7 @@ export class Jobs {
     }
 
     /**
-     * Runs a dead job again, with all its retries. A job that waits for a delay or a retry runs now.
+     * Runs a dead job again, with all its retries. A job that waits for a delay, a retry or its flow runs now.
      * @param {string} queue
      * @param {string} id
      * @returns {Promise<boolean>} false if it is running, completed, cancelled or unknown
@@ -229,12 +253,13 @@ export class Jobs {
         return endpoint(this.#broker, this.#queues, work, secret);
     }
 
-    /** @type {(queue: string, items: object[]) => Promise<Added[]>} */
+    /** @type {(queue: string, items: { flow?: object }[]) => Promise<Added[]>} */
     async #push(queue, items) {
-        /** @type {{ status: string, transaction_id: string, error?: string }[]} */
+        /** @type {{ status: string, transaction_id: string, error?: string, flow?: object }[]} */
         const results = await this.#broker.request('POST', 'push', { items });
         const failure = results.find(({ status }) => status === 'failed');
         if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
+        if (items.some(({ flow }, i) => flow && !results[i].flow)) throw new Error('Queen stored the job without its flow; upgrade every host to 0.8.0 or later');
         await this.#queues.check(queue);
         return results.map((result) => ({ id: result.transaction_id, duplicate: result.status === 'duplicate' }));
     }

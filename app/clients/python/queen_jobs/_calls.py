@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 from ._broker import POLL_SECONDS, Broker
 from ._errors import QueenError, is_not_found
 from ._groups import Groups
-from ._input import camel_case, item_of, path_of, present, time_of, to_json
+from ._input import Flow, camel_case, item_of, path_of, present, time_of, to_json
 from ._queues import Queues
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
@@ -23,7 +23,9 @@ class Cursor(Protocol):
 class Job(TypedDict, total=False):
     """The main fields; openapi.yaml has all."""
 
-    state: Literal["scheduled", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+    state: Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+    queue: str
+    transactionId: str  # The id.
     data: Any  # The payload; None once retention has deleted it.
     consumerGroup: str | None
     lastError: str | None
@@ -31,6 +33,16 @@ class Job(TypedDict, total=False):
     runAt: str | None  # When a scheduled job or a retry is due.
     progress: Any
     result: Any
+    flow: dict[str, Any]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
+
+
+class FlowStatus(TypedDict):
+    key: str
+    held: int  # Jobs that wait for the key.
+    open: int  # Jobs that are ready, running or retrying.
+    failed: int  # Jobs that are dead or cancelled.
+    jobs: list[Job]  # One page.
+    nextAfter: str | None  # The `after` of the next page.
 
 
 class NewJob(TypedDict, total=False):
@@ -41,6 +53,7 @@ class NewJob(TypedDict, total=False):
     delay_seconds: float
     run_at: datetime
     unique_key: str
+    flow: Flow
 
 
 class Added(NamedTuple):
@@ -59,17 +72,17 @@ class Calls:
         await self._queues.create(queue, camel_case(options))
 
     async def add(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
-                  run_at: datetime | None = None, unique_key: str | None = None) -> str:
+                  run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> str:
         """Returns the id of the new job, or of the one that has this id or key already.
 
         An id makes the call safe to repeat within the dedup window. With a key, nothing is added while a job with that key waits.
         """
-        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key)]))[0].id
+        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]))[0].id
 
     async def add_or_find(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
-                          run_at: datetime | None = None, unique_key: str | None = None) -> Added:
+                          run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> Added:
         """Like `add`, but also tells whether the job was a duplicate."""
-        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key)]))[0]
+        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]))[0]
 
     async def add_many(self, queue: str, jobs: Iterable[NewJob]) -> list[Added]:
         """Adds the jobs in one request. If it raises, some may be stored, so give them ids before you repeat it."""
@@ -79,12 +92,13 @@ class Calls:
         return await self._push(queue, [item_of(queue, **job) for job in jobs]) if jobs else []
 
     async def add_in_transaction(self, cursor: Cursor, queue: str, payload: object, *, id: str | None = None,
-                                 delay_seconds: float | None = None, run_at: datetime | None = None, unique_key: str | None = None) -> str:
+                                 delay_seconds: float | None = None, run_at: datetime | None = None,
+                                 unique_key: str | None = None, flow: Flow | None = None) -> str:
         """Adds the job when the transaction commits. Takes a psycopg cursor or connection to Queen's database.
 
         Returns the id, which finds no job if another one with the key was waiting.
         """
-        item = item_of(queue, payload, id, delay_seconds, run_at, unique_key)
+        item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
         await self._insert(cursor, item)
         self._queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
         return str(item["transactionId"])
@@ -127,6 +141,13 @@ class Calls:
     async def get(self, queue: str, id: str) -> Job | None:
         return await self._read(queue, id, {})
 
+    async def flow(self, key: str, *, state: Literal["held", "open", "failed"] | None = None,
+                   limit: int | None = None, after: str | None = None) -> FlowStatus:
+        """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
+        query = urlencode(present(state=state, limit=limit, after=after))
+        status: FlowStatus = await self._broker.request("GET", f"{path_of('flows', key)}?{query}")
+        return status
+
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
         if math.isnan(seconds):
@@ -148,7 +169,7 @@ class Calls:
         return await self._change(queue, id, "cancel", {"running": True}, ("completed", "dead"))
 
     async def retry(self, queue: str, id: str) -> bool:
-        """Runs a dead job again, with all its retries. A job that waits for a delay or a retry runs now.
+        """Runs a dead job again, with all its retries. A job that waits for a delay, a retry or its flow runs now.
 
         Returns False if it is running, completed, cancelled or unknown.
         """
@@ -156,17 +177,21 @@ class Calls:
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
         results = await self._broker.request("POST", "push", {"items": items})
-        for result in results:
+        for item, result in zip(items, results):
             if result["status"] == "failed":
                 raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
+            if "flow" in item and not result.get("flow"):
+                raise RuntimeError("Queen stored the job without its flow; upgrade every host to 0.8.0 or later")
         await self._queues.check(queue)
         return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
 
     async def _insert(self, cursor: Cursor, item: dict[str, Any]) -> None:
         function = "push_unique" if "uniqueKey" in item else "push"  # The second argument is the key, or else a null partition.
-        result = cursor.execute(f"select queen.{function}(%s::text, %s::text, %s::text, %s::text, %s::float8, %s::timestamptz)", (
-            item["queue"], item.get("uniqueKey"), to_json(item["payload"]), item["transactionId"],
-            item.get("delaySeconds"), item.get("deliverAt")))
+        call, values = f"{function}(%s::text, %s::text, %s::text", (item.get("uniqueKey"), to_json(item["payload"]))
+        if "flow" in item:
+            call, values = "push_flow(%s::text, %s::text, %s::jsonb", (values[1], to_json(item["flow"]))
+        result = cursor.execute(f"select queen.{call}, %s::text, %s::float8, %s::timestamptz)",
+                                (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")))
         if not inspect.isawaitable(result):
             return
         if self._broker.blocks:

@@ -28,9 +28,13 @@ class AsyncFakeJobs(AsyncJobs):
 
     async def run(self, handlers: Handlers) -> None:
         check_handlers(handlers)
-        for job in [job for queue in handlers for job in self.added(queue)]:
-            if job.state not in WAITING:
-                continue
+        untried = [job for queue in handlers for job in self.added(queue)]
+        for added in untried:
+            if added.state == "scheduled" and "after" in added.flow:
+                added.state = "held"
+        self._broker.release()
+        while job := next((each for each in untried if each.state in WAITING), None):
+            untried.remove(job)
             job.state, job.attempts = "running", job.attempts + 1
             last = job.failures >= self._broker.options[job.queue]["retryLimit"]
             delivery = Delivery(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="", offset=0,
@@ -41,11 +45,13 @@ class AsyncFakeJobs(AsyncJobs):
             if outcome.error is not None:
                 job.state = "dead" if last or outcome.status == "dlq" else "retrying"
                 job.failures, job.last_error = job.failures + 1, error_text(outcome.error)
-                raise outcome.error
-            if outcome.status == "retry":
+            elif outcome.status == "retry":
                 job.state, job.delay_seconds = "retrying", outcome.delay_seconds
             else:
                 job.state, job.result = "completed", json.loads(outcome.result_json or "null")
+            self._broker.release()
+            if outcome.error is not None:
+                raise outcome.error
 
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         return await self.get(queue, id)
@@ -75,7 +81,10 @@ class FakeJobs(Jobs):
         return self._calls.schedules()
 
     def run(self, handlers: Handlers) -> None:
-        """Makes one attempt at each job that waits now, whatever its delay. It raises what a handler raises."""
+        """Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
+
+        It raises what a handler raises.
+        """
         complete(self._calls.run(handlers))
 
     def work(self, handlers: Handlers, **options: object) -> None:

@@ -3,13 +3,14 @@ import json
 from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import unquote
+from urllib.parse import parse_qsl, unquote
 
 from ._broker import Broker
 from ._errors import QueenError
-from ._input import to_json
+from ._input import camel_case, to_json
 
 WAITING = ("scheduled", "ready", "retrying")
+STATES_IN_FLOW = {"held": ("scheduled", "held"), "open": ("ready", "running", "retrying"), "failed": ("dead", "cancelled")}
 
 
 @dataclass
@@ -21,11 +22,18 @@ class AddedJob:
     delay_seconds: float | None
     run_at: str | None
     unique_key: str | None
+    flow: dict[str, Any]  # Empty if it has none.
     attempts: int = 0
     failures: int = 0
     last_error: str | None = None
     progress: Any = None
     result: Any = None
+
+
+def _shown(job: AddedJob) -> object:
+    return {"queue": job.queue, "transactionId": job.id, "state": job.state, "data": job.payload, "consumerGroup": None,
+            "lastError": job.last_error, "attempts": job.attempts, "runAt": job.run_at, "progress": job.progress, "result": job.result,
+            **({"flow": camel_case(job.flow)} if job.flow else {})}
 
 
 class FakeBroker(Broker):
@@ -36,12 +44,26 @@ class FakeBroker(Broker):
         self.options: dict[str, dict[str, Any]] = defaultdict(lambda: {"leaseScope": "message", "retryLimit": 3})
 
     async def request(self, method: str, path: str, body: object = None, seconds: float = 0) -> Any:
-        sent = json.loads(to_json(body))
+        answer = self._answer(method, path, json.loads(to_json(body)))
+        self.release()
+        return answer
+
+    def release(self) -> None:
+        """Makes each held job ready whose `after` is met. Later `after` jobs do not count."""
+        for place, job in enumerate(self.jobs):
+            ends = ("completed", "dead", "cancelled") if job.flow.get("after") == "ended" else ("completed",)
+            if job.state == "held" and all(other.state in ends for i, other in enumerate(self.jobs)
+                                           if other.flow.get("key") == job.flow["key"] and (i < place or "after" not in other.flow)):
+                job.state = "ready"
+
+    def _answer(self, method: str, path: str, sent: Any) -> Any:
         match [method, *map(unquote, path.partition("?")[0].split("/"))]:
             case ["POST", "push"]:
-                return [self._push(item) for item in sent["items"]]
+                return [{**self._push(item), "flow": item.get("flow")} for item in sent["items"]]
             case [_, "jobs", queue, id, *action]:
                 return self._act(self._find(queue, id), "".join(action), sent)
+            case ["GET", "flows", key]:
+                return self._flow(key, dict(parse_qsl(path.partition("?")[2])).get("state"))
             case ["POST", "timers"]:
                 return {"results": [{"status": self._set_timer(timer)} for timer in sent]}
             case ["GET", "timers", queue, id]:
@@ -56,13 +78,19 @@ class FakeBroker(Broker):
             case ["GET", "resources", "queues", queue]:
                 return {"options": self.options[queue]}
 
+    def _flow(self, key: str, state: str | None) -> object:
+        jobs = [job for job in self.jobs if job.flow.get("key") == key and job.state != "completed"]
+        return {"key": key, **{name: sum(job.state in states for job in jobs) for name, states in STATES_IN_FLOW.items()},
+                "jobs": [_shown(job) for job in jobs if not state or job.state in STATES_IN_FLOW[state]], "nextAfter": None}
+
     def _find(self, queue: str, id: str) -> AddedJob | None:
         return next((job for job in reversed(self.jobs) if (job.queue, job.id) == (queue, id)), None)
 
     def _store(self, item: dict[str, Any], id: str, payload: object) -> None:
-        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "ready"
+        flow = {name.replace("Seconds", "_seconds"): value for name, value in item.get("flow", {}).items()}
+        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "held" if "after" in flow else "ready"
         self.jobs.append(AddedJob(item["queue"], id, payload, state,
-                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey")))
+                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow))
 
     def _push(self, item: dict[str, Any]) -> dict[str, str]:
         keyed = (job for job in self.jobs if job.unique_key and (job.queue, job.unique_key) == (item["queue"], item.get("uniqueKey"))
@@ -89,9 +117,8 @@ class FakeBroker(Broker):
             job.state = "cancelled"
         elif action == "run" and job.state == "dead":
             job.state, job.attempts, job.failures = "ready", 0, 0
-        elif action == "run" and job.state in WAITING:
+        elif action == "run" and job.state in (*WAITING, "held"):
             job.state = "ready"
         elif action:
             raise QueenError(409, to_json({"state": job.state}))
-        return {"state": job.state, "data": job.payload, "consumerGroup": None, "lastError": job.last_error, "attempts": job.attempts,
-                "runAt": job.run_at, "progress": job.progress, "result": job.result}
+        return _shown(job)

@@ -5,8 +5,15 @@ import re
 import uuid
 from collections.abc import Mapping
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal, TypedDict
 from urllib.parse import quote
+
+
+class Flow(TypedDict, total=False):
+    key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
+    concurrency: int  # The job waits until fewer jobs of its key are open.
+    cooldown_seconds: float  # Its place stays taken this long after its end.
+    after: Literal["completed", "ended"]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
 
 
 def to_json(value: object) -> str:
@@ -55,8 +62,25 @@ def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: b
     return {"deliverAt": run_at.isoformat()}
 
 
+def _flow_of(flow: Flow) -> dict[str, object]:
+    """The broker checks the limits."""
+    if not isinstance(flow, Mapping) or not isinstance(flow.get("key"), str):
+        raise TypeError("flow.key must be a string")
+    path_of("", flow["key"])
+    if unknown := flow.keys() - Flow.__annotations__:
+        raise TypeError(f"unknown option {unknown.pop()}; the options of a flow are {', '.join(Flow.__annotations__)}")
+    if any(isinstance(value, float) and not math.isfinite(value) for value in flow.values()):
+        raise ValueError("flow.concurrency and flow.cooldown_seconds must be finite numbers")
+    if flow.get("after") not in (None, "completed", "ended"):
+        raise ValueError('flow.after must be "completed" or "ended"')
+    return camel_case(present(**flow))
+
+
 def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: float | None = None,
-            run_at: datetime | None = None, unique_key: str | None = None) -> dict[str, Any]:
+            run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> dict[str, Any]:
     id = str(uuid.uuid4()) if id is None else id
     path_of("", queue, id)  # Refuses a job that could not be read later.
-    return {"queue": queue, "payload": payload, "transactionId": id, **present(uniqueKey=unique_key), **time_of(delay_seconds, run_at)}
+    if flow is not None and unique_key is not None:
+        raise TypeError("give flow or unique_key, not both")
+    keys = present(uniqueKey=unique_key, flow=None if flow is None else _flow_of(flow))
+    return {"queue": queue, "payload": payload, "transactionId": id, **keys, **time_of(delay_seconds, run_at)}

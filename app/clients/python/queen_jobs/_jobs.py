@@ -47,6 +47,7 @@ class Jobs:
     schedule = _blocking(Calls.schedule)
     unschedule = _blocking(Calls.unschedule)
     get = _blocking(Calls.get)
+    flow = _blocking(Calls.flow)
     wait = _blocking(Calls.wait)
     cancel = _blocking(Calls.cancel)
     retry = _blocking(Calls.retry)
