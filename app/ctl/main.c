@@ -191,7 +191,7 @@ static const struct command commands[] = {
      remote_command},
     {TASK_REPAIR, "unsubscribe", "QUEUE --group GROUP [--dry-run] [--yes]",
      "Remove a consumer group from a queue.\n"
-     "Pops without a group are __QUEUE_MODE__.",
+     "For the group of pops that name none, give --default-group in place of --group.",
      remote_command},
     {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--override]",
      "Show or set a queue's options.\n"

@@ -2,6 +2,7 @@
 #include "ctl/remote/columns.h"
 
 #include "ctl/remote/answer.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 
 enum { MAX_COLUMNS = 8, SHORT_WIDTH = 60, GAP = 2 };
@@ -31,6 +32,8 @@ static int columns_cell(const struct column *column, const struct json_value *ro
         text = answer_compact(&arena, answer_get(*row, column->path));
     else if (column->kind == COLUMN_FIRST)
         text = answer_text(&arena, answer_first(*row, column->path), "");
+    else if (column->kind == COLUMN_GROUP)
+        text = default_group_reword(&arena, answer_text(&arena, *row, column->path));
     else if (column->kind == COLUMN_MARKS)
         text = columns_marks(&arena, *row);
     else if (column->kind == COLUMN_SECONDS)
@@ -38,8 +41,8 @@ static int columns_cell(const struct column *column, const struct json_value *ro
     else
         text = answer_text(&arena, *row, column->path);
     buf_clear(out);
-    size_t width =
-        terminal_escape(out, slice_of(text), column->kind == COLUMN_NAME ? 0 : SHORT_WIDTH);
+    bool whole = column->kind == COLUMN_NAME || column->kind == COLUMN_GROUP;
+    size_t width = terminal_escape(out, slice_of(text), whole ? 0 : SHORT_WIDTH);
     arena_free(&arena);
     return (int)width;
 }

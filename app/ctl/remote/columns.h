@@ -6,6 +6,7 @@
 
 enum column_kind {
     COLUMN_NAME,
+    COLUMN_GROUP,
     COLUMN_PROSE, /* shortened if long */
     COLUMN_JSON,  /* shortened if long */
     COLUMN_FIRST, /* the first element of an array */

@@ -1,6 +1,7 @@
 /* The commands that change dead letters: dlq replay and purge. */
 #include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 
 enum { REPLAY_STEP = 1000 };
@@ -76,8 +77,9 @@ bool command_dlq_replay(struct client *client, const struct options *options)
     if (wanted > 0 && options->value[OPT_ONLY_FAILED_GROUP])
         terminal_note("%s", answer_text(&client->arena, plan, "note"));
     else if (wanted > 0)
-        terminal_note("%s Groups: %s", answer_text(&client->arena, plan, "note"),
-                      answer_text(&client->arena, plan, "groups"));
+        terminal_note(
+            "%s Groups: %s", answer_text(&client->arena, plan, "note"),
+            default_group_reword(&client->arena, answer_text(&client->arena, plan, "groups")));
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!dry_run && wanted > 0 &&
         !(terminal_confirm(options->value[OPT_YES]) &&

@@ -3,6 +3,7 @@
 
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 
 static bool seek_call(struct client *client, const struct options *options, bool dry_run)
@@ -40,7 +41,8 @@ static bool group_find(struct client *client, const struct options *options,
 {
     return group_look_up(client, options, group) &&
            (json_present(*group) ||
-            client_not_found(client, "consumer group", options->value[OPT_GROUP]));
+            client_not_found(client, "consumer group",
+                             default_group_as("(default)", options->value[OPT_GROUP])));
 }
 
 bool command_seek(struct client *client, const struct options *options)
@@ -105,9 +107,10 @@ bool command_unsubscribe(struct client *client, const struct options *options)
     struct json_value group = {0}, diagnosis = {0};
     if (!group_find(client, options, &group) || !group_diagnose(client, options, &diagnosis))
         return false;
-    terminal_note("%s will lose its position on %s. Messages it has not consumed: %lld.", name,
-                  options->queue, answer_int(group, "totalLag"));
-    unsubscribe_announce(&client->arena, name, diagnosis);
+    terminal_note("%s will lose its position on %s. Messages it has not consumed: %lld.",
+                  default_group_as("The default group", name), options->queue,
+                  answer_int(group, "totalLag"));
+    unsubscribe_announce(&client->arena, default_group_as("the default group", name), diagnosis);
     bool dry_run = options->value[OPT_DRY_RUN];
     client_path(client, "consumer-groups/:/queues/:", name, options->queue);
     if (!dry_run &&
@@ -116,6 +119,7 @@ bool command_unsubscribe(struct client *client, const struct options *options)
     if (options->value[OPT_JSON])
         answer_print(dry_run ? group : client->answer);
     else if (!dry_run)
-        terminal_print("Removed %s from %s.", name, options->queue);
+        terminal_print("Removed %s from %s.", default_group_as("the default group", name),
+                       options->queue);
     return true;
 }

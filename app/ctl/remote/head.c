@@ -1,5 +1,6 @@
 /* The commands that act on a group's next messages in one partition: dlq add and end-lease. */
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/why_cursor.h"
 
@@ -23,7 +24,8 @@ static bool add_announce(struct arena *arena, const struct options *options,
     if (leased && ends_lease && !answer_has(cursor, "batchSize"))
         return terminal_error("the message is leased, and this broker is too old to end a lease");
     terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.",
-                  options->value[OPT_GROUP], answer_int(cursor, "head.offset"),
+                  default_group_as("the default group", options->value[OPT_GROUP]),
+                  answer_int(cursor, "head.offset"),
                   answer_text(arena, cursor, "head.transactionId"));
     long long batch = leased && ends_lease ? answer_int(cursor, "batchSize") : 0;
     terminal_note("Messages to skip: 1. To deliver again: %lld. Leases to end: %d.",

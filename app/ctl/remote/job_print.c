@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "ctl/remote/answer.h"
 #include "ctl/remote/columns.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/message.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
@@ -148,7 +149,7 @@ void job_print_state(struct arena *arena, struct json_value status)
     const char *state = answer_text(arena, status, "state");
     if (!answer_has(status, "consumerGroup"))
         terminal_print("State: %s", state);
-    else if (strcmp(group, "__QUEUE_MODE__") == 0)
+    else if (default_group_is(group))
         terminal_print("Consumers without a group: %s", state);
     else
         terminal_print("Group %s: %s", group, state);

@@ -3,6 +3,7 @@
 
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/job_print.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_field.h"
@@ -24,7 +25,8 @@ bool jobs_fail(struct client *client)
     struct json_value name;
     for (struct json_iter it = answer_each(client->answer, "consumerGroups");
          json_next(&it, &name);)
-        terminal_quote(&names, slice_of(answer_text(&client->arena, name, "")));
+        terminal_quote(&names, slice_of(default_group_as("--default-group",
+                                                         answer_text(&client->arena, name, ""))));
     (void)terminal_error("--group is required, because the queue has several:%.*s", (int)names.n,
                          names.p);
     buf_free(&names);

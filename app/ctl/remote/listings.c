@@ -33,7 +33,7 @@ static const struct column queue_columns[] = {
 
 static const struct column lag_columns[] = {
     {"QUEUE", "queueName", COLUMN_NAME},
-    {"GROUP", "name", COLUMN_NAME},
+    {"GROUP", "name", COLUMN_GROUP},
     {"PENDING", "totalLag", COLUMN_NUMBER},
     {"OLDEST", "maxTimeLag", COLUMN_SECONDS},
     {"PARTITIONS BEHIND", "partitionsWithLag", COLUMN_NUMBER},
@@ -45,7 +45,7 @@ static const struct column letter_columns[] = {
     {"FAILED", "failedAt", COLUMN_NAME},
     {"QUEUE", "queue", COLUMN_NAME},
     {"PARTITION", "partition", COLUMN_NAME},
-    {"GROUP", "consumerGroup", COLUMN_NAME},
+    {"GROUP", "consumerGroup", COLUMN_GROUP},
     {"ERROR", "errorMessage", COLUMN_PROSE},
     {"PAYLOAD", "data", COLUMN_JSON},
     {0},

@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/settings_syntax.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
@@ -275,6 +276,9 @@ static const struct option *options_table(const struct syntax *syntax, int argc,
     for (int i = 1; i < argc; i++) {
         if (strncmp(argv[i], "--", 2) != 0)
             continue;
+        /* It is --group without a value. An abbreviation keeps its earlier meaning. */
+        if (strcmp(argv[i], "--default-group") == 0)
+            *next++ = (struct option){argv[i] + 2, no_argument, NULL, options_code(OPT_GROUP)};
         struct slice text = {argv[i] + 2, strcspn(argv[i] + 2, "=")};
         uint64_t meant = options_first_meant(syntax, text);
         for (int id = 0; id < OPT_COUNT; id++)
@@ -294,6 +298,9 @@ static bool options_read(uint64_t taken, const struct option *table, int argc, c
             id++;
         if (id == OPT_COUNT)
             return options_refuse(taken, argv, code);
+        static char default_group[] = DEFAULT_GROUP;
+        if (id == OPT_GROUP && optarg == NULL)
+            optarg = default_group;
         if (!known[id].flag)
             options_clean(id, optarg);
         if (!options_keep(taken, id, known[id].flag ? "" : optarg, out))

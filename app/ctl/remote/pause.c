@@ -3,6 +3,7 @@
 
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/groups.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/suggest.h"
@@ -13,9 +14,9 @@ static bool pause_unknown_group(struct client *client, const struct options *opt
 {
     const char *name = options->value[OPT_GROUP];
     if (!paused)
-        return client_not_found(client, "consumer group", name);
-    terminal_note("%s has no group %s. The pause would hold a group of that name once it starts.",
-                  options->queue, name);
+        return client_not_found(client, "consumer group", default_group_as("(default)", name));
+    terminal_note("%s has no %s. The pause would hold a group of that name once it starts.",
+                  options->queue, default_group_or_named(&client->arena, name));
     client->exit_code = CTL_NOT_FOUND;
     return terminal_confirm(options->value[OPT_YES]);
 }
@@ -59,7 +60,7 @@ void pause_report_remaining(struct client *client, const struct options *options
         const char *name = answer_text(&client->arena, group, "name");
         if (!answer_is_true(group, "paused"))
             continue;
-        terminal_note("The group %s is still paused.", name);
+        terminal_note("The %s is still paused.", default_group_or_named(&client->arena, name));
         suggest_note(options,
                      "  To continue:", (struct suggestion){.command = "resume", .group = name});
     }
@@ -73,7 +74,8 @@ static bool pause_set(struct client *client, const struct options *options, bool
     if (options->value[OPT_JSON])
         answer_print(client->answer);
     else if (group != NULL)
-        terminal_print("%s %s on %s.", verb, group, options->queue);
+        terminal_print("%s %s on %s.", verb, default_group_as("the default group", group),
+                       options->queue);
     else
         terminal_print("%s %s.", verb, options->queue);
     if (!paused)

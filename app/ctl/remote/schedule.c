@@ -2,6 +2,7 @@
 #include "base/uuid.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/message.h"
 #include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
@@ -26,9 +27,10 @@ static void schedule_print_blocker(struct arena *arena, const struct options *op
         return;
     struct options of_queue = *options;
     of_queue.queue = answer_text(arena, schedule, "queue");
-    terminal_print("%s: %s %s", of_queue.queue,
-                   answer_text(arena, schedule, "blockedBy.explanation"),
-                   answer_text(arena, schedule, "blockedBy.remedy"));
+    terminal_print(
+        "%s: %s %s", of_queue.queue,
+        default_group_reword(arena, answer_text(arena, schedule, "blockedBy.explanation")),
+        answer_text(arena, schedule, "blockedBy.remedy"));
     if (answer_has(schedule, "blockedBy.consumerGroup"))
         suggest(
             &of_queue, "  To remove it:",
@@ -82,7 +84,7 @@ static void schedule_print(struct client *client, const struct options *options)
         terminal_print("  overlap:  skip (%lld skipped)", answer_int(schedule, "skipped"));
     if (answer_has(schedule, "lastSkipReason"))
         terminal_print("  skipped:  %s, because %s", answer_text(arena, schedule, "lastSkippedAt"),
-                       answer_text(arena, schedule, "lastSkipReason"));
+                       default_group_reword(arena, answer_text(arena, schedule, "lastSkipReason")));
     if (answer_has(schedule, "overdueSince"))
         terminal_print("  overdue:  since %s", answer_text(arena, schedule, "overdueSince"));
     if (answer_has(schedule, "lastError"))

@@ -1,6 +1,7 @@
 /* queenctl search: repeats the broker's bounded steps, and prints each step's hits as they come. */
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/message.h"
 #include "ctl/remote/terminal.h"
 
@@ -19,7 +20,8 @@ static void search_print_hit(struct arena *arena, struct json_value hit)
     message_print_content(arena, hit, "data");
     struct json_value group;
     for (struct json_iter it = answer_each(hit, "groups"); json_next(&it, &group);)
-        terminal_print("  group %s: %s%s", answer_text(arena, group, "name"),
+        terminal_print("  %s: %s%s",
+                       default_group_or_named(arena, answer_text(arena, group, "name")),
                        answer_text(arena, group, "state"),
                        answer_has(group, "reason")
                            ? answer_format(arena, " (%s)", answer_text(arena, group, "reason"))

@@ -1,8 +1,11 @@
 /* A suggested command repeats the options that chose the broker, but never a token or password. */
 #include "ctl/remote/suggest.h"
 
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/url.h"
+
+#include <unistd.h>
 
 static void suggest_put_option(struct buf *command, const char *name, const char *value)
 {
@@ -30,7 +33,10 @@ static void suggest_with(void (*print)(const char *format, ...), const struct op
     suggest_put_url(&words, options->value[OPT_URL]);
     suggest_put_option(&words, "cacert", options->value[OPT_CACERT]);
     suggest_put_option(&words, "tenant", options->value[OPT_TENANT]);
-    suggest_put_option(&words, "group", suggestion.group);
+    if (default_group_is(suggestion.group) && isatty(STDOUT_FILENO))
+        BUF_PUT_LITERAL(&words, " --default-group");
+    else
+        suggest_put_option(&words, "group", suggestion.group);
     suggest_put_option(&words, "partition", suggestion.partition);
     if (*options->queue == '-')
         BUF_PUT_LITERAL(&words, " --");

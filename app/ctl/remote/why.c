@@ -1,6 +1,7 @@
 /* queenctl why: a queue's diagnosis, with the commands that would unblock it. */
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/why_cursor.h"
@@ -9,7 +10,7 @@
 #include <string.h>
 
 static const struct column group_columns[] = {
-    {"GROUP", "name", COLUMN_NAME},
+    {"GROUP", "name", COLUMN_GROUP},
     {"PENDING", "pending", COLUMN_NUMBER},
     {"OLDEST", "oldestSeconds", COLUMN_SECONDS},
     {"LEASES", "leases", COLUMN_NUMBER},
@@ -29,10 +30,11 @@ static void why_print_holder(struct arena *arena, const struct options *options,
         return;
     (void)putchar('\n');
     if (messages > 0)
-        terminal_print("%s holds back messages that every other group has consumed: %lld.", name,
-                       messages);
+        terminal_print("%s holds back messages that every other group has consumed: %lld.",
+                       default_group_as("The default group", name), messages);
     if (retention)
-        terminal_print("%s keeps retention from deleting old messages.", name);
+        terminal_print("%s keeps retention from deleting old messages.",
+                       default_group_as("The default group", name));
     if (answer_is_true(group, "queueMode"))
         terminal_print("  This group is created by any pop without a consumerGroup.");
     if (!answer_has(group, "idle")) {
@@ -55,7 +57,8 @@ static void why_print_pause(struct arena *arena, const struct options *options,
     if (!answer_is_true(group, "paused"))
         return;
     (void)putchar('\n');
-    terminal_print("%s is paused and receives nothing.", name);
+    terminal_print("%s is paused and receives nothing.",
+                   default_group_as("The default group", name));
     suggest(options, "  To continue:", (struct suggestion){.command = "resume", .group = name});
 }
 
@@ -89,7 +92,8 @@ static void why_print_queue(struct arena *arena, const struct options *options,
         terminal_print("Push maintenance is on: new messages wait in the spool.");
     struct json_value finding;
     for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);) {
-        terminal_print("%s %s", answer_text(arena, finding, "explanation"),
+        terminal_print("%s %s",
+                       default_group_reword(arena, answer_text(arena, finding, "explanation")),
                        answer_text(arena, finding, "remedy"));
         if (strcmp(answer_text(arena, finding, "state"), "no_consumer") == 0)
             suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});

@@ -1,6 +1,7 @@
 /* A command is offered only if the broker's answer shows that it hits the cause. */
 #include "ctl/remote/why_cursor.h"
 
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/message.h"
 #include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
@@ -89,8 +90,8 @@ void why_cursor_print(struct arena *arena, const struct options *options, struct
     struct json_value head = answer_get(cursor, "head");
     const char *doubt = why_cursor_doubt(arena, cursor);
     (void)putchar('\n');
-    terminal_print("Partition %s, group %s: %s", answer_text(arena, cursor, "partition"),
-                   answer_text(arena, cursor, "consumerGroup"),
+    terminal_print("Partition %s, %s: %s", answer_text(arena, cursor, "partition"),
+                   default_group_or_named(arena, answer_text(arena, cursor, "consumerGroup")),
                    answer_text(arena, cursor, "state"));
     terminal_print("  %s", answer_text(arena, cursor, "explanation"));
     cursor_print_facts(arena, cursor);

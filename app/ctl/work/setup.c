@@ -2,6 +2,7 @@
 #include "ctl/work/setup.h"
 
 #include "base/exit_code.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/report.h"
 #include "ctl/work/stop.h"
@@ -118,25 +119,28 @@ void setup_receive_groups(const struct call *call)
     struct buf list = {0};
     size_t count = 0;
     bool exists = false;
+    const char *name = NULL;
     struct json_iter groups = answer_each(call->client.answer, "");
     for (struct json_value group; json_next(&groups, &group);) {
-        const char *name = answer_text(&source->arena, group, "name");
+        name = answer_text(&source->arena, group, "name");
         exists |= source->group != NULL && strcmp(name, source->group) == 0;
-        buf_printf(&list, "%s%s", count++ > 0 ? ", " : "", name);
+        buf_printf(&list, "%s%s", count++ > 0 ? ", " : "",
+                   default_group_as("--default-group", name));
     }
     const char *names = count > 0 ? arena_cstr(&source->arena, buf_slice(&list)) : NULL;
     buf_free(&list);
 
     if (source->group != NULL) {
         if (count > 0 && !exists)
-            report_note("warning: the job queue %s has no group %s, only %s; a new group runs "
+            report_note("warning: the job queue %s has no %s, only %s; a new group runs "
                         "every stored job again, also the finished ones",
-                        source->name, source->group, names);
+                        source->name, default_group_or_named(&source->arena, source->group), names);
     } else if (count == 0) {
-        source->group = "__QUEUE_MODE__"; /* that of any client which names none */
+        source->group = DEFAULT_GROUP;
     } else if (count == 1) {
-        source->group = names;
-        report_note("joining the group %s of the queue %s", names, source->name);
+        source->group = name;
+        report_note("joining the %s of the queue %s", default_group_or_named(&source->arena, name),
+                    source->name);
     } else {
         stop_with_failure(CTL_USAGE);
         report_note("--group is required, because the queue %s has several: %s", source->name,

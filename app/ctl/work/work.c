@@ -2,6 +2,7 @@
 #include "ctl/work/work.h"
 
 #include "base/exit_code.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/work/dispatch.h"
 #include "ctl/work/post.h"
@@ -117,7 +118,9 @@ static void work_announce(const struct dispatch *dispatch)
     struct buf names = {0};
     for (size_t i = 0; i < dispatch->source_count; i++)
         buf_printf(&names, "%s%s", i > 0 ? ", " : "", dispatch->sources[i].name);
-    if (dispatch->sources->group != NULL)
+    if (default_group_is(dispatch->sources->group))
+        BUF_PUT_LITERAL(&names, " for the default group");
+    else if (dispatch->sources->group != NULL)
         buf_printf(&names, " for the group %s", dispatch->sources->group);
     terminal_note("queenctl: working on %.*s, %zu at a time", SLICE_ARGS(names),
                   dispatch->slot_count);
