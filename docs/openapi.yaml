@@ -2947,6 +2947,12 @@ paths:
         - $ref: '#/components/parameters/consumerGroup'
         - {name: state, in: query, description: List only jobs in this state., schema: {$ref: '#/components/schemas/JobState'}}
         - {name: partition, in: query, description: List only this partition. The counts stay those of the queue., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - name: cause
+          in: query
+          description: >-
+            List only the jobs that /api/v1/resources/jobs counts for this cause, from a sample as there. With the state retrying, these include
+            the retries that are due or run. With cancelled, they are the dropped jobs. Other states ignore it.
+          schema: {type: string}
         - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
         - {name: countLimit, in: query, description: 'Stop counting the waiting retries of a partition at this number, and the due ones too. 0 means no limit.', schema: {type: integer, format: int64, default: 0}}
         - $ref: '#/components/parameters/after'

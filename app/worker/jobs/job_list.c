@@ -20,8 +20,9 @@ PG_STATEMENT(counts_statement, "job_counts",
              PG_UUID, PG_TEXT, PG_INT8);
 
 PG_STATEMENT(page_statement, "job_page",
-             "select " JOB_ROW_SQL ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8)",
-             PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4, PG_TEXT);
+             "select " JOB_ROW_SQL
+             ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+             PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4, PG_TEXT, PG_TEXT);
 enum { PAGE_STATE = JOB_COLUMNS };
 
 /* In the order of a listing without a state. */
@@ -33,7 +34,7 @@ struct job_list {
     struct job_call call;
     size_t state, state_count; /* a range of `states` */
     int64_t limit;
-    struct slice partition; /* empty = any */
+    struct slice partition, cause; /* empty = any */
     /* The place at which the page before has ended; source is empty for the first page. */
     struct slice source;
     struct uuid id;
@@ -105,6 +106,7 @@ static void page_build(struct pg_job *job, struct pg_params *params)
     }
     pg_param_int4(params, (int32_t)list->limit);
     pg_param_text(params, list->partition);
+    pg_param_text(params, list->cause);
 }
 
 static int page_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -171,11 +173,9 @@ void jobs_handle_list(const struct route_call *c)
 {
     struct job_list *list = arena_zarray(request_arena(c->r), 1, sizeof *list);
     struct json_value unused;
-    const struct json_field fields[] = {{"state", &unused},
-                                        {"after", &unused},
-                                        {"limit", &unused},
-                                        {"partition", &unused},
-                                        {"countLimit", &unused}};
+    const struct json_field fields[] = {{"state", &unused},      {"after", &unused},
+                                        {"limit", &unused},      {"partition", &unused},
+                                        {"countLimit", &unused}, {"cause", &unused}};
     struct slice state, after;
     list->call.resolved = list_resolved;
     list->limit = LIST_DEFAULT_LIMIT;
@@ -183,9 +183,14 @@ void jobs_handle_list(const struct route_call *c)
         !job_call_read_text(&list->call, fields[0], &state) ||
         !job_call_read_text(&list->call, fields[1], &after) ||
         !job_call_read_text(&list->call, fields[3], &list->partition) ||
+        !job_call_read_text(&list->call, fields[5], &list->cause) ||
         !job_call_read_int(&list->call, fields[2], &list->limit) ||
         !job_call_read_int(&list->call, fields[4], &list->count_limit))
         return;
+    if (list->cause.n > 0 && !slice_is(state, "retrying") && !slice_is(state, "cancelled")) {
+        input_warn("cause is ignored, because state is neither retrying nor cancelled");
+        list->cause.n = 0;
+    }
     list->count_limit = input_clamp("countLimit", list->count_limit, 0, INT32_MAX);
     list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);
     list->state = state.n > 0 ? state_index(state) : 0;
