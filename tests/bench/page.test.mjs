@@ -59,17 +59,11 @@ describe('the performance page', () => {
         assert.equal(others(page), others(read('docs/performance.md')));
     });
 
-    it('gives the README both disks, the waits, and the load with the worst ratio', (t) => {
-        const speed = headlineOf(pageOf(t, [[PLAIN, 400], [SLOW, 100]].flatMap(([machine, ours]) => [
-            ...[[QUEEN, ours], ['Valkey streams', 400], ['NATS JetStream', 200]].map(([broker, rate]) => rateOf(broker, 'pop 20, ack each', rate, machine)),
-            ...[[QUEEN, 800 / ours], ['previous', 99], ['graphile-worker', 5]].map(([system, ms]) => ({ heading: 'Waits of jobs', cells: ['a load', system, ms], machine })),
-        ])));
-        const [header, ...rows] = tableOf(speed, '## Speed');
-        assert.deepEqual([header, ...rows.filter((row) => row[1] !== 'not measured')], [
-            ['Load', 'Plain disk: fsync 0.20 ms', 'Slow disk: fsync 4.30 ms'],
-            ['pop 20, ack each, msg/s', '400 (1.00 to 2.00×)', '100 (0.25 to 0.50×)'],
-            ['median wait at a load, ms', '2 (5)', '8 (5)'],
-        ]);
+    it('gives the README the lowest and highest figures of both disks', (t) => {
+        const brokers = '## Throughput\n\n| push | 9 (12.0×) |\n\n| push | 9 (0.25×) | 9 (2.00×) |\n\nOn 2 cores\n';
+        const jobs = ['1,200 | 600 | 2.00', '900 | 1,000 | 0.90'].map((cells) => `| load |\n| --- |\n| empty jobs | ${cells} |\n`);
+        assert.match(headlineOf([brokers, '## Background jobs', ...jobs].join('\n')), /^## Speed\n\nOn 2 cores.* 900 to 1,200 .* 0.90 to 2.00 .* 0.25 to 12.0 .*$/);
+        assert.equal(headlineOf(pageOf(t, [])), undefined);
     });
 
     it('tells close rates apart', (t) => {

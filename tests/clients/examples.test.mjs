@@ -1,4 +1,4 @@
-// Runs and type-checks docs/examples/orders.py with the published Python client, and runs the README's commands for it.
+// Runs and type-checks docs/examples/orders.py with the published Python client, and runs the recipe's commands for it.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -112,12 +112,12 @@ describe('docs/examples/orders.py', { timeout: 600000 }, () => {
         assert.deepEqual(await invoices(), expected);
     });
 
-    it("is installed and started by the README's commands, with Debian's Python", async (t) => {
+    it("is installed and started by the recipe's commands, with Debian's Python", async (t) => {
         const directory = fs.mkdtempSync(path.join(checkout, 'build/clients/readme-'));
         fs.symlinkSync(path.join(checkout, 'docs'), path.join(directory, 'docs'));
-        const { text } = blocksOf('README.md').find((block) => block.text.includes('pip install'));
+        const { text } = blocksOf('docs/recipes/exactly-once.md').find((block) => block.text.includes('pip install'));
         const env = { ...process.env, PATH: '/usr/bin:/bin', QUEEN_URL: context.instance.url, QUEEN_TOKEN: token };
-        const shell = spawn('bash', ['-ec', text], { cwd: directory, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+        const shell = spawn('bash', ['-ec', text.replace(/^\$ /gm, '')], { cwd: directory, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
         const closed = once(shell, 'close');
         t.after(async () => {
             if (shell.exitCode === null && shell.signalCode === null) process.kill(-shell.pid, 'SIGKILL');

@@ -1,36 +1,44 @@
-// Installs the packages for jobs in each way that their guide shows, and runs and type-checks the guide's code.
+// Installs the packages for jobs in each way that their guide shows, and type-checks its calls. guide.test.mjs runs its tasks.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import { finish, start } from '../e2e/ctl/program.mjs';
+import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
+import { quiet } from '../lib/quiet.mjs';
+import { GUIDE, programsOf } from './guide.mjs';
 import { checkNodeTypes, nodeProject, packages, scratchWith } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
-const blocks = (language) => blocksOf('docs/jobs.md').filter((block) => block.language === language).map(({ text }) => text);
-const [fromFiles, fromClone] = blocks('console').map((text) => text.match(/(?<=^\$ ).*/gm));
+const blocks = (page, language) => blocksOf(page).filter((block) => block.language === language).map(({ text }) => text);
+const [fromFiles, fromClone] = blocks(GUIDE, 'console').map((text) => text.match(/(?<=^\$ ).*/gm));
 
 describe('the guide to the packages', { timeout: 900000 }, () => {
     const context = useQueen({ workers: 1 });
     const removing = (t, project) => (t.after(() => fs.rmSync(project, { recursive: true })), project);
 
-    async function runCode(t, project, program, file, [first, calls, unitTest], opening) {
+    async function runFirstJob(t, program, file, text) {
         await context.queen.request('DELETE', '/api/v1/resources/queues/mail');
-        const command = (text, QUEEN_URL = context.instance.url) => {
-            fs.writeFileSync(path.join(project, file), text);
-            return [context, [path.join(project, file)], { program, env: { QUEEN_URL, PYTHONUNBUFFERED: '1' } }];
-        };
-        const worker = start(...command(first));
-        t.after(() => worker.child.kill('SIGKILL'));
-        await until(() => worker.out === 'Sent a mail to ada@example.com\n', () => worker.err, 60000);
-        worker.child.kill('SIGINT');
-        assert.deepEqual([(await worker.ended).code, worker.err], [0, '']);
-        await finish(...command(unitTest, 'none'));
-        const { out, err } = await finish(...command(opening + calls));
-        assert.deepEqual([out, err], ['cancelled\n', '']);
+        fs.writeFileSync(file, text);
+        for (const completed of [1, 2]) {
+            const worker = start(context, [file], { program, env: { QUEEN_URL: context.instance.url, PYTHONUNBUFFERED: '1' } });
+            t.after(() => worker.child.kill('SIGKILL'));
+            await until(async () => (await context.queen.get('/api/v1/jobs/mail')).json.counts?.completed === completed, () => worker.err, 120000);
+            worker.child.kill('SIGINT');
+            await worker.ended;
+            await quiet(context.instance); // Its poll must not get the next job.
+            assert.deepEqual([worker.out, worker.err], ['Mailed ada@example.com\n', '']);
+        }
+    }
+
+    /* Writes the application's part of each task, and returns the names of the files. */
+    function writeApps(project, language, extension) {
+        return Object.values(programsOf(language)).filter(({ app }) => app).map(({ app }, i) => {
+            fs.writeFileSync(`${project}/app${i}.${extension}`, app);
+            return `app${i}.${extension}`;
+        });
     }
 
     it('names the files of make packages', async () => {
@@ -40,10 +48,12 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
     it('works in Node from a clone, and in TypeScript from the tarball', async (t) => {
         const project = removing(t, scratchWith()), typed = removing(t, await nodeProject());
         await run('sh', ['-c', `${fromClone[0]} --offline --no-audit`], { cwd: project, env: { ...process.env, QUEEN: checkout } });
-        await runCode(t, project, process.execPath, 'guide.mjs', blocks('js'), "import { Jobs } from 'queen-jobs';\nconst jobs = new Jobs();\n");
-        fs.writeFileSync(`${typed}/guide.mts`, `${blocks('js')[2]}${blocks('js')[1]}
+        assert.deepEqual(blocks('README.md', 'console'), [`$ ${fromClone[0]}\n`]);
+        await runFirstJob(t, process.execPath, `${project}/first.mjs`, blocks('README.md', 'js')[0]);
+        const imports = writeApps(typed, 'js', 'mjs').map((file) => `import './${file}';`);
+        fs.writeFileSync(`${typed}/guide.mts`, `${imports.join('')}${programsOf('js')['Write a unit test'].test}
             import { Jobs, type RunningJob } from 'queen-jobs';
-            const real: Jobs = jobs;
+            const real: Jobs = new FakeJobs();
             await real.work({ mail: (payload: { to: string }, job: RunningJob) => job.lastAttempt }).stop();
             // @ts-expect-error
             await real.add('mail', 1, { delay: 1 });`);
@@ -58,11 +68,13 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
             "$0" -m venv --without-pip venv
             pip() { "$0" -m pip --python venv/bin/python "$@" --quiet --no-compile -c flask.txt; }
             ${fromClone[2]}`, mypy], { cwd: project, env: { ...process.env, REPOSITORY: `file://${project}/queen` } });
-        await runCode(t, project, python, 'guide.py', blocks('python'), 'from queen_jobs import Jobs\njobs = Jobs()\n');
+        const { 'Run a worker': { worker }, 'Add a job': { app } } = programsOf('python');
+        await runFirstJob(t, python, `${project}/first.py`, worker.replace('jobs.work', `${app}$&`));
         // --strict refuses a comment that has no error to ignore.
-        fs.appendFileSync(`${project}/guide.py`, 'jobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n');
-        const check = (target) => run(mypy, ['-m', 'mypy', '--strict', '--python-version', '3.10', '--python-executable', python, target], { cwd: project });
-        await check('guide.py');
+        fs.writeFileSync(`${project}/guide.py`, `${app}jobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
+        fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\n[mypy-psycopg]\nignore_missing_imports = True\n');
+        const check = (...targets) => run(mypy, ['-m', 'mypy', '--strict', '--python-version', '3.10', '--python-executable', python, ...targets], { cwd: project });
+        await check('guide.py', ...writeApps(project, 'python', 'py'));
         await check('queen/app/clients/python/queen_jobs');
     });
 });

@@ -21,24 +21,21 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
-    'README.md': { sh: 3, text: 1, console: 1 },
+    'README.md': { sh: 1, console: 1, js: 1 }, // tests/clients/packages.test.mjs runs its first job.
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
-    'docs/recipes/applications.md': { console: 3, js: 3, python: 3 }, // tests/clients/packages.test.mjs runs the code.
-    'docs/recipes/delays-and-schedules.md': { sh: 3, text: 3 },
-    'docs/recipes/exactly-once.md': { sh: 3, text: 3, python: 1 },
-    'docs/recipes/fan-out.md': { sh: 3, text: 3 },
-    'docs/recipes/job-patterns.md': { sh: 4, text: 4 },
-    'docs/recipes/jobs.md': { sh: 3, text: 3, log: 1, php: 1, ini: 1 },
+    'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
+    'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
+    'docs/recipes/publish-subscribe.md': { sh: 3, text: 3 },
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
     'docs/recipes/testing.md': { sh: 3, text: 1 },
     'docs/recipes/traces.md': { sh: 1, text: 1 },
-    'docs/recipes/unique-jobs.md': { sh: 5, text: 5 },
     'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
+    'docs/runner.md': { sh: 1, text: 1, php: 1, ini: 1 },
 };
 
 /* The sh blocks, each with the output that the page shows for it. */
@@ -113,11 +110,10 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         }
     });
 
-    it('README.md: a first job', async (t) => {
-        // The last block needs PyPI, so tests/clients/examples.test.mjs runs it.
-        assert.match(commandsOf('README.md').at(-1).text, /pip install/);
-        await assertOutputs(t, commandsOf('README.md').slice(1, -1), instance.url);
-        assert.equal(await pending('orders', 'billing'), 0);
+    it('docs/runner.md: a job runs once, even if its push is repeated', async (t) => {
+        const [block] = commandsOf('docs/runner.md');
+        await assertOutputs(t, [block, { ...block, output: '' }], instance.url, [/^Created the queue/, /^queenctl: (working on|joining)/, /^completed mail-1 /]);
+        assert.equal((await queen.get('/api/v1/jobs/mail/mail-1')).json.state, 'completed');
     });
 
     describe('the consumer loop of the recipe ordered-events', () => {
@@ -167,19 +163,14 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
 
     /* What a recipe must leave behind, besides printing what its page shows. */
     const EFFECTS = {
-        'delays-and-schedules': async () => assert.equal((await queen.get('/api/v1/timers/reminders/cart-8')).json.found, false),
+        'delays-and-schedules': async () => assert.equal((await queen.get('/api/v1/jobs/reminders/cart-7')).json.history[0].outcome, 'postponed'),
         'exactly-once': async () => assert.deepEqual([await pending('payments', 'shop'), await payloads('receipts')], [0, [{ paid: 30 }]]),
-        jobs: async () => assert.deepEqual((await queen.get('/api/v1/jobs/mail')).json.counts,
-            { scheduled: 0, ready: 1, running: 0, retrying: 0, completed: 1, dead: 0, cancelled: 1 }),
         'locks-and-kv': async () => assert.deepEqual(await payloads('nightly-reports'), [{ rows: 12 }]),
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
-        'unique-jobs': async () => assert.deepEqual((await queen.get('/api/v1/jobs/previews')).json.counts,
-            { scheduled: 0, ready: 0, running: 0, retrying: 0, completed: 1, dead: 0, cancelled: 0 }),
     };
     /* The lines that a recipe may write to standard error. */
-    const NOTES = { 'unique-jobs': [/^Created the schedule/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/],
-        jobs: [/^Created the queue/, /^queenctl: working on mail/, /^completed mail-1 /, /bad address$/, /^Jobs to cancel: 1/] };
-    const WITH_OWN_TEST = ['README', 'applications', 'job-patterns', 'ordered-events', 'sql-outbox', 'testing'];
+    const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
+    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -188,14 +179,6 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
                 await EFFECTS[name]?.();
             });
         }
-    });
-
-    it('the recipe job-patterns, and again with counted jobs that run twice', async (t) => {
-        const blocks = recipeOf('job-patterns'), counter = blocks.find(({ text }) => text.includes('then resize;'));
-        const notes = [/^Created the queue/, /^queenctl: (working on|joining|stopping)/, /^(completed|cancelled|lost) /, /^Pushed 1,/, /^Messages to delete/, /^The options and groups/];
-        const text = counter.text.replaceAll('200', '10').replace('then resize;', 'then read -r a; resize <<<$a; resize <<<$a;');
-        const twice = { ...counter, text, output: counter.output.replace('200', '10') };
-        await assertOutputs(t, [...blocks, ...blocks.map((block) => (block === counter ? twice : block))], instance.url, notes);
     });
 
     it('the recipe sql-outbox, under a role with only the listed grants', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
-import { blocksOf, readPage, relativeLinksOf } from '../../lib/markdown.mjs';
+import { readPage, relativeLinksOf } from '../../lib/markdown.mjs';
 import { Queen, unique } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { startExample } from './example.mjs';
@@ -149,12 +149,6 @@ describe('the consumer examples', { timeout: 240000 }, () => {
 });
 
 describe('the manual', () => {
-    it('shows ten lines of orders.py in a recipe', () => {
-        const { text } = blocksOf('docs/recipes/exactly-once.md').find((block) => block.language === 'python');
-        assert.equal(text.trimEnd().split('\n').length, 10);
-        assert.ok(readPage('docs/examples/orders.py').includes(`\n${text}`));
-    });
-
     it('is installed with its recipes and the examples that it links', async (t) => {
         const stage = fs.mkdtempSync(`${checkout}/build/docs-`);
         t.after(() => fs.rmSync(stage, { recursive: true }));
@@ -166,7 +160,7 @@ describe('the manual', () => {
 
     it('names the tested version of the Python client', () => {
         const [, version] = /^queen-mq==(.*)$/m.exec(readPage('tests/clients/requirements/queen-2.txt'));
-        assert.ok(readPage('README.md').includes(`/pip install queen-mq==${version}\n`));
+        assert.ok(readPage('docs/recipes/exactly-once.md').includes(`/pip install queen-mq==${version}\n`));
         assert.ok(readPage('docs/concepts.md').includes(`\`queen-mq\` ${version} `));
     });
 });

@@ -34,9 +34,9 @@ describe('as the manual says,', { concurrency: true }, () => {
     });
 
     for (const [page, pattern, reachesAll] of /** @type {const} */ ([
-        ['docs/recipes/jobs.md', /After a fix, `queenctl (.+?)`/, false],
+        ['docs/jobs.md', /After a fix, `queenctl (.+?)`/, false],
         ['docs/tools.md', /For a job queue, use `queenctl (.+?)`/, false],
-        ['docs/recipes/jobs.md', /Avoid `queenctl (.+?)`/, true],
+        ['docs/jobs.md', /Avoid `queenctl (.+?)`/, true],
     ])) {
         it(`a replay in ${page} ${reachesAll ? 'also reaches' : 'spares'} a group that has completed the job`, async () => {
             const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];
