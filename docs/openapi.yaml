@@ -142,6 +142,12 @@ tags:
       There is no pause after an expired lease, a dead letter, or a `retry` ack without `delaySeconds`.
       When autopilot chooses the batch, retries count as with `"retryScope":"message"`, because each message is its own batch after a failure.
 
+      Under `retryMode: "later"`:
+
+      - Retries are delivered one at a time, and never beside another message of their named partition. Conflating groups and stream queries still retry in order.
+      - A waiting retry is also listed as a timer whose key starts with `retry:`. Cancelling that timer drops the retry.
+      - A clear, the removal of the group and a seek to the end drop retries. Any other seek keeps the retries of messages before its target.
+
       ## maxDeliveries
 
       queues.md lists the three steps. A seek, a clear or a manual dead letter resets the count. If dead letters are off, step 2 drops the message.
@@ -224,7 +230,7 @@ tags:
       A worker learns of a new limit before `configure` answers, unless it cannot reach the database in time. Until it does, PostgreSQL still enforces the limit.
       But a push to several queues may then be stored in part: the items for the full queue are reported as `failed`.
 
-      A configure call that sets a new limit takes a second, so that every worker knows the limit when it returns.
+      A configure call that sets a new limit takes a second, so that every worker knows the limit when it returns. So can a change of `leaseScope`, `spread` or `encryptionEnabled`.
 
       ## Priorities
 
@@ -315,10 +321,17 @@ tags:
       While a queue has no group, every stored job is ready or scheduled. A cancel then holds for all groups that come later, for up to 100,000 jobs.
       A cancel that names a group holds only for it, and subscribes it from the oldest message.
 
+      ## Turns
+
+      Due retries and replays get every second pop, and at least a fifth of the deliveries. Beside named partitions, plain jobs get about every second pop.
+      Autopilot takes up to 1,000 quick jobs at once, but only one under `retryLimit: 0`, where a failed batch would make dead letters of them all.
+
       ## Ids
 
       If several jobs share a transaction id, a look-up prefers one that waits for a delay of its own, then the newest running or retrying one, then the newest. `partition` and `offset` select another, and are the quickest look-up.
       Beyond the jobs whose ids are still indexed, it searches the newest 100,000 segments, and only those of `Default` unless `partition` is given.
+      A job without history that is older than the dedup window and `completedRetentionSeconds` can be hidden by an earlier dead or cancelled job with its id.
+      `autoAck` and seeks leave no history, so a job that they complete is forgotten with its message.
 
       The id of a job that is cancelled during a delay of its own is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
 
@@ -332,7 +345,7 @@ tags:
       ## Ordered messages
 
       Messages in named partitions are counted and listed too, and their retries under `retryMode: "later"` can be cancelled and run. Any other ready message there gets 409 (`job_is_ordered`) when it is cancelled,
-      and so does every job of a conflating group or a stream query.
+      and so does every job of a conflating group or a stream query. A seek back delivers a cancelled message of a named partition again, and also a job whose dead letter was removed.
 
       ## Input
 

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { checkout } from '../../lib/instance.mjs';
 import { unique, useQueen, ZERO_UUID } from '../../lib/queen.mjs';
 
-const ROW = /^\| .* \| `(GET|POST|PUT|DELETE) (\/\S+)` \| /;
+const ROW = /^\| .* \| `(GET|POST|PUT|DELETE) (\/\S+)` \|/;
 
 describe('the page of routes', () => {
     const c = useQueen();
