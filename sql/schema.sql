@@ -364,6 +364,41 @@ create type queen.job_lease as (
     done boolean  -- a claim has seen that none of them runs any more
 );
 
+-- An unfinished or failed job with a flow key (functions/flows/README.md).
+create table queen.flow_jobs (
+    message_id uuid not null,
+    key text collate "C" not null,    -- stored name
+    state text collate "C" not null,  -- held, open, failed or cooling
+    kind smallint not null,           -- 0 = only a key, 1 = with concurrency, 2 = with after
+    due_at timestamptz not null,      -- deliver_at of its timer
+    concurrency int,                  -- this and the next two are as pushed
+    cooldown_seconds double precision,
+    after text,
+    queue text collate "C" not null,  -- stored name; the queue may be gone
+    timer_key text collate "C" not null,
+    partition_id uuid,                -- this and the next are NULL until its timer fires
+    "offset" bigint,
+    watch text collate "C",           -- the list in which the keeper finds it; NULL while it is a timer
+    ended_at timestamptz,             -- of a failed or cooling job
+    cools_until timestamptz,          -- it takes a place until then, although it has ended
+    redriven boolean,                 -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
+    primary key (message_id)
+);
+create index flow_jobs_cooling on flow_jobs (key, cools_until) where cools_until is not null;
+create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
+create index flow_jobs_key on flow_jobs (key, state, kind, due_at, message_id) where key is not null;
+create index flow_jobs_new on flow_jobs (partition_id, "offset", due_at) where watch = 'new';
+create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
+create index flow_jobs_watch on flow_jobs (watch, due_at, message_id) where watch is not null;
+
+-- A key whose held jobs the keeper must look at, from this time on.
+create table queen.flow_wakeups (
+    due_at timestamptz not null,
+    id uuid not null default gen_random_uuid(),
+    key text collate "C" not null,
+    primary key (due_at, id)
+);
+
 -- The job that each uniqueKey last stored. The key is taken for as long as that job has not started.
 create table queen.job_keys (
     digest bytea not null,
@@ -502,9 +537,11 @@ create table queen.outbox (
     unique_key text,
     undelayed boolean,                                    -- true = queen.push_unique was given no time
     original_held boolean,                                -- the unique job with this id was delivered and not completed at the push
+    flow jsonb,                                           -- of queen.push_flow
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
+create index outbox_flow on outbox ((flow ->> 'key') collate "C") where flow is not null;
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
 create constraint trigger outbox_renumber after insert on outbox deferrable initially deferred for each row execute function outbox_renumber();
 
@@ -606,7 +643,7 @@ create table queen.log_timers (
     timer_key text collate "C" not null,
     partition text not null,
     deliver_at timestamptz not null,
-    visible_at timestamptz not null,  -- deliver_at, or later after a failure to fire
+    visible_at timestamptz not null,  -- deliver_at, or later after a failure to fire; infinity = its flow holds it
     txn bytea not null,               -- the transaction id
     message_id uuid not null,
     hash bytea not null,              -- of the transaction id, 16 bytes
@@ -617,6 +654,7 @@ create table queen.log_timers (
     updated_at timestamptz not null,
     push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
     undelayed boolean,                -- true = a unique job without a time, whose fire leaves no receipt
+    in_flow boolean,                  -- true = it has a row in flow_jobs
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
@@ -1171,4 +1209,19 @@ create type queen.vouch as (
     ids uuid[],             -- p_verified_ids
     upto_at timestamptz[],  -- p_verified_at
     unverified_at timestamptz[]
+);
+
+-- A pushed message that becomes a timer (log_timer_push_v2). Most fields are the columns of log_timers.
+create type queen.timer_push as (
+    queue text,
+    key text,
+    partition text,
+    deliver_at timestamptz,
+    txn bytea,
+    message_id uuid,
+    hash bytea,
+    blob bytea,
+    may_postpone boolean,  -- a lease on the first message can make this a postponement
+    undelayed boolean,
+    flow jsonb             -- as in a push; NULL = none
 );
