@@ -8,6 +8,7 @@ import { apiClient } from './api_client.mjs';
 /** The newest version that runs on Debian's Node. */
 export const GRAPHILE_VERSION = '0.17.3';
 export const BULLMQ_VERSION = '6.9.0';
+export const PG_BOSS_VERSION = '12.40.0';
 const FETCHERS = 10; // pops in flight for a local queue
 const DIRECTORY = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bench-jobs');
 
@@ -105,10 +106,10 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
 }
 
 export const installJobPeers = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit',
-  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`]);
+  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`, `pg-boss@${PG_BOSS_VERSION}`]);
 
-const requirePeer = createRequire(`${DIRECTORY}/`);
-const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;
+export const requirePeer = createRequire(`${DIRECTORY}/`);
+export const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;
 
 /** With its defaults. With `localQueue`, it has the batching that its manual gives for the highest throughput.
  * @param {{runDir: string}} instance @param {string} schema

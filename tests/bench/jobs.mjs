@@ -21,7 +21,18 @@ const BACKLOGS = [
 
 export const isSlow = (/** @type {number} */ n) => n % 100 === 50;
 export const failsOnce = (/** @type {number} */ n) => n % 20 === 7;
-const jobsFrom = (/** @type {number} */ first, /** @type {number} */ count) => Array.from({ length: count }, (_, i) => ({ n: first + i }));
+export const jobsFrom = (/** @type {number} */ first, /** @type {number} */ count) => Array.from({ length: count }, (_, i) => ({ n: first + i }));
+
+/** @param {JobSystem} system @param {number} count */
+export async function addBacklog(system, count) {
+  for (let first = 0; first < count; first += 5000) await system.add(jobsFrom(first, 5000));
+}
+
+/** @param {number} n @param {boolean} first whether this is the job's first attempt */
+export async function runMixed(n, first) {
+  await sleep(isSlow(n) ? JOB_LOAD.slowMs : JOB_LOAD.quickMs);
+  if (first && failsOnce(n)) throw new Error('the first try fails');
+}
 
 /** Consumes `count` jobs. Resolves to the seconds until the last one is done.
  * @param {JobSystem} system @param {number} count @param {boolean} empty the jobs do nothing */
@@ -32,8 +43,7 @@ async function work(system, count, empty) {
   const stop = await system.consume(JOB_LOAD.consumers, async ({ n }) => {
     const first = !started.has(n);
     started.add(n);
-    if (!empty) await sleep(isSlow(n) ? JOB_LOAD.slowMs : JOB_LOAD.quickMs);
-    if (!empty && first && failsOnce(n)) throw new Error('the first try fails');
+    if (!empty) await runMixed(n, first);
     if (done.add(n).size === count) setImmediate(finish);
   });
   const seconds = (await finished - began) / 1000;
@@ -43,7 +53,7 @@ async function work(system, count, empty) {
 
 /** Resolves to jobs a second. @param {JobSystem} system @param {number} count @param {boolean} empty */
 async function backlog(system, count, empty) {
-  for (let first = 0; first < count; first += 5000) await system.add(jobsFrom(first, 5000));
+  await addBacklog(system, count);
   return count / await work(system, count, empty);
 }
 

@@ -2,8 +2,10 @@
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
 import { everyday } from './everyday.mjs';
+import { flows } from './flows.mjs';
 import { jobRows } from './job_rows.mjs';
 import { jobs } from './jobs.mjs';
+import { libraries } from './libraries.mjs';
 import { delayedLoads, latency, queenLoads } from './loads.mjs';
 import { million } from './million.mjs';
 import { nextParts } from './next.mjs';
@@ -27,8 +29,10 @@ export const PARTS = {
   ...DETAILS,
   ...peers,
   everyday,
+  flows,
   jobs,
   latency,
+  libraries,
   sqs,
   sustained,
   work,

@@ -36,7 +36,7 @@ export const PEER = 'graphile-worker';
 const DRAIN_LIMIT_MS = 120_000;
 
 /** @type {Load['plan']} */
-const evenly = (count, spanMs) => Array.from({ length: count }, (_, n) => ({ dueMs: n * spanMs / count, handlerMs: 0 }));
+export const evenly = (count, spanMs) => Array.from({ length: count }, (_, n) => ({ dueMs: n * spanMs / count, handlerMs: 0 }));
 
 /** @type {Load['plan']} */
 const mixed = (...phase) => evenly(...phase).map(({ dueMs }, n) => ({ dueMs, handlerMs: isSlow(n) ? JOB_LOAD.slowMs : JOB_LOAD.quickMs, fails: failsOnce(n) }));
@@ -82,7 +82,7 @@ function used(host) {
 }
 
 /** One run. Resolves to WAIT_FIGURES. @param {Load} load @param {JobSystem} system @param {Instance} host @param {number} seed */
-async function runLoad({ rate, perPush, slots, plan }, system, host, seed) {
+export async function runLoad({ rate, perPush, slots, plan }, system, host, seed) {
   /** @type {(Plan & Partial<Times>)[]} */
   const jobs = [];
   let failure;
