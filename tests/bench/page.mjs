@@ -7,8 +7,11 @@ import { postgresBin } from '../lib/postgres.mjs';
 import { chart } from './chart.mjs';
 import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { EVERYDAY } from './everyday.mjs';
+import { FLOW_LOAD } from './flows.mjs';
 import { headline } from './headline.mjs';
 import { JOB_LOAD } from './jobs.mjs';
+import { LIBRARY_LOAD } from './libraries.mjs';
+import { PG_BOSS_BATCH } from './library_systems.mjs';
 import { BATCH_SECONDS, LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
@@ -151,14 +154,23 @@ ${whenAndWhere()}`;
 
 const backgroundJobs = (/** @type {Results} */ results) => `## Background jobs
 
-${JOB_LOAD.consumers} consumers in one Node process work off a backlog of jobs that do nothing, from a queue with \`profile: "jobs"\` and from graphile-worker on the same PostgreSQL.
-A rate counts the time until the last job is done. The ratio is Queen's rate divided by graphile-worker's: below 1, Queen is slower.
+One process with a concurrency of ${LIBRARY_LOAD.concurrency} works off a backlog, with [Queen's packages](jobs.md) and with other libraries on the same PostgreSQL.
+The ratio is Queen's rate divided by the other's: below 1, Queen is slower.
 
-${onBothDisks(results, (disk) => disk.table('Jobs'))}
+${onBothDisks(results, (disk) => disk.table('Libraries'))}
 
-- **One at a time**, each consumer fetches its own next job, of ${show(JOB_LOAD.jobs)}.
-- With **\`next\`**, the answer to an ack brings that job. With **two requests**, a pop fetches it. Only consumers that use \`next\` wait for their acks.
-- **In batches**, both systems fetch up to 500 of ${show(JOB_LOAD.emptyJobs)} jobs at once. graphile-worker always batches its completions.
+- **Empty** jobs do nothing, and **mixed** ones are those [above](#waits-of-jobs). Python's handlers are plain functions.
+- All other options have their defaults, with which each slot of pg-boss fetches one job every two seconds.
+- **Tuned**, pg-boss listens for new jobs, uses its shortest intervals, and fetches ${PG_BOSS_BATCH} jobs for each slot without a pause. graphile-worker can also be tuned to fetch in batches.
+
+A rate counts the first attempts that start within ${LIBRARY_LOAD.seconds} s. ${fromRuns()}. ${whenAndWhere()}`;
+
+const flows = (/** @type {Results} */ results) => `## Flows
+
+Queen's Node package is compared with the group concurrency and the flows of pg-boss. Each has ${FLOW_LOAD.slots} slots, and a key may run ${FLOW_LOAD.concurrency} jobs at a time.
+The members of the fan-in have no limit. CPU time is per job.
+
+${results.table('Flows')}
 
 ${fromRuns()}. ${whenAndWhere()}`;
 
@@ -181,7 +193,7 @@ ${results.table('SQS rates')}
 ${fromRuns()}. ${whenAndWhere()}`;
 
 /** By the names of SECTIONS in published.mjs. */
-const WRITERS = { everyday: [everyday], waits: [waits], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], work: [worker], sqs: [sqs] };
+const WRITERS = { everyday: [everyday], waits: [waits], brokers: [throughput, latency, sizing], jobs: [backgroundJobs], flows: [flows], work: [worker], sqs: [sqs] };
 
 /** Everything but `sections` stays as it is in the checkout.
  * @param {{manual: string, readme?: string}} folders

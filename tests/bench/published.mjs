@@ -19,7 +19,8 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   waits: onBothDisks(['waits']),
-  jobs: onBothDisks(['jobs'], '^empty'),
+  jobs: [run('libraries', 'Node'), run('libraries', 'Python', 0, 2), run('libraries', 'Node', SLOW_DISK_MS)],
+  flows: [run('flows')],
   everyday: [run('everyday', EVERYDAY_LOADS)],
   work: [run('work', 'current')],
   sqs: [run('sqs', 'rates')],
