@@ -1,5 +1,6 @@
 // An Express 5 application with background jobs: exports with progress, and a receipt for each order.
-// jobs.md says how to run it. It has no login, so add yours before you publish it.
+// Install queen-jobs, express and pg, and run `node express_app.mjs`. Orders need a DATABASE_URL; see ../recipes/sql-outbox.md.
+// It has no login, so add yours before you publish it.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import express from 'express';

@@ -1,6 +1,8 @@
 """A Flask application with background jobs: exports with progress, and a receipt for each order.
 
-jobs.md says how to run it. It has no login, so add yours before you publish it.
+Install queen_jobs, flask and psycopg[binary]. Run `flask --app flask_app work`, and beside it `flask --app flask_app run`.
+Orders need a DATABASE_URL; see ../recipes/sql-outbox.md.
+It has no login, so add yours before you publish it.
 """
 import os
 import time

@@ -66,7 +66,8 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
 
     /* Runs a worker until it has printed that many lines, and the queue has no job left to run. Resolves to the lines. */
     async function work(text, queue, count, meanwhile = () => {}) {
-        const worker = start(...command('worker', text)), lines = () => worker.out.split('\n').slice(0, -1);
+        const worker = start(...command('worker', text));
+        const lines = () => worker.out.split(/\n|(?=Mailed)/).filter(Boolean); // Python's threads write a line and its end separately.
         workers.push(worker);
         const counts = async () => (await get(`jobs/${queue}`)).counts, log = () => worker.out + worker.err;
         await until(counts, log, PATIENCE_MS);

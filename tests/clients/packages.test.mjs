@@ -51,8 +51,8 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
         assert.deepEqual(blocks('README.md', 'console'), [`$ ${fromClone[0]}\n`]);
         await runFirstJob(t, process.execPath, `${project}/first.mjs`, blocks('README.md', 'js')[0]);
         const imports = writeApps(typed, 'js', 'mjs').map((file) => `import './${file}';`);
-        fs.writeFileSync(`${typed}/guide.mts`, `${imports.join('')}${programsOf('js')['Write a unit test'].test}
-            import { Jobs, type RunningJob } from 'queen-jobs';
+        fs.writeFileSync(`${typed}/guide.mts`, `${imports.join('')}
+            import { FakeJobs, Jobs, type RunningJob } from 'queen-jobs';
             const real: Jobs = new FakeJobs();
             await real.work({ mail: (payload: { to: string }, job: RunningJob) => job.lastAttempt }).stop();
             // @ts-expect-error
