@@ -38,7 +38,7 @@ declare namespace Api {
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {
-        name: string; queueMode: boolean; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
+        name: string; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
         paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean;
     }
     interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }

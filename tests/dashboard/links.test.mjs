@@ -136,19 +136,49 @@ describe('dashboard links and the Jobs page', () => {
         assert.match(await card('Failing, by error').locator('[data-title=Retrying]').innerText(), /^\d{3}\+$/);
     });
 
-    it('says once that a page was slow, however many of its parts were', async (t) => {
-        const tab = await Dashboard.open(browser, instance.url), notices = tab.page.getByText('slow to load');
-        t.after(() => tab.page.unrouteAll({ behavior: 'ignoreErrors' }).then(() => tab.page.close()));
-        await queen.configure('slow', { profile: 'jobs' });
-        await tab.page.clock.install();
-        await tab.page.route('**/api/v1/**', (route) => tab.page.clock.fastForward('00:03').then(() => route.continue()));
-        for (const [name, query] of [['overview'], ['queue', { queue: 'slow' }]]) {
-            await tab.visit(name, query);
-            await tab.press('Refresh');
-            await tab.loaded();
-            assert.equal(await notices.count(), 1);
+    it('opens exactly the jobs that a count stands for', async () => {
+        const batch = await failed('mail', null);
+        await batch.ack([['j0', 'failed', `${MARKUP} 1`], ['j1', 'failed', 'no disk'], ['j2', 'failed', `${MARKUP} 2`], ['j3', 'dlq', 'no disk']]);
+        await queen.pushItems([{ queue: 'mail', transactionId: 'next', payload: 1 }, { queue: 'mail', transactionId: 'later', payload: 1, delaySeconds: HOUR }]);
+        await until(async () => (await queen.post('/api/v1/stats/refresh', {})).json.system.systemUpdated, 'a measurement');
+        async function opened(page, link) {
+            await ui.visit(page);
+            await link.click();
+            await ui.page.locator('.job-states').waitFor();
+            return (await ui.page.locator('td[data-title=Job]').allInnerTexts()).sort().join(' ');
         }
-        await tab.visit('search');
-        assert.equal(await notices.count(), 0);
+        for (const [title, ids] of Object.entries({ Scheduled: 'later', Ready: 'next', Running: 'j4', Retrying: 'j0 j1 j2', Dead: 'j3' })) {
+            assert.equal(await opened('jobs', card('Job queues').locator(`[data-title=${title}] a`)), ids);
+        }
+        assert.equal(await opened('overview', ui.page.getByText('See the retries')), 'j0 j1 j2');
+        assert.equal(await opened('overview', ui.page.locator('[data-title^=Leases] a')), 'j4');
+        await hastenJobs(queen, 'mail');
+        assert.equal(await opened('jobs', ui.row(MARKUP).locator('[data-title=Retrying] a')), 'j0 j2');
+        assert.equal(await ui.page.locator('.job-selection button').count(), 0, 'an action on all jobs would reach beyond this error');
+    });
+
+    it('calls the default group so on every page, and filters by that name', async () => {
+        const queue = 'plain', consumerGroup = '__QUEUE_MODE__';
+        await failed(queue, 'dlq', {}, 2);
+        const batch = await queen.take(queue, jobIds(2), wide(2));
+        await batch.ack([['j0', 'dlq', 'broke']]);
+        const { partitionId } = batch.messages[0];
+        async function assertPlain(said) {
+            const text = await ui.page.evaluate(() => [document.body.innerText, ...[...document.querySelectorAll('input:not([type=hidden]), a')].map((e) => e.value ?? e.href)].join());
+            assert.match(text, /default group/, said);
+            assert.doesNotMatch(text, /QUEUE_MODE|\(no group\)/, said);
+        }
+        for (const [page, tab] of [...['jobs', 'diagnosis', 'groups', 'leases'].map((name) => ['queue', name]), ['job'], ['message'], ['reason'], ['dead-letters']]) {
+            await ui.visit(page, { queue, consumerGroup, tab, partitionId, transactionId: 'j0' });
+            await assertPlain(`${page} ${tab}`);
+        }
+        await ui.type('Group', 'workers');
+        await ui.row('broke').waitFor({ state: 'detached' });
+        await ui.type('Group', 'default group');
+        await ui.row('broke').waitFor();
+        await ui.page.reload();
+        await ui.press('Replay');
+        await ui.dialog.waitFor();
+        await assertPlain('the question before a replay');
     });
 });

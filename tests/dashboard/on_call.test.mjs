@@ -411,13 +411,13 @@ describe('dashboard on call', () => {
             await untilSchedule(queen, 'nightly', MARKUP, ({ lastFiredAt, skipped }) => lastFiredAt && skipped === tick);
         }
         await ui.visit('overview');
-        await ui.sees('for a consumer that pops without a group. Start one, or remove the group');
+        await ui.sees('for a consumer in the default group. Start one, or remove the group');
         await ui.visit('schedules', { queue: 'nightly' });
-        await ui.sees(/blocked The schedule .* group "__QUEUE_MODE__".* remove it/);
+        await ui.sees(/blocked The schedule .* the default group.* remove it/);
         await ui.visit('queue', { queue: 'nightly', tab: 'diagnosis' });
         await ui.sees('schedules blocked');
         await ui.press('Remove group');
-        await ui.confirm('Remove (no group) from nightly?', 'Remove anyway', 'Removed the group');
+        await ui.confirm('Remove the default group from nightly?', 'Remove anyway', 'Removed the group');
     });
 
     describe('on a host that lacks a key', () => {

@@ -94,7 +94,7 @@ describe('dashboard', () => {
         await (await queen.take('held', ['a', 'b', 'c'], { ...BILLING, batch: 3 })).complete();
         await ageGroup(instance, 'held', '__QUEUE_MODE__');
         await ui.visit('queue', { queue: 'held' });
-        await ui.sees('Popping without a group holds back 2 messages');
+        await ui.sees('The default group holds back 2 messages');
         await ui.press('Remove group');
         await ui.confirm('2 messages pending', 'Remove', 'Removed the group');
         assert.equal((await api('resources/queues/held')).totals.pending, 0);
@@ -350,10 +350,11 @@ describe('dashboard', () => {
         await ui.sees('Moved by an operator');
     });
 
-    it('repeats a slow query rarely, and says so', async (t) => {
+    it('updates soon after one slow answer, and within a minute after several', async (t) => {
         const tab = await Dashboard.open(browser, instance.url);
         t.after(() => tab.page.close());
         await tab.page.clock.install();
+        await tab.page.clock.pauseAt(Date.now() + 3_600_000);
         let requests = 0;
         await tab.page.route('**/consumer-groups?*', async (route) => {
             requests++;
@@ -361,15 +362,11 @@ describe('dashboard', () => {
             await route.continue();
         });
         await tab.visit('groups');
-        await tab.sees('This was slow to load');
-        for (const [wait, expected] of [['05:00', 1], ['10:00', 2]]) {
+        for (const [wait, expected] of [['00:05', 2], ['00:55', 2], ['00:05', 3]]) {
             await tab.page.clock.fastForward(wait);
             await tab.loaded();
             assert.equal(requests, expected);
         }
-        await tab.press('Update now');
-        await tab.loaded();
-        assert.equal(requests, 3);
         tab.assertClean();
     });
 

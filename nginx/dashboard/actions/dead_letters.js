@@ -31,7 +31,7 @@ async function receivers(queue, forAll) {
 }
 
 /** @param {Filter} filter */
-const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason: filter.reason, Group: filter.consumerGroup, Partition: filter.partition });
+const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason: filter.reason, Group: filter.consumerGroup && groupName(filter.consumerGroup), Partition: filter.partition });
 
 /** @param {Filter} filter */
 export async function replayAll(filter) {

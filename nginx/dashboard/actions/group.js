@@ -1,6 +1,6 @@
 // Changes to a consumer group of a queue: its position, its pause and its removal.
 import { get, path, post, remove } from '../core/api.js';
-import { count, groupName, localTime, number } from '../core/format.js';
+import { count, groupPhrase, localTime, number } from '../core/format.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { choice, cursorEffects, facts, field, notice } from '../ui/parts.js';
@@ -22,7 +22,7 @@ function confirmSeek(title, route, target, plan) {
 /** @param {string} queue @param {string} group @param {string} [partition] all if absent */
 export function seek(queue, group, partition) {
     const route = `${path`consumer-groups/${group}/queues/${queue}`}${partition ? path`/partitions/${partition}` : ''}/seek`;
-    const title = `Seek ${groupName(group)} in ${queue}${partition ? ` / ${partition}` : ''}`;
+    const title = `Seek ${groupPhrase(group)} in ${queue}${partition ? ` / ${partition}` : ''}`;
     const position = choice('Move to', 'position', { time: 'A point in time', start: 'The oldest stored message', end: 'The end, skipping everything pending' });
     const moment = field('Local time', 'time', { type: 'datetime-local', step: '1', value: localTime(Date.now() - 3_600_000) });
     position.onchange = () => {
@@ -56,7 +56,7 @@ export async function removeGroup(queue, group) {
     const found = why.groups.find(({ name }) => name === group);
     if (!found) throw new Error('The group no longer consumes this queue.');
     ask({
-        title: `Remove ${groupName(group)} from ${queue}?`,
+        title: `Remove ${groupPhrase(group)} from ${queue}?`,
         body: [
             !found.idle && notice('bad', inUseWarning(found)),
             el('p', '', `The group loses its position, with ${count(found.pending, 'message')} pending. Retention no longer waits for it.`),
@@ -76,7 +76,7 @@ export async function removeGroup(queue, group) {
 export function setGroupPaused(queue, group, paused) {
     const verb = paused ? 'Pause' : 'Resume';
     ask({
-        title: `${verb} ${groupName(group)} in ${queue}?`,
+        title: `${verb} ${groupPhrase(group)} in ${queue}?`,
         body: paused ? 'The group receives no messages until you resume it. It keeps its position, and its consumers can finish what they have leased.'
             : 'The group continues from its position.',
         confirm: verb,

@@ -1,6 +1,6 @@
 // Remedies for the messages at the head of one partition, for one group.
 import { ApiError, get, path, post } from '../core/api.js';
-import { count, groupName, number } from '../core/format.js';
+import { capitalized, count, groupPhrase, number } from '../core/format.js';
 import { isAdmin } from '../core/session.js';
 import { ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -32,7 +32,7 @@ export async function endLease(queue, cursor) {
     const plan = await post(route, { dryRun: true });
     if (!plan.ended) throw new Error('The lease has already ended.');
     ask({
-        title: `End the lease of ${groupName(consumerGroup)} on ${kind === 'job' ? 'this job' : partition}?`,
+        title: `End the lease of ${groupPhrase(consumerGroup)} on ${kind === 'job' ? 'this job' : partition}?`,
         body: [
             cursorEffects({ skipped: plan.skipped, redelivered: deliveredAgain(plan) }),
             notice('warn', describeLoss(plan) || `${LEASE_WARNING} The lease counts as expired, also for maxDeliveries.`),
@@ -62,7 +62,7 @@ export async function deadLetterHead(queue, shown, transactionId, reason = 'Move
     ask({
         title: 'Move 1 message to the dead letters?',
         body: [
-            el('p', '', `${groupName(consumerGroup)} skips ${transactionId}`
+            el('p', '', `${capitalized(groupPhrase(consumerGroup, 'the group '))} skips ${transactionId}`
                 + `${cursor.kind ? '' : ` and continues with the ${count(pending - 1, 'message')} behind it`}. You can replay it later.`),
             cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),

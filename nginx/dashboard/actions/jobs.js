@@ -1,6 +1,6 @@
 // Runs, replays and cancels jobs: one, a selection, or all in a state.
 import { ApiError, path, post } from '../core/api.js';
-import { count, errorText, groupName, number } from '../core/format.js';
+import { count, errorText, groupPhrase, number } from '../core/format.js';
 import { isTimer, placeOf } from '../core/jobs.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
@@ -31,7 +31,7 @@ export function changesFor(job) {
 function question({ verb, route, effect }, { consumerGroup }, amount, states) {
     const confirm = `${verb} ${count(amount, 'job')}`;
     const body = el('p', '', states.includes('running') ? RUNNING_EFFECT : effect,
-        consumerGroup && states.some((state) => state !== 'scheduled') && ` This applies to the group ${groupName(consumerGroup)}.`,
+        consumerGroup && states.some((state) => state !== 'scheduled') && ` This applies to ${groupPhrase(consumerGroup, 'the group ')}.`,
         states.includes('scheduled') && ' A scheduled job changes for all groups.');
     return { title: `${confirm}?`, body, confirm, dismiss: 'Back', danger: route === 'cancel' };
 }

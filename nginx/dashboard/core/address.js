@@ -1,4 +1,5 @@
 // The page and its parameters live in the address, as #/page?name=value.
+import { DEFAULT_GROUP } from './format.js';
 
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
 
@@ -10,12 +11,14 @@ export function queryText(query) {
 
 /** @param {string} page @param {Query} [query] */
 export function address(page, query = {}) {
-    return `#/${page}${queryText(query)}`;
+    return `#/${page}${queryText(query.consumerGroup === DEFAULT_GROUP ? { ...query, consumerGroup: null, defaultGroup: true } : query)}`;
 }
 
 export function currentAddress() {
-    const [page, ...query] = location.hash.slice(2).split('?');
-    return { page: page || 'overview', query: Object.fromEntries(new URLSearchParams(query.join('?'))) };
+    const [page, ...rest] = location.hash.slice(2).split('?');
+    const { defaultGroup, ...query } = Object.fromEntries(new URLSearchParams(rest.join('?')));
+    if (defaultGroup) query.consumerGroup = DEFAULT_GROUP;
+    return { page: page || 'overview', query };
 }
 
 /** Changes parameters without leaving the page. @param {Query} changes */

@@ -1,5 +1,5 @@
 // What needs attention, in words, each with the page that has its remedy.
-import { count, duration } from './format.js';
+import { count, DEFAULT_GROUP, duration } from './format.js';
 
 /** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
 
@@ -26,7 +26,7 @@ export function hostAdvice({ database, schema, connections, workers, keeper, flu
 /** @param {Api.Finding} finding @returns {Advice} */
 export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds }) {
     const messages = count(amount ?? 0, 'message'), age = duration(oldestSeconds);
-    const subject = [queue, consumerGroup !== '__QUEUE_MODE__' && consumerGroup && `group ${consumerGroup}`].filter(Boolean).join(', ');
+    const subject = [queue, consumerGroup !== DEFAULT_GROUP && consumerGroup && `group ${consumerGroup}`].filter(Boolean).join(', ');
     const overdue = (/** @type {string} */ noun) => `${count(amount ?? 0, noun)} overdue, by up to ${age}. Check that a keeper runs and that firing is on.`;
     /** @type {Record<string, [Advice['tone'], string, string, string?]>} */
     const advice = {
@@ -39,7 +39,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
         no_consumer: ['bad', `Nobody reads this queue, where ${messages} ${amount === 1 ? 'has' : 'have'} gone unread for up to ${age}. Start a consumer, or check the queue's name.`, 'See the remedy'],
         schedules_blocked: ['warn', `Ticks of ${count(amount ?? 0, 'schedule')} are skipped, because the last job has waited ${age} for a consumer`
-            + `${consumerGroup === '__QUEUE_MODE__' ? ' that pops without a group' : ''}. Start one${consumerGroup ? ', or remove the group if it is not used' : ''}.`, 'See the remedy'],
+            + `${consumerGroup === DEFAULT_GROUP ? ' in the default group' : ''}. Start one${consumerGroup ? ', or remove the group if it is not used' : ''}.`, 'See the remedy'],
         defaults_differ: ['warn', `The hosts differ in ${count(amount ?? 0, 'QUEEN_DEFAULT_* setting')}, so they treat queues differently. queenctl doctor names them.`, 'Show this host', 'system'],
         slow_consumer: ['warn', 'Acks arrive after the lease has ended, so work is done twice.', 'See the remedy'],
         lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],

@@ -43,8 +43,23 @@ export function runTime(ms) {
 /** Local time as YYYY-MM-DD hh:mm:ss, which is the Swedish format. @param {string | number} time */
 export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
 
+/** The API's name for the group of the consumers that name none. */
+export const DEFAULT_GROUP = '__QUEUE_MODE__';
+
 /** @param {string | null} name */
-export const groupName = (name) => (name === null || name === '__QUEUE_MODE__' ? '(no group)' : name);
+export const groupName = (name) => (name === null || name === DEFAULT_GROUP ? 'default group' : name);
+
+/** A group within a sentence. @param {string | null} name @param {string} lead what precedes any other group's name */
+export const groupPhrase = (name, lead = '') => (name === null || name === DEFAULT_GROUP ? 'the default group' : lead + name);
+
+/** @param {string} text */
+export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** A sentence of the broker, which calls the default group by its name in the API. @param {string} text */
+export const brokerText = (text) => text.replaceAll(`group "${DEFAULT_GROUP}"`, groupName(DEFAULT_GROUP));
+
+/** @param {string} time */
+export const since = (time) => duration(Math.max(Date.now() - Date.parse(time), 0) / 1000);
 
 /** @param {number} leases @param {Figure} oldestSeconds */
 export const leasesText = (leases, oldestSeconds) => (leases > 0 ? `${number(leases)} (${duration(oldestSeconds)})` : '0');
@@ -58,4 +73,4 @@ export function limitTexts({ maxConcurrency, rateLimit }, leased = 'partition') 
 }
 
 /** @param {unknown} error */
-export const errorText = (error) => (error instanceof Error ? error.message : String(error));
+export const errorText = (error) => (error instanceof Error ? brokerText(error.message) : String(error));

@@ -1,5 +1,5 @@
 // Reads jobs, and says how one is addressed.
-import { ApiError, get } from './api.js';
+import { ApiError, get, path } from './api.js';
 
 /** @import {Query} from './address.js' */
 
@@ -17,6 +17,20 @@ export async function getInGroup(target, query) {
         if (!(error instanceof ApiError) || error.answer.code !== 'group_required') throw error;
         return get(target, { ...query, consumerGroup: error.answer.consumerGroups?.[0] });
     }
+}
+
+const GROUPS_TRIED = 5;
+
+/** A count for a whole queue names no group, so this prefers a group that has such jobs.
+ * @param {string} queue @param {Query} query @returns {Promise<Api.Jobs>} */
+export async function getJobs(queue, query) {
+    const target = path`jobs/${queue}`, first = await getInGroup(target, query);
+    if (query.consumerGroup || first.jobs.length > 0) return first;
+    for (const consumerGroup of first.consumerGroups.slice(1, GROUPS_TRIED)) {
+        const page = await get(target, { ...query, consumerGroup });
+        if (page.jobs.length > 0) return page;
+    }
+    return first;
 }
 
 /** @param {Api.Job} job */

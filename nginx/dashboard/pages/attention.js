@@ -17,11 +17,11 @@ function remedyLink({ page, query, remedy }, text = remedy) {
     return page === 'system' && !session.caller?.operator ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
 }
 
-/** A queue's remedies are in its diagnosis. Unlike the list of one state, that keeps a retry when its pause ends. @param {Api.Finding} found */
+/** A queue's remedies are in its diagnosis. Without a tab, a job queue opens its jobs instead. @param {Api.Finding} found */
 function adviceWithTab(found) {
     const advice = queueAdvice(found);
     if (advice.page !== 'queue') return advice;
-    return { ...advice, query: { ...advice.query, tab: 'diagnosis' } };
+    return { ...advice, query: { ...advice.query, ...(found.state === 'retries_waiting' ? { state: 'retrying' } : { tab: 'diagnosis' }) } };
 }
 
 /** The host answers without the database, so it has a panel of its own. */

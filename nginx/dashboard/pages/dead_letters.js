@@ -6,7 +6,7 @@ import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
-import { exactFilter, listing, queueFilter } from '../ui/listing.js';
+import { exactFilter, groupFilter, listing, queueFilter } from '../ui/listing.js';
 import { buttons, choice, heading, link, queueLink, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
@@ -33,7 +33,7 @@ export function deadLettersPage(query) {
     return [
         heading('Dead letters', 'Grouped by reason. A replay keeps their order and delivers them to every group of the queue. A job runs again under its id.'),
         listing({
-            filters: [queueFilter(query), exactFilter('Group', 'consumerGroup', query), exactFilter('Partition', 'partition', query),
+            filters: [queueFilter(query), groupFilter(query), exactFilter('Partition', 'partition', query),
                 choice('Ids and numbers', 'groupBy', { cause: 'Ignore them', reason: 'Tell them apart' }, query.groupBy)],
             async load(filters, page) {
                 /** @type {{reasons: Api.Reason[], total: number}} */
@@ -48,7 +48,7 @@ export function deadLettersPage(query) {
             render: (rows) => table(rows, [
                 ['Reason', reasonCell],
                 ['Queue', (row) => queueLink(row.queue)],
-                ['Count', (row) => number(row.count), 'figure'],
+                ['Count', (row) => link(number(row.count), 'reason', row.filter), 'figure'],
                 ['First', (row) => time(row.firstFailedAt)],
                 ['Last', (row) => time(row.lastFailedAt)],
                 ['', (row) => bulkButtons(row.filter), 'actions'],

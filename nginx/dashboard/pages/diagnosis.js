@@ -3,13 +3,13 @@ import { seek } from '../actions/group.js';
 import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
 import { mayConfigure, setMaxDeliveries } from '../actions/options.js';
 import { get, path } from '../core/api.js';
-import { count, duration, groupName, number } from '../core/format.js';
+import { count, duration, groupPhrase, number } from '../core/format.js';
 import { jobOffset } from '../core/jobs.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
-import { exactFilter, listing } from '../ui/listing.js';
+import { exactFilter, groupFilter, listing } from '../ui/listing.js';
 import { badge, buttons, empty, facts, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { queueNotices } from './queue_notices.js';
@@ -47,7 +47,7 @@ function cursorReport(context, cursor) {
     const { head, lastError } = cursor;
     return el('article', 'cursor',
         el('h2', '', badge(cursor.state), jobOffset(cursor.partitionId) < 0 && cursor.partition,
-            el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupName(cursor.consumerGroup)}`)),
+            el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupPhrase(cursor.consumerGroup)}`)),
         el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
             lastError && el('div', 'last-error',
                 el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),
@@ -70,7 +70,7 @@ function cursorReport(context, cursor) {
 export function diagnosis({ queue, ...query }, latest, ordered = true) {
     const nothing = empty('');
     return listing({
-        filters: [exactFilter('Group', 'consumerGroup', query), (ordered || query.partition) && exactFilter('Partition', 'partition', query)],
+        filters: [groupFilter(query), (ordered || query.partition) && exactFilter('Partition', 'partition', query)],
         async load(filters, page) {
             /** @type {Api.Why} */
             const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page });

@@ -3,7 +3,7 @@ import { jobButtons } from '../actions/jobs.js';
 import { loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { path } from '../core/api.js';
-import { groupName, number } from '../core/format.js';
+import { groupName, groupPhrase, number } from '../core/format.js';
 import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
 import { jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
@@ -17,7 +17,7 @@ import { historyCard, progressCard, resultCard } from './job_history.js';
 function errorCard({ consumerGroup, lastError }) {
     if (!lastError) return false;
     const cause = errorCause(lastError);
-    return card(`Last error in ${groupName(consumerGroup ?? null)}`, el('div', 'stack', el('p', 'alarming', cause), cause !== lastError && codeBlock(lastError)));
+    return card(`Last error in ${groupPhrase(consumerGroup ?? null)}`, el('div', 'stack', el('p', 'alarming', cause), cause !== lastError && codeBlock(lastError)));
 }
 
 /** An ended job is shown for longer than its message is kept. @param {Api.Job} job */
@@ -30,7 +30,7 @@ function payloadCard(job) {
 function groupTabs(queue, job) {
     const { groups = [], transactionId } = job;
     return groups.length > 1 && el('nav', { className: 'tabs', ariaLabel: 'Group' }, groups.map(({ consumerGroup = null }) =>
-        navLink(`In ${groupName(consumerGroup)}`, address('job', { queue, transactionId, consumerGroup, ...placeOf(job) }), consumerGroup === job.consumerGroup)));
+        navLink(`In ${groupPhrase(consumerGroup)}`, address('job', { queue, transactionId, consumerGroup, ...placeOf(job) }), consumerGroup === job.consumerGroup)));
 }
 
 /** @param {string} queue @param {Api.Job} job @param {Api.Queue} found */

@@ -1,6 +1,6 @@
 // The Jobs page: what fails and what runs in all job queues.
 import { get } from '../core/api.js';
-import { count, duration, groupName, number } from '../core/format.js';
+import { count, DEFAULT_GROUP, groupName, number, since } from '../core/format.js';
 import { placeOf } from '../core/jobs.js';
 import { BAD_COLOR, GOOD_COLOR, timeChart } from '../ui/chart.js';
 import { show } from '../ui/dialog.js';
@@ -8,7 +8,7 @@ import { el } from '../ui/dom.js';
 import { jobLink, progressBar } from '../ui/job_parts.js';
 import { filterForm, queueFilter } from '../ui/listing.js';
 import { panel, refresh } from '../ui/panel.js';
-import { button, card, empty, formValues, heading, link, notice } from '../ui/parts.js';
+import { button, card, countLink, empty, formValues, heading, link, notice } from '../ui/parts.js';
 import { codeBlock, payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -18,13 +18,10 @@ const note = (text) => el('p', 'muted footnote', text);
 /** @param {number} shown @param {number} total @param {string} which */
 const rest = (shown, total, which) => shown < total && note(`These are the ${number(shown)} of ${number(total)} ${which}. Choose a queue to see others.`);
 
-/** @param {string} time */
-const since = (time) => duration(Math.max(Date.now() - Date.parse(time), 0) / 1000);
-
 /** @param {{queue: string, consumerGroup: string | null}} row @param {string} [state] */
 function queueCell({ queue, consumerGroup }, state) {
     return [link(queue, 'queue', { queue, consumerGroup, tab: 'jobs', state }),
-        consumerGroup !== '__QUEUE_MODE__' && el('div', 'muted', consumerGroup === null ? 'No consumer yet' : groupName(consumerGroup))];
+        consumerGroup !== DEFAULT_GROUP && el('div', 'muted', consumerGroup === null ? 'No consumer yet' : groupName(consumerGroup))];
 }
 
 /** @param {Api.JobPlace} job */
@@ -33,10 +30,10 @@ function jobCell(job) {
     return transactionId ? jobLink(transactionId, { queue, consumerGroup, ...placeOf(job) }) : el('span', 'id muted', `Offset ${offset}`);
 }
 
-/** @param {Api.JobError} error @param {'retrying' | 'dead'} state @param {string} page @param {import('../core/address.js').Query} query */
+/** @param {Api.JobError} error @param {'retrying' | 'dead' | 'dropped'} state @param {string} page @param {import('../core/address.js').Query} query */
 function errorCount(error, state, page, query) {
-    const { queue, consumerGroup, atLeast } = error, text = number(error[state]) + (atLeast.includes(state) ? '+' : '');
-    return error[state] > 0 ? link(text, page, { queue, consumerGroup, ...query }) : text;
+    const { queue, consumerGroup, cause, atLeast } = error, text = number(error[state]) + (atLeast.includes(state) ? '+' : '');
+    return countLink(error[state], page, { queue, consumerGroup, cause, ...query }, text);
 }
 
 /** @param {Api.JobOverview} overview */
@@ -46,10 +43,9 @@ function errorCard({ errors, errorsTotal, errorsSampled }) {
         errors.length === 0 ? empty(errorsSampled ? 'No job in the sample has failed.' : 'No job is failing.') : table(errors, [
             ['Error', ({ cause, lastError }) => (lastError ? button(cause, () => show('Latest error', codeBlock(lastError)), 'preview') : cause)],
             ['Queue', (row) => queueCell(row)],
-            // A retry may be waiting, due or running. The diagnosis lists it in each case.
-            ['Retrying', (row) => errorCount(row, 'retrying', 'queue', { tab: 'diagnosis' }), 'figure'],
-            ['Dead', (row) => errorCount(row, 'dead', 'reason', { cause: row.cause }), 'figure'],
-            errors.some((row) => row.dropped > 0) && ['Recently dropped', (row) => number(row.dropped), 'figure'],
+            ['Retrying', (row) => errorCount(row, 'retrying', 'queue', { tab: 'jobs', state: 'retrying' }), 'figure'],
+            ['Dead', (row) => errorCount(row, 'dead', 'reason', {}), 'figure'],
+            errors.some((row) => row.dropped > 0) && ['Recently dropped', (row) => errorCount(row, 'dropped', 'queue', { tab: 'jobs', state: 'cancelled' }), 'figure'],
             ['Last failure', (row) => `${since(row.lastFailedAt)} ago`, 'figure'],
             ['Latest job', jobCell],
         ]),
@@ -79,9 +75,10 @@ function runningCard({ running, runningTotal, runningSampled, sampleSize }) {
 /** @param {Api.JobOverview} overview */
 function queueCard({ queues, queuesTotal }) {
     /** @type {(title: string) => import('../ui/table.js').Column<Api.JobOverview['queues'][number]>} */
-    const figure = (title) => [title, ({ counts }) => number(counts?.[title.toLowerCase()]), 'figure'];
+    const figure = (title, state = title.toLowerCase()) => [title,
+        ({ queue, consumerGroup, counts }) => countLink(counts?.[state], 'queue', { queue, consumerGroup, tab: 'jobs', state }), 'figure'];
     return card('Job queues',
-        table(queues, [['Queue', (row) => queueCell(row)], ...['Scheduled', 'Ready', 'Running', 'Retrying', 'Dead'].map(figure)]),
+        table(queues, [['Queue', (row) => queueCell(row)], ...['Scheduled', 'Ready', 'Running', 'Retrying', 'Dead'].map((title) => figure(title))]),
         note('These counts are measured about once a minute. Open a queue for its current ones.'),
         rest(queues.length, queuesTotal, 'groups with the most open jobs'));
 }

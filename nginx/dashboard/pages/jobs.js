@@ -1,9 +1,9 @@
 // The Jobs tab of a queue: a count and a list for each state, as one group sees them.
 import { jobButtons } from '../actions/jobs.js';
 import { address, updateAddress } from '../core/address.js';
-import { ApiError, path } from '../core/api.js';
+import { ApiError } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
-import { getInGroup, isInPartition, placeOf } from '../core/jobs.js';
+import { getJobs, isInPartition, placeOf } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { errorPreview, jobBadge, jobLink, jobTiming } from '../ui/job_parts.js';
 import { exactFilter, listing } from '../ui/listing.js';
@@ -28,6 +28,13 @@ function stateLinks(scope, current, { counts, atLeast = [] }) {
             title, !scope.partition && counts[state] !== null && [' ', el('strong', state === 'dead' && counts.dead ? 'alarming' : '', amount(state))])));
 }
 
+/** @param {Scope} scope @param {string} state @param {string} cause */
+function causeNotice(scope, state, cause) {
+    return notice('info', ['Only jobs that failed with ', el('code', '', cause),
+        el('span', 'muted', `${state === 'retrying' ? ', also if their retry is due or running' : ''}. With many failures, this is a sample.`)],
+    link(`Show all ${state} jobs`, 'queue', { ...scope, tab: 'jobs', state }));
+}
+
 /** The form stays outside the list, so that an update does not disturb typing. @param {Scope} scope @param {string} state */
 function controls(scope, state) {
     const groups = el('div', { hidden: true });
@@ -48,10 +55,11 @@ function controls(scope, state) {
     return { form, showGroups };
 }
 
-/** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected @param {boolean} partitioned */
-function jobTable(scope, state, rows, selected, partitioned) {
-    // Changing all jobs in a state would reach beyond the partition that is shown.
-    const { bar, boxes, deselect } = jobSelection(scope, scope.partition ? '' : state, rows, selected);
+/** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected @param {boolean} partitioned
+ * @param {string} cause */
+function jobTable(scope, state, rows, selected, partitioned, cause) {
+    // Changing all jobs in a state would reach beyond the partition or the error that is shown.
+    const { bar, boxes, deselect } = jobSelection(scope, scope.partition || cause ? '' : state, rows, selected);
     return [bar, table(rows, [
         ['Job', (job) => el('div', boxes.size > 0 ? 'job-tick' : '', boxes.get(job),
             job.transactionId ? jobLink(job.transactionId, { ...scope, ...placeOf(job) }) : el('span', 'id muted', 'No readable id'))],
@@ -67,7 +75,7 @@ function jobTable(scope, state, rows, selected, partitioned) {
 }
 
 /** @param {Record<string, string>} query */
-export function jobListing({ queue, consumerGroup, state = '', partition = '' }) {
+export function jobListing({ queue, consumerGroup, state = '', partition = '', cause = '' }) {
     /** @type {Scope} The first answer fixes the group, so a selection never moves to another. */
     const scope = { queue, consumerGroup };
     const { form, showGroups } = controls(scope, state), selected = new Map(), nothing = empty('');
@@ -90,20 +98,21 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '' })
         async load(filters, { limit }, after) {
             scope.partition = filters.partition;
             /** @type {Api.Jobs | undefined} */
-            const page = await getInGroup(path`jobs/${queue}`, { consumerGroup: scope.consumerGroup, ...filters, state, limit, after, countLimit: COUNT_LIMIT }).catch(explainSpread);
+            const page = await getJobs(queue, { consumerGroup: scope.consumerGroup, ...filters, state, cause, limit, after, countLimit: COUNT_LIMIT }).catch(explainSpread);
             if (!page) return { rows: [] };
             scope.consumerGroup = page.consumerGroup ?? undefined;
             form.hidden = false;
             showGroups(page.consumerGroups);
             // A partition that has only scheduled jobs does not exist yet.
             if (page.hasPartitions || page.jobs.some(isInPartition)) filter.hidden = false;
-            if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
+            if (cause) fill(nothing, 'No job has this error any more.');
+            else if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
             else fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
             const unread = page.consumerGroups.length === 0 && notice('info', 'No consumer has read this queue yet. Start one with queenctl work.');
-            const total = scope.partition || page.atLeast?.includes(state) ? undefined : page.counts[state] ?? undefined;
-            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page)] };
+            const total = scope.partition || cause || page.atLeast?.includes(state) ? undefined : page.counts[state] ?? undefined;
+            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page), cause && causeNotice(scope, state, cause)] };
         },
-        render: (rows) => jobTable(scope, state, rows, selected, !filter.hidden),
+        render: (rows) => jobTable(scope, state, rows, selected, !filter.hidden, cause),
         nothing,
         live: true,
     });

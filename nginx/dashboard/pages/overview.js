@@ -6,7 +6,7 @@ import { backlogChart } from '../ui/backlog.js';
 import { HISTORY_MINUTES, timeChart } from '../ui/chart.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
-import { card, deadLetterLink, empty, facts, heading, link } from '../ui/parts.js';
+import { card, countLink, deadLetterLink, empty, facts, heading, link } from '../ui/parts.js';
 import { attention } from './attention.js';
 import { pushButton, queueTable, rowsWithFlow } from './queues.js';
 
@@ -32,7 +32,7 @@ function liveFigures() {
         return facts({
             'Pushed / s': number(current[0]),
             'Consumed / s': number(current[1]),
-            'Pending': number(activity.pending),
+            'Pending': countLink(activity.pending, 'queues', { sort: 'pending' }),
             'Dead letters': deadLetterLink(activity.deadLetters, {}),
             'Queues': link(number(activity.queues), 'queues'),
             'Partitions': number(activity.partitions),

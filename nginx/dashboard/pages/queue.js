@@ -94,7 +94,8 @@ export function queuePage(query) {
     /** An address can still open a hidden tab. @param {boolean} jobs */
     function showTabs(jobs) {
         const tabs = tabsOf(jobs), [jobsTab, diagnosisTab] = tabs;
-        const current = tabs.find(({ tab }) => tab === query.tab) ?? (jobs && !query.partition ? jobsTab : diagnosisTab);
+        const wanted = query.tab ?? (!jobs && query.state === 'running' && 'leases'); // a count does not know its queue's kind
+        const current = tabs.find(({ tab }) => tab === wanted) ?? (jobs && !query.partition ? jobsTab : diagnosisTab);
         fill(content, el('nav', { className: 'tabs', ariaLabel: 'Queue' }, tabs.filter((entry) => !entry.hidden || entry === current)
             .map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))), current.render(query, latest));
     }

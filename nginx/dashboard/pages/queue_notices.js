@@ -1,15 +1,18 @@
 // The top of a queue's diagnosis: what affects the whole queue or a whole group.
 import { removeGroup, setGroupPaused } from '../actions/group.js';
 import { editMaxSize } from '../actions/options.js';
-import { count, groupName, localTime } from '../core/format.js';
+import { brokerText, capitalized, count, groupPhrase, localTime } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { badge, link, notice } from '../ui/parts.js';
 
+/** @param {string} group */
+const subject = (group) => capitalized(groupPhrase(group, 'the group '));
+
 /** Removal is offered here only for an idle group: the consumers of any other would create it again.
  * @param {string} queue @param {Api.WhyGroup} group */
-function holdBackNotice(queue, { name, queueMode, idle, holdsBack, holdsRetention, lastActiveAt }) {
-    const text = `${queueMode ? 'Popping without a group' : `The group ${name}`} holds back ${count(holdsBack, 'message')} `
+function holdBackNotice(queue, { name, idle, holdsBack, holdsRetention, lastActiveAt }) {
+    const text = `${subject(name)} holds back ${count(holdsBack, 'message')} `
         + `that all other groups have finished${holdsRetention ? ', and retention waits for it' : ''}.`;
     if (!idle) return notice('info', text);
     return notice('warn', `${text} It is idle${lastActiveAt ? `, and was last active at ${localTime(lastActiveAt)}` : ''}. Remove it only if it is no longer used.`,
@@ -18,7 +21,7 @@ function holdBackNotice(queue, { name, queueMode, idle, holdsBack, holdsRetentio
 
 /** @param {string} queue @param {Api.WhyGroup} group */
 function groupPauseNotice(queue, { name, pending }) {
-    return notice('warn', `The group ${groupName(name)} is paused, with ${count(pending, 'message')} pending.`,
+    return notice('warn', `${subject(name)} is paused, with ${count(pending, 'message')} pending.`,
         mayWrite() && action('Resume group', () => setGroupPaused(queue, name, false)));
 }
 
@@ -32,7 +35,7 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
 function findingNotice(queue, { state, explanation, remedy, consumerGroup }, configurable) {
     if (state === 'paused') return false; // the page says so above its tabs
-    return notice('warn', [badge(state), ` ${explanation} ${remedy}`], [
+    return notice('warn', [badge(state), ` ${brokerText(explanation)} ${remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),

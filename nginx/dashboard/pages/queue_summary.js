@@ -10,7 +10,7 @@ import { HISTORY_MINUTES } from '../ui/chart.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
-import { card, deadLetterLink, facts, link, notice } from '../ui/parts.js';
+import { card, countLink, deadLetterLink, facts, link, notice } from '../ui/parts.js';
 
 /** @param {string} queue @param {Api.Queue['options']} options */
 function restrictions(queue, options) {
@@ -34,11 +34,11 @@ function tiles(queue, { totals, retainedBytes, options }, activity, running, flo
         'In / s': number(flow.inRate),
         'Out / s': number(flow.outRate),
         'Waiting polls': number(activity.waitingPolls),
-        'Pending': number(totals.pending),
+        'Pending': countLink(totals.pending, 'queue', { queue }),
         'Gone in': flow.goneIn,
         'Leases (oldest)': running ? link(leasesText(running.total, running.leases[0]?.ageSeconds), 'queue', leases) : '0',
         'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
-        'Stored': number(totals.total),
+        'Stored': countLink(totals.total, 'messages', { queue }),
         'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute
     }, 'tiles');
 }

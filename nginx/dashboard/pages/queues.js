@@ -8,7 +8,7 @@ import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, button, deadLetterLink, heading, queueLink } from '../ui/parts.js';
+import { badge, button, countLink, deadLetterLink, heading, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @param {string} [queue] */
@@ -35,13 +35,13 @@ export function queueTable(queues) {
         ['Queue', (row) => [queueLink(row.name), row.paused && [' ', badge('paused')], limitTexts(row).flatMap((text) => [' ', el('span', 'badge', text)])]],
         ['In / s', (row) => number(row.inRate), 'figure'],
         ['Out / s', (row) => number(row.outRate), 'figure'],
-        ['Pending', (row) => number(row.messages.pending), 'figure'],
+        ['Pending', (row) => countLink(row.messages.pending, 'queue', { queue: row.name }), 'figure'],
         ['Gone in', (row) => row.goneIn, 'figure'],
         ['Oldest', (row) => duration(row.messages.pending > 0 ? row.oldestSeconds : null), 'figure'],
-        ['Leases (oldest)', (row) => leasesText(row.leases, row.oldestLeaseSeconds), 'figure'],
+        ['Leases (oldest)', (row) => countLink(row.leases, 'queue', { queue: row.name, state: 'running' }, leasesText(row.leases, row.oldestLeaseSeconds)), 'figure'],
         ['Waiting polls', (row) => number(row.waitingPolls), 'figure'],
         ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue: row.name }), 'figure'],
-        ['Stored', (row) => number(row.messages.total), 'figure'],
+        ['Stored', (row) => countLink(row.messages.total, 'messages', { queue: row.name }), 'figure'],
         ['Partitions', (row) => number(row.partitions), 'figure'],
     ]);
 }

@@ -2,7 +2,7 @@
 import { createSchedule, deleteSchedule, editSchedule, pauseSchedule, resumeSchedule, runSchedule } from '../actions/schedule.js';
 import { currentAddress } from '../core/address.js';
 import { get } from '../core/api.js';
-import { count } from '../core/format.js';
+import { brokerText, count } from '../core/format.js';
 import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -22,8 +22,8 @@ function nextTimes({ paused, overdueSince, lastError, skipped, lastSkipReason, b
         paused && badge('paused'),
         overdueSince && el('div', 'alarming', badge('overdue'), ' since ', time(overdueSince)),
         lastError && el('div', 'alarming', lastError),
-        blockedBy && el('div', 'alarming', badge('blocked'), ` ${blockedBy.explanation} ${blockedBy.remedy}`),
-        lastSkipReason && el('div', '', `Skipped ${count(skipped ?? 0, 'time')}. Last reason: ${lastSkipReason}`),
+        blockedBy && el('div', 'alarming', badge('blocked'), ` ${brokerText(blockedBy.explanation)} ${blockedBy.remedy}`),
+        lastSkipReason && el('div', '', `Skipped ${count(skipped ?? 0, 'time')}. Last reason: ${brokerText(lastSkipReason)}`),
         ...next.map((moment, i) => el('div', i > 0 ? 'muted' : '', time(moment))),
     ];
 }

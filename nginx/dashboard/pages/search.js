@@ -16,7 +16,7 @@ const HITS_PER_RUN = 50;
 /** @param {Api.Hit} hit */
 function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
     const place = jobOffset(partitionId) < 0 ? { queue, partition } : { queue };
-    if (groups.length === 0) return el('span', 'muted', 'No group');
+    if (groups.length === 0) return el('span', 'muted', 'No consumer yet');
     return [
         ...groups.map(({ name, state, reason }) => el('div', { className: 'group-state', title: reason ?? '' }, badge(state), ' ',
             link(groupName(name), state === 'dead_letter' ? 'dead-letters' : 'queue', { ...place, consumerGroup: name }))),

@@ -1,7 +1,7 @@
 // A list that the broker filters and pages. The browser holds one page at a time.
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
-import { number } from '../core/format.js';
+import { DEFAULT_GROUP, groupName, number } from '../core/format.js';
 import { el, fill } from './dom.js';
 import { panel, refresh } from './panel.js';
 import { buttons, choice, empty, field, formValues } from './parts.js';
@@ -79,6 +79,17 @@ export function searchAndSort({ search = '', sort }) {
 /** A filter for a whole name. @param {string} label @param {string} name @param {Record<string, string>} query */
 export function exactFilter(label, name, query) {
     return field(label, name, { type: 'search', value: query[name] ?? '', placeholder: 'Exact name' });
+}
+
+/** The user sees and types a group as the pages name it. @param {Record<string, string>} query */
+export function groupFilter({ consumerGroup = '' }) {
+    const sent = el('input', { type: 'hidden', name: 'consumerGroup', value: consumerGroup });
+    const label = field('Group', '', { type: 'search', value: groupName(consumerGroup), placeholder: 'Exact name' });
+    const input = /** @type {HTMLInputElement} */ (label.lastChild);
+    input.oninput = () => {
+        sent.value = input.value === groupName(DEFAULT_GROUP) ? DEFAULT_GROUP : input.value;
+    };
+    return [label, sent];
 }
 
 /** A filter for one queue, which suggests names while the user types. @param {Record<string, string>} query */

@@ -1,30 +1,10 @@
 // A part of a page that loads its own data and shows the loading and error states.
-import { errorText, localTime } from '../core/format.js';
+import { errorText } from '../core/format.js';
+import { pacer } from '../core/pace.js';
 import { el, fill } from './dom.js';
 import { button, notice } from './parts.js';
 
 /** @import {Content} from './dom.js' */
-
-const MIN_PAUSE_MS = 5000;
-const MAX_PAUSE_MS = 900_000;
-const UNANNOUNCED_PAUSE_MS = 60_000;
-const PAUSE_PER_BUSY_MS = 50;
-
-/** A slow answer lengthens the pause, so that watching a large broker stays cheap. @param {number} busyMs */
-const pollPause = (busyMs) => Math.min(Math.max(MIN_PAUSE_MS, busyMs * PAUSE_PER_BUSY_MS), MAX_PAUSE_MS);
-
-/** When each panel with a long pause will update. @type {WeakMap<Element, number>} */
-const lateUpdates = new WeakMap();
-const slowNotice = el('div', '');
-
-/** A slow broker slows all panels, so the page has one notice for them. */
-function announceLateUpdates() {
-    const late = [...document.querySelectorAll('.panel')].filter((element) => lateUpdates.has(element));
-    if (late.length === 0) return slowNotice.remove();
-    const last = Math.max(...late.map((element) => lateUpdates.get(element) ?? 0));
-    fill(slowNotice, notice('warn', `This was slow to load, so parts of the page are not updated until ${localTime(last)}.`, button('Update now', () => refresh())));
-    document.querySelector('main > .heading')?.after(slowNotice);
-}
 
 /** Reloads the panels of the page, or those inside an element. @param {ParentNode} within */
 export function refresh(within = document) {
@@ -57,6 +37,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     const problem = el('div', '');
     const body = el('div', { tabIndex: -1 });
     const element = el('div', 'panel', problem, body);
+    const pauseAfter = pacer();
     let timer = 0, latest = 0;
 
     async function update() {
@@ -74,15 +55,8 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
         }
         body.inert = problem.hasChildNodes();
         element.ariaBusy = 'false';
-        if (live) pollAfter((turn === 1 && firstPauseMs) || pollPause(performance.now() - started));
-    }
-
-    /** @param {number} pauseMs */
-    function pollAfter(pauseMs) {
-        timer = setTimeout(poll, pauseMs);
-        if (pauseMs > UNANNOUNCED_PAUSE_MS) lateUpdates.set(element, Date.now() + pauseMs);
-        else if (!lateUpdates.delete(element)) return;
-        announceLateUpdates();
+        const pauseMs = pauseAfter(performance.now() - started);
+        if (live) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
     }
 
     function poll() {

@@ -21,6 +21,9 @@ export function messageLink(partitionId, transactionId) {
     return el('a', { className: 'id', title: transactionId, href: address('message', { partitionId, transactionId }) }, transactionId);
 }
 
+/** A count that opens what it counts. @param {import('../core/format.js').Figure} amount @param {string} page @param {Query} query */
+export const countLink = (amount, page, query, text = number(amount)) => (amount ? link(text, page, query) : text);
+
 /** @param {number} amount @param {Query} query */
 export const deadLetterLink = (amount, query) => (amount > 0 ? link(el('span', 'alarming', number(amount)), 'dead-letters', query) : '0');
 
