@@ -11,7 +11,9 @@ _queenctl() {
         'dlq dlq') words='list reasons replay purge add' ;;
         'schedule schedule') words='list show set delete pause resume run' ;;
         'jobs jobs') words='list show run cancel' ;;
-        'jobs --state') words='scheduled ready running retrying completed dead cancelled' ;;
+        'jobs --state') words='scheduled ready running retrying completed dead cancelled held' ;;
+        'push --after') words='completed ended' ;;
+        'push --flow' | 'push --concurrency' | 'push --cooldown') ;;
         'dlq --by') words='cause reason' ;;
         'timers timers') words='list show cancel' ;;
         'tenant tenant') words='list delete id' ;;

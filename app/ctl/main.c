@@ -127,6 +127,9 @@ static const struct command commands[] = {
      "dlq list, tail and search. --from-item N starts at the Nth item of the first line.\n"
      "--id-prefix makes ids from line numbers, so that a repeated run is deduplicated.\n"
      "--unique-key KEY stores no job while another with that key waits.\n"
+     "--flow KEY adds each job to a flow. With --concurrency N, only N jobs of the key are open\n"
+     "at once, and --cooldown SECONDS keeps a place taken after a job's end.\n"
+     "With --after completed|ended, a job waits for the key's other jobs.\n"
      "--delay 10m or --at TIME makes each message wait as a timer.\n"
      "--wait prints each job's result as JSON, and fails if a job dies or is cancelled.\n"
      "It waits for --timeout SECONDS (1h), and needs --group if the queue has several.\n"
@@ -152,11 +155,11 @@ static const struct command commands[] = {
     {TASK_MESSAGES, "jobs",
      "[list] QUEUE [--state STATE] [--limit N] [--after CURSOR] | show|run|cancel QUEUE ID...",
      "List, show, run or cancel the jobs of a job queue.\n"
-     "STATE is scheduled, ready, running, retrying, completed, dead or cancelled.\n"
+     "STATE is scheduled, held, ready, running, retrying, completed, dead or cancelled.\n"
      "list takes --partition NAME. show includes the history, result and progress.\n"
      "cancel --running also ends a job that is running.\n"
      "In a command of queenctl work, jobs progress VALUE reports a percentage, JSON or text.\n"
-     "run makes a scheduled or retrying job ready now, and replays a dead one.\n"
+     "run makes a scheduled, held or retrying job ready now, and replays a dead one.\n"
      "run and cancel take --dry-run and --yes, and --state instead of ids for all such jobs.\n"
      "A queue with several consumer groups needs --group GROUP, except for show.",
      remote_command},

@@ -28,6 +28,7 @@ static const struct column job_columns[] = {
     {"PAYLOAD", "job.data", COLUMN_JSON},
     {"RAN", "ran", COLUMN_NUMBER},
     {"PARTITION", "job.partition", COLUMN_NAME},
+    {"FLOW", "job.flow.key", COLUMN_NAME},
     {0},
 };
 
@@ -43,9 +44,20 @@ static const char *job_duration(struct arena *arena, long long ms)
                          : answer_seconds(arena, ms / MS_PER_S);
 }
 
+/* What a held job waits for. */
+static const char *job_wait_text(struct arena *arena, struct json_value job)
+{
+    const char *cause = answer_text(arena, job, "flow.waitsFor");
+    if (strcmp(cause, "failure") == 0)
+        return "blocked by a failure";
+    return strcmp(cause, "jobs") == 0 ? "waits for other jobs" : "waits for a place";
+}
+
 /* Such as "due in 3m 20s" or "started 5s ago". */
 static const char *job_when(struct arena *arena, struct json_value job)
 {
+    if (answer_has(job, "flow.waitsFor") && !answer_has(job, "runAt"))
+        return job_wait_text(arena, job);
     size_t i = 0;
     while (i + 1 < TIME_COUNT && !answer_has(job, times[i].path))
         i++;
@@ -85,12 +97,14 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
 {
     struct buf text = {0};
     struct json_value job, rows;
+    bool has_flows = false;
     if (answer_get(page, "counts").type == JSON_OBJECT)
         job_print_counts(arena, page, one_partition ? "Jobs of all partitions" : "Jobs");
     buf_putc(&text, '[');
     for (struct json_iter it = answer_each(page, "jobs"); json_next(&it, &job);) {
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
         json_write_string(&text, slice_of(job_when(arena, job)));
+        has_flows |= answer_has(job, "flow");
         bool ran = answer_has(job, "durationMs");
         buf_printf(&text, ",\"ran\":\"%s\"",
                    ran ? job_duration(arena, answer_int(job, "durationMs")) : "");
@@ -99,7 +113,7 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     buf_putc(&text, ']');
     struct column columns[sizeof job_columns / sizeof *job_columns] = {0}, *next = columns;
     for (const struct column *column = job_columns; column->title != NULL; column++)
-        if (strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions"))
+        if ((strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions")) && (strcmp(column->title, "FLOW") != 0 || has_flows))
             *next++ = *column;
     if (json_validate(buf_slice(&text), &rows, NULL))
         (void)columns_print(columns, answer_each(rows, ""));
@@ -155,6 +169,8 @@ void job_print_state(struct arena *arena, struct json_value status)
         terminal_print("Group %s: %s", group, state);
     if (answer_has(status, "reason"))
         terminal_print("  reason:   %s", answer_text(arena, status, "reason"));
+    if (answer_has(status, "flow.waitsFor"))
+        terminal_print("  reason:   %s", job_wait_text(arena, status));
     if (answer_int(status, "attempts") > 0)
         terminal_print("  attempts: %lld", answer_int(status, "attempts"));
     bool completed = strcmp(state, "completed") == 0; /* other ends have a time of their own */
@@ -172,10 +188,26 @@ void job_print_state(struct arena *arena, struct json_value status)
     job_print_history(arena, status);
 }
 
+static void job_print_flow(struct arena *arena, struct json_value flow)
+{
+    struct buf line = {0};
+    buf_printf(&line, "%s", answer_text(arena, flow, "key"));
+    if (answer_has(flow, "concurrency"))
+        buf_printf(&line, ", concurrency %lld", answer_int(flow, "concurrency"));
+    if (answer_has(flow, "cooldownSeconds"))
+        buf_printf(&line, ", cooldown %ss", answer_text(arena, flow, "cooldownSeconds"));
+    if (answer_has(flow, "after"))
+        buf_printf(&line, ", after %s", answer_text(arena, flow, "after"));
+    terminal_print("  flow:     %.*s", (int)line.n, line.p);
+    buf_free(&line);
+}
+
 void job_print_message(struct arena *arena, struct json_value job)
 {
     terminal_print("Job %s, queue %s", answer_text(arena, job, "transactionId"),
                    answer_text(arena, job, "queue"));
     terminal_print("  pushed:   %s", answer_text(arena, job, "createdAt"));
+    if (answer_has(job, "flow"))
+        job_print_flow(arena, answer_get(job, "flow"));
     message_print_content(arena, job, "data");
 }

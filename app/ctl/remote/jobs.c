@@ -224,7 +224,7 @@ static bool jobs_change_state(struct client *client, const struct options *optio
         return jobs_fail(client);
     long long count = answer_int(client->answer, "count");
     terminal_note("Jobs to %s: %lld %s%s.", action, count, state,
-                  strcmp(state, "scheduled") == 0 ? ", for every group" : "");
+                  strcmp(state, "scheduled") == 0 || strcmp(state, "held") == 0 ? ", for every group" : "");
     if (answer_int(client->answer, "skipped") > 0)
         terminal_note("Jobs that stay because they %s: %lld.",
                       strcmp(state, "dead") == 0 ? "have no payload" : "are read in order",

@@ -24,10 +24,12 @@
  */
 #define KEYWORD_OPTIONS                                                                            \
     (OPT(FROM) | OPT(TO) | OPT(AT) | OPT(SORT) | OPT(STATE) | OPT(BY) | OPT(CRON) |                \
-     OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON))
+     OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(FLOW_AFTER))
 #define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
 #define NAME_OPTIONS                                                                               \
-    (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY))
+    (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) | OPT(FLOW))
+
+#define FLOW_RULES (OPT(FLOW_CONCURRENCY) | OPT(FLOW_COOLDOWN) | OPT(FLOW_AFTER))
 
 enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is this plus its id */
 
@@ -94,12 +96,16 @@ static const struct {
     [OPT_STATE] = {"state", .parameter = "state"},
     [OPT_CAUSE] = {"cause", .parameter = "cause"},
     [OPT_BY] = {"by", .parameter = "groupBy"},
+    [OPT_FLOW] = {.name = "flow"},
+    [OPT_FLOW_CONCURRENCY] = {"concurrency", .min = 1, .max = INT32_MAX},
+    [OPT_FLOW_COOLDOWN] = {"cooldown", .max = INT32_MAX, .seconds = true},
+    [OPT_FLOW_AFTER] = {.name = "after"},
 };
 
 static bool options_is_state(const char *value)
 {
     static const char *const states[] = {"scheduled", "ready", "running",  "retrying",
-                                         "completed", "dead",  "cancelled"};
+                                         "completed", "dead",  "cancelled", "held"};
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
         if (strcmp(value, states[i]) == 0)
             return true;
@@ -149,7 +155,9 @@ static bool options_check_value(int id, const char *value)
         return terminal_error("--by must be cause or reason");
     if (id == OPT_STATE && !options_is_state(value))
         return terminal_error(
-            "--state must be scheduled, ready, running, retrying, completed, dead or cancelled");
+            "--state must be scheduled, ready, running, retrying, completed, dead or cancelled, or held for a job of a flow");
+    if (id == OPT_FLOW_AFTER && strcmp(value, "completed") != 0 && strcmp(value, "ended") != 0)
+        return terminal_error("--after must be completed or ended");
     struct json_value json;
     struct err err;
     if (known[id].json && !json_field_document(slice_of(value), &json, &err))
@@ -358,6 +366,9 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
     for (int id = 0; id < OPT_COUNT; id++)
         if (out->value[id] == NULL && options_among(syntax->required, id))
             return terminal_error("--%s is required", known[id].name);
+    for (int id = 0; id < OPT_COUNT; id++)
+        if (out->value[id] != NULL && options_among(FLOW_RULES, id) && out->value[OPT_FLOW] == NULL)
+            return terminal_error("--%s needs --flow", known[id].name);
     if (out->value[OPT_INTERVAL] != NULL && out->value[OPT_WATCH] == NULL)
         return terminal_error("--interval needs --watch");
     if (out->value[OPT_FROM_ITEM] != NULL && out->value[OPT_ITEMS] == NULL)

@@ -66,6 +66,10 @@ enum option_id {
     OPT_STATE,
     OPT_CAUSE,
     OPT_BY,
+    OPT_FLOW,
+    OPT_FLOW_CONCURRENCY,
+    OPT_FLOW_COOLDOWN,
+    OPT_FLOW_AFTER,
     OPT_COUNT,
 };
 

@@ -95,7 +95,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
         return batch_fail(batch, items, client->error.text);
     struct json_iter results = json_iterate(client->answer);
     struct json_value result;
-    size_t stored = 0;
+    size_t stored = 0, without_flow = 0;
     for (size_t i = 0; i < count && json_next(&results, &result); i++) {
         struct slice status = slice_of(answer_text(arena, result, "status"));
         bool duplicate = slice_is(status, "duplicate");
@@ -111,6 +111,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
             continue;
         }
         stored++;
+        without_flow += items[i].has_flow && !answer_has(result, "flow");
         if (batch->wait != NULL)
             push_wait_add(
                 batch->wait,
@@ -118,7 +119,9 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
                 result);
     }
     terminal_progress("Pushed %lld", batch->pushed);
-    return stored == count || terminal_error("stopped after line %s", last);
+    if (without_flow > 0)
+        terminal_error("the broker does not support flows, so it accepted %zu of the items as ordinary jobs, which do not wait for their key; upgrade every host", without_flow);
+    return (stored == count && without_flow == 0) || terminal_error("stopped after line %s", last);
 }
 
 /* Waits after a 429 for as long as the broker asks. False: give up. */
@@ -187,10 +190,10 @@ bool push_batch_flush(struct push_batch *batch)
     return !batch->stopped;
 }
 
-bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy)
+bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy, bool has_flow)
 {
     batch->items[batch->count++] =
-        (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy};
+        (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy, has_flow};
     buf_put_slice(&batch->text, item);
     buf_putc(&batch->text, ',');
     return batch->count < BATCH_ITEMS || push_batch_flush(batch);

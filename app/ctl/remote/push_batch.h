@@ -26,7 +26,7 @@ struct push_batch {
     struct batch_item {
         size_t start, end;
         struct place place;
-        bool copy;
+        bool copy, has_flow;
     } items[BATCH_ITEMS];
     size_t count;
     size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
@@ -36,7 +36,7 @@ struct push_batch {
 
 /* Adds an item's JSON, and sends the batch if it is full. `copy`: see duplicate_copies. */
 MUST_CHECK bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
-                               bool copy);
+                               bool copy, bool has_flow);
 
 MUST_CHECK bool push_batch_flush(struct push_batch *batch);
 

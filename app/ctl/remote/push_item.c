@@ -62,6 +62,8 @@ static void item_warn_about_copy(struct client *client, const struct options *op
     if (shape->kind == SHAPE_JOB)
         client_say_once(client, "note: a copy is a new job, without the state, due time and unique "
                                 "key of its original; jobs run repeats a dead job in its queue");
+    if (answer_has(original, "flow") && options->value[OPT_FLOW] == NULL)
+        client_say_once(client, "warning: a copy does not join the flow of its original, so it runs at once; --flow gives it a key");
     if (answer_is_true(original, "isEncrypted"))
         client_say_once(client, "note: copies are encrypted only if %s has encryptionEnabled",
                         options->queue);
@@ -140,6 +142,26 @@ static void item_write_delay(const struct options *options, const struct shape *
     }
 }
 
+/* An item's own flow wins. Returns whether the item has a flow. */
+static bool item_write_flow(const struct options *options, const struct shape *shape,
+                            struct buf *out)
+{
+    if (shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow"))
+        return true;
+    if (options->value[OPT_FLOW] == NULL)
+        return false;
+    BUF_PUT_LITERAL(out, ",\"flow\":{\"key\":");
+    json_write_string(out, slice_of(options->value[OPT_FLOW]));
+    if (options->value[OPT_FLOW_CONCURRENCY] != NULL)
+        buf_printf(out, ",\"concurrency\":%lld", (long long)options_number(options, OPT_FLOW_CONCURRENCY, 0));
+    if (options->value[OPT_FLOW_COOLDOWN] != NULL)
+        buf_printf(out, ",\"cooldownSeconds\":%lld", (long long)options_number(options, OPT_FLOW_COOLDOWN, 0));
+    if (options->value[OPT_FLOW_AFTER] != NULL)
+        buf_printf(out, ",\"after\":\"%s\"", options->value[OPT_FLOW_AFTER]);
+    buf_putc(out, '}');
+    return true;
+}
+
 bool push_item_add(struct push_batch *batch, const struct options *options,
                    const struct shape *shape, struct place place)
 {
@@ -175,8 +197,9 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
         BUF_PUT_LITERAL(&item, ",\"uniqueKey\":");
         json_write_string(&item, slice_of(options->value[OPT_UNIQUE_KEY]));
     }
+    bool has_flow = item_write_flow(options, shape, &item);
     buf_putc(&item, '}');
-    bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
+    bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape), has_flow);
     buf_free(&item);
     return added;
 }
