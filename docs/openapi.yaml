@@ -999,6 +999,7 @@ paths:
                         then: {$ref: '#/components/schemas/Delay'}
                         properties:
                           uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
+                          flow: {$ref: '#/components/schemas/Flow'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
                           deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
@@ -1077,6 +1078,7 @@ paths:
                         transactionId: {type: string}
                         queueName: {type: string}
                         duplicate: {type: boolean}
+                        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
                         error: {type: [string, 'null']}
                         dlq: {type: boolean}
                         op: {type: string}
@@ -1364,6 +1366,7 @@ paths:
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
+        - {name: releasing, in: query, description: 'Add the field releasing. Its cost grows with the flow keys that wait, up to 10,000.', schema: {type: boolean}}
       responses:
         '200':
           description: OK
@@ -1384,6 +1387,8 @@ paths:
                   effectivePending: {type: integer}
                   waitingRetries: {type: integer, description: 'Messages with a retry that waits for its time, if there are any. pending includes them, each once.'}
                   effectiveReady: {type: integer}
+                  held: {$ref: '#/components/schemas/HeldCount'}
+                  releasing: {type: boolean, description: 'Whether the group, or else the default group, is about to get a job of a flow without another job having to end first.'}
                   partitions:
                     type: array
                     items:
@@ -1407,7 +1412,7 @@ paths:
         | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
-        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `full`, `paused`, `retries_waiting`, `schedules_blocked`, `schedules_overdue` |
+        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `flow_blocked`, `flow_held`, `full`, `paused`, `retries_waiting`, `schedules_blocked`, `schedules_overdue` |
         | `heldBackBy` | The group with the largest backlog |
 
         | Of each of `groups` | Meaning |
@@ -1516,7 +1521,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are full, paused, no_consumer, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are flow_blocked, flow_held, full, paused, no_consumer, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -1524,7 +1529,8 @@ paths:
                         explanation: {type: string}
                         remedy: {type: string}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
-                        count: {type: integer, description: The schedules that this group blocks.}
+                        count: {type: integer, description: 'The schedules that this group blocks, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
+                        flowKey: {type: string, description: Only in flow_blocked. One of the keys.}
                   groups:
                     type: array
                     items:
@@ -1862,12 +1868,14 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
+                            flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
+                        flowKey: {type: string, description: Only in flow_blocked. One of the keys.}
                         queue: {type: [string, 'null']}
                         consumerGroup: {type: [string, 'null']}
                         count: {type: [integer, 'null'], description: 'The messages, timers, schedules or dead letters concerned. Only the 10,000 timers and schedules of all tenants that are due first are counted.'}
@@ -2951,7 +2959,7 @@ paths:
       summary: Count and list jobs by state
       description: >-
         Jobs with a delay of their own come soonest first, dead and completed ones newest first, and the others in push order. Those that delayedProcessing holds are the last scheduled ones. Named partitions follow Default.
-        Without a state, the order is running, retrying, ready, scheduled, dead, cancelled and completed. A page may end early after 16 MiB.
+        Without a state, the order is running, retrying, ready, scheduled, held, dead, cancelled and completed. A page may end early after 16 MiB.
         The cost of the counts grows with the running, retrying, dead, cancelled and scheduled jobs, but not with the backlog or the completed ones.
       tags: [Jobs]
       x-access: read
@@ -2987,13 +2995,14 @@ paths:
                     required: [scheduled, ready, running, retrying, completed, dead, cancelled]
                     properties:
                       scheduled: {type: integer}
+                      held: {$ref: '#/components/schemas/HeldCount'}
                       ready: {type: integer}
                       running: {type: integer}
                       retrying: {type: integer}
                       completed: {type: [integer, 'null'], description: Null if countLimit has cut a count short.}
                       dead: {type: integer}
                       cancelled: {type: integer}
-                  atLeast: {type: array, items: {$ref: '#/components/schemas/JobState'}, description: 'With countLimit, the states whose counts it has cut short.'}
+                  atLeast: {type: array, items: {$ref: '#/components/schemas/JobState'}, description: 'The states whose counts are cut short. Present with countLimit, or with 10,000 held jobs.'}
                   jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}
                   nextAfter: {type: [string, 'null']}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -3003,7 +3012,7 @@ paths:
       operationId: changeJobs
       summary: Cancel or run all jobs in a state
       description: >-
-        cancel takes the states scheduled, ready and retrying. run takes scheduled, retrying and dead. Jobs that are pushed after the call has begun are left alone.
+        cancel takes the states scheduled, held, ready and retrying. run takes scheduled, held, retrying and dead. Jobs that are pushed after the call has begun are left alone.
         Jobs that delayedProcessing holds are cancelled for one group. They count as skipped in a run, and in a cancel that names none of several groups.
         It commits in steps of up to 1,000 jobs, so after an error some may have changed. Send it again for the rest.
       tags: [Jobs]
@@ -3020,7 +3029,7 @@ paths:
               additionalProperties: false
               properties:
                 action: {type: string, enum: [cancel, run]}
-                state: {type: string, enum: [scheduled, ready, retrying, dead]}
+                state: {type: string, enum: [scheduled, held, ready, retrying, dead]}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 dryRun: {type: boolean}
                 cutoff: {type: integer, format: int64, minimum: -1, description: 'From the answer of a dry run for this state. Jobs pushed since then are left alone. It is refused in a dry run, and for dead jobs.'}
@@ -3130,9 +3139,10 @@ paths:
   /api/v1/jobs/{queue}/{transactionId}/run:
     post:
       operationId: runJob
-      summary: Run a scheduled, retrying or dead job now
+      summary: Run a scheduled, held, retrying or dead job now
       description: >-
         A dead job is replayed only to its group. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
+        A held job is released, even above its concurrency.
         A ready job stays as it is. So does one that delayedProcessing holds, with a warning. A running, completed or cancelled job gets 409 with its state.
       tags: [Jobs]
       x-access: read-write
@@ -3148,6 +3158,38 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/JobChange'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/flows/{key}:
+    get:
+      operationId: getFlow
+      summary: Count and list the jobs of a flow key
+      description: >-
+        An unknown key has zeros. Completed jobs are left out, and the counts can trail the end of a job by a moment.
+        Without a state, the order is failed, open and held. A page may end early after 16 MiB.
+        Each job is shown in a group in which it is unfinished, or else has failed. A token that is confined to queues gets 403.
+      tags: [Jobs]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/keyInPath'
+        - {name: state, in: query, description: List only these jobs., schema: {$ref: '#/components/schemas/FlowState'}}
+        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
+        - $ref: '#/components/parameters/after'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [key, held, open, failed, atLeast, jobs, nextAfter]
+                properties:
+                  key: {type: string}
+                  held: {type: integer, description: 'Jobs that wait for their key or their own time. Those still in the outbox are counted, but not listed.'}
+                  open: {type: integer, description: Released jobs that have not ended in every group.}
+                  failed: {type: integer, description: 'Jobs that have ended without completing, such as dead and cancelled ones.'}
+                  atLeast: {type: array, items: {$ref: '#/components/schemas/FlowState'}, description: 'The counts that have stopped at 10,000.'}
+                  jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}
+                  nextAfter: {type: [string, 'null']}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/traces:
     post:
@@ -5721,6 +5763,7 @@ components:
       then: {$ref: '#/components/schemas/Delay'}
       properties:
         uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
+        flow: {$ref: '#/components/schemas/Flow'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         queue: {$ref: '#/components/schemas/Name'}
@@ -5743,6 +5786,7 @@ components:
         traceId: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
         uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
+        flow: {$ref: '#/components/schemas/Flow'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
     SinkItem:
@@ -5778,6 +5822,7 @@ components:
         transaction_id: {type: string}
         queueName: {type: string}
         status: {type: string, enum: [queued, duplicate, buffered, failed]}
+        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
         offset: {type: integer}
         error: {type: string}
     Message:
@@ -5988,8 +6033,8 @@ components:
         description: {type: string}
     JobState:
       type: string
-      enum: [scheduled, ready, running, retrying, completed, dead, cancelled]
-      description: completed includes skipped jobs, and cancelled includes failed ones that have no dead letter. Those have a reason.
+      enum: [scheduled, ready, running, retrying, completed, dead, cancelled, held]
+      description: A held job waits for its flow key. completed includes skipped jobs, and cancelled includes failed ones that have no dead letter. Those have a reason.
     JobReason:
       type: [string, 'null']
       enum: [purged, expired, replayed, dropped, skipped, null]
@@ -5998,6 +6043,34 @@ components:
     UniqueKey:
       type: string
       description: While a job with this key has not started, the item is a duplicate, and its result has that job's ids. With an age limit, that holds only for the first tenth of the limit. The header queen-unique-key does the same.
+    Flow:
+      type: object
+      description: >-
+        Makes a job wait for the other jobs of its key. It needs a job queue, and excludes uniqueKey and a named partition.
+        A token that is confined to queues gets 403.
+      required: [key]
+      additionalProperties: false
+      if: {type: object}
+      then:
+        dependentRequired: {cooldownSeconds: [concurrency]}
+        not: {required: [concurrency, after]}
+      properties:
+        key: {$ref: '#/components/schemas/Name', description: 'It belongs to the tenant, and spans its job queues.'}
+        concurrency: {type: integer, minimum: 1, maximum: 10000, description: The job is released when fewer jobs of its key are open.}
+        cooldownSeconds: {type: number, minimum: 0, maximum: 86400, description: How long its place stays taken after its end. It needs concurrency.}
+        after: {type: string, enum: [completed, ended], description: 'The job is released when the other jobs of its key have completed, or ended in any way. It does not wait for later jobs with after. Not with concurrency.'}
+    JobFlow:
+      type: object
+      description: The flow of an unfinished or failed job.
+      required: [key]
+      properties:
+        key: {type: string}
+        concurrency: {type: integer}
+        cooldownSeconds: {type: number}
+        after: {type: string, enum: [completed, ended]}
+        waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
+    FlowState: {type: string, enum: [held, open, failed]}
+    HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:
@@ -6008,7 +6081,7 @@ components:
         state: {$ref: '#/components/schemas/JobState'}
         attempts: {type: [integer, 'null'], description: Deliveries so far. null for a completed job without a history.}
         lastError: {type: [string, 'null']}
-        runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due.'}
+        runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due. A held job has it only during its own delay.'}
         startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
         failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
@@ -6017,11 +6090,12 @@ components:
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
+        flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
         createdAt: {$ref: '#/components/schemas/JobTime'}
         partition: {type: string}
         partitionId: {type: [string, 'null'], format: uuid}
-        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that waits for a delay of its own, or was cancelled during it.'}
+        offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that waits for a delay of its own or its flow key, or was cancelled meanwhile.'}
         id: {type: [string, 'null'], format: uuid, description: 'null, like data, if the message is deleted or cannot be read.'}
         data: {description: The payload.}
         decryptionError: {type: string}
@@ -6029,7 +6103,7 @@ components:
         replayOf: {$ref: '#/components/schemas/ReplayOf'}
         traceId: {type: string, format: uuid}
         producerSub: {type: string}
-        queue: {type: string, description: 'This and the following fields are absent in a listing.'}
+        queue: {type: string, description: 'This and the following fields are absent in a listing. That of a flow has queue and consumerGroup.'}
         consumerGroup: {type: [string, 'null']}
         groups: {type: array, items: {$ref: '#/components/schemas/JobInGroup'}}
         history:
@@ -6065,6 +6139,7 @@ components:
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
+        flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
     JobChoice:
       type: object

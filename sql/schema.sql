@@ -385,7 +385,10 @@ create table queen.flow_jobs (
     primary key (message_id)
 );
 create index flow_jobs_cooling on flow_jobs (key, cools_until) where cools_until is not null;
+create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
+create index flow_jobs_held on flow_jobs (queue, due_at, message_id) where state = 'held' and kind > 0;
+create index flow_jobs_held_keys on flow_jobs (queue, key, kind, due_at) where state = 'held' and kind > 0;
 create index flow_jobs_key on flow_jobs (key, state, kind, due_at, message_id) where key is not null;
 create index flow_jobs_new on flow_jobs (partition_id, "offset", due_at) where watch = 'new';
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;

@@ -23,6 +23,7 @@
 #include "worker/control/why.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
+#include "worker/flows/flow_show.h"
 #include "worker/jobs/jobs.h"
 #include "worker/kv/kv.h"
 #include "worker/kv/locks.h"
@@ -202,6 +203,7 @@ static const struct route routes[] = {
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run,
      .reach = BY_QUEUE},
+    {"GET", "api/v1/flows/*", ACCESS_READ, WORK_GLANCE, flow_handle_get, .reach = BY_TENANT},
     {"POST", "api/v1/traces", ACCESS_READ_WRITE, WORK_KEYS, traces_handle_add, .reach = BY_QUEUE,
      .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/traces/names", ACCESS_READ, WORK_REPORT, traces_handle_names,

@@ -180,6 +180,7 @@ export const byQueue = {
 };
 
 export const byTenant = {
+    'GET api/v1/flows/*': () => [[`${V1}/flows/k`, (r) => r.key === 'k']],
     'GET api/v1/traces/names': () => [[`${V1}/traces/names`, (r) => r.total === 2 && r.trace_names.every((n) => n.trace_count === 1)]],
     'POST api/v1/kv': (w) => [{ op: 'getMany', keys: ['k'] }, { op: 'getPrefix', prefix: 'k' }, { ...put(w), expect: 0, required: true }]
         .map((op) => [`${V1}/kv`, w.mark, [{ ns: 'ns', ...op }]]),

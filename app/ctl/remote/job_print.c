@@ -113,7 +113,8 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     buf_putc(&text, ']');
     struct column columns[sizeof job_columns / sizeof *job_columns] = {0}, *next = columns;
     for (const struct column *column = job_columns; column->title != NULL; column++)
-        if ((strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions")) && (strcmp(column->title, "FLOW") != 0 || has_flows))
+        if ((strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions")) &&
+            (strcmp(column->title, "FLOW") != 0 || has_flows))
             *next++ = *column;
     if (json_validate(buf_slice(&text), &rows, NULL))
         (void)columns_print(columns, answer_each(rows, ""));

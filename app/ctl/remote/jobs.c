@@ -223,8 +223,9 @@ static bool jobs_change_state(struct client *client, const struct options *optio
     if (!client_send(client, "POST", SLICE_LITERAL("{\"dryRun\":true}")))
         return jobs_fail(client);
     long long count = answer_int(client->answer, "count");
-    terminal_note("Jobs to %s: %lld %s%s.", action, count, state,
-                  strcmp(state, "scheduled") == 0 || strcmp(state, "held") == 0 ? ", for every group" : "");
+    terminal_note(
+        "Jobs to %s: %lld %s%s.", action, count, state,
+        strcmp(state, "scheduled") == 0 || strcmp(state, "held") == 0 ? ", for every group" : "");
     if (answer_int(client->answer, "skipped") > 0)
         terminal_note("Jobs that stay because they %s: %lld.",
                       strcmp(state, "dead") == 0 ? "have no payload" : "are read in order",

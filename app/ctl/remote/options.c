@@ -24,10 +24,12 @@
  */
 #define KEYWORD_OPTIONS                                                                            \
     (OPT(FROM) | OPT(TO) | OPT(AT) | OPT(SORT) | OPT(STATE) | OPT(BY) | OPT(CRON) |                \
-     OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(FLOW_AFTER))
+     OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(FLOW_AFTER) |               \
+     OPT(FLOW_COOLDOWN))
 #define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
 #define NAME_OPTIONS                                                                               \
-    (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) | OPT(FLOW))
+    (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) |        \
+     OPT(FLOW))
 
 #define FLOW_RULES (OPT(FLOW_CONCURRENCY) | OPT(FLOW_COOLDOWN) | OPT(FLOW_AFTER))
 
@@ -97,14 +99,14 @@ static const struct {
     [OPT_CAUSE] = {"cause", .parameter = "cause"},
     [OPT_BY] = {"by", .parameter = "groupBy"},
     [OPT_FLOW] = {.name = "flow"},
-    [OPT_FLOW_CONCURRENCY] = {"concurrency", .min = 1, .max = INT32_MAX},
-    [OPT_FLOW_COOLDOWN] = {"cooldown", .max = INT32_MAX, .seconds = true},
+    [OPT_FLOW_CONCURRENCY] = {"concurrency", .min = 1, .max = 10000},
+    [OPT_FLOW_COOLDOWN] = {.name = "cooldown"},
     [OPT_FLOW_AFTER] = {.name = "after"},
 };
 
 static bool options_is_state(const char *value)
 {
-    static const char *const states[] = {"scheduled", "ready", "running",  "retrying",
+    static const char *const states[] = {"scheduled", "ready", "running",   "retrying",
                                          "completed", "dead",  "cancelled", "held"};
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
         if (strcmp(value, states[i]) == 0)
@@ -117,6 +119,19 @@ static bool options_parse_number(int id, const char *value, int64_t *number)
     char *end;
     *number = strtoll(value, &end, 10);
     return *end == '\0' || (known[id].seconds && duration_parse(value, DURATION_SECOND_MS, number));
+}
+
+bool options_parse_cooldown(const char *value, int64_t *ms)
+{
+    enum { MOST_MS = 86400 * DURATION_SECOND_MS };
+    if (value[strspn(value, "0123456789.")] != '\0')
+        return duration_parse(value, 1, ms) && *ms >= 0 && *ms <= MOST_MS;
+    char *end;
+    double number = strtod(value, &end) * DURATION_SECOND_MS;
+    if (*end != '\0' || number > MOST_MS)
+        return false;
+    *ms = (int64_t)(number + 0.999); /* never shorter than asked for */
+    return true;
 }
 
 /* It is resolved once, so that a count, the action after it and every step of a search agree. */
@@ -154,8 +169,11 @@ static bool options_check_value(int id, const char *value)
     if (id == OPT_BY && strcmp(value, "cause") != 0 && strcmp(value, "reason") != 0)
         return terminal_error("--by must be cause or reason");
     if (id == OPT_STATE && !options_is_state(value))
-        return terminal_error(
-            "--state must be scheduled, ready, running, retrying, completed, dead or cancelled, or held for a job of a flow");
+        return terminal_error("--state must be scheduled, ready, running, retrying, completed, "
+                              "dead, cancelled or held");
+    int64_t ms;
+    if (id == OPT_FLOW_COOLDOWN && !options_parse_cooldown(value, &ms))
+        return terminal_error("--cooldown must be from 0 to 86400 seconds, such as 0.5 or 5m");
     if (id == OPT_FLOW_AFTER && strcmp(value, "completed") != 0 && strcmp(value, "ended") != 0)
         return terminal_error("--after must be completed or ended");
     struct json_value json;

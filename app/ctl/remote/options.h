@@ -127,6 +127,9 @@ MUST_CHECK bool options_check_operands(const struct options *options, const char
 
 int64_t options_number(const struct options *options, enum option_id id, int64_t fallback);
 
+/* Reads seconds with a fraction, or a duration such as 5m, of up to a day. */
+MUST_CHECK bool options_parse_cooldown(const char *value, int64_t *ms);
+
 /* The API parameter that the option is passed on as, or NULL. */
 const char *options_parameter(enum option_id id);
 

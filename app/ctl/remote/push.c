@@ -59,7 +59,8 @@ static const char *line_doubt(struct json_value value)
     if (shape.kind != SHAPE_ITEM)
         return "a line of tail, dlq list or jobs with --json is stored whole; to push its payload, "
                "use --items";
-    if (shape.other_members == (size_t)answer_has(value, "flow.key") && shape.payload.type != JSON_ABSENT)
+    if (shape.other_members == (size_t)answer_has(value, "flow.key") &&
+        shape.payload.type != JSON_ABSENT)
         return "a push item is stored whole; to push its payload, use --items";
     return NULL;
 }

@@ -120,7 +120,9 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
     }
     terminal_progress("Pushed %lld", batch->pushed);
     if (without_flow > 0)
-        terminal_error("the broker does not support flows, so it accepted %zu of the items as ordinary jobs, which do not wait for their key; upgrade every host", without_flow);
+        terminal_error("the broker does not support flows, so it accepted %zu of the items as "
+                       "ordinary jobs, which do not wait for their key; upgrade every host",
+                       without_flow);
     return (stored == count && without_flow == 0) || terminal_error("stopped after line %s", last);
 }
 
@@ -190,7 +192,8 @@ bool push_batch_flush(struct push_batch *batch)
     return !batch->stopped;
 }
 
-bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy, bool has_flow)
+bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy,
+                    bool has_flow)
 {
     batch->items[batch->count++] =
         (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy, has_flow};

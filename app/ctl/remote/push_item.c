@@ -2,6 +2,7 @@
 #include "ctl/remote/push_item.h"
 
 #include "base/uuid.h"
+#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "wire/json_write.h"
 
@@ -63,7 +64,8 @@ static void item_warn_about_copy(struct client *client, const struct options *op
         client_say_once(client, "note: a copy is a new job, without the state, due time and unique "
                                 "key of its original; jobs run repeats a dead job in its queue");
     if (answer_has(original, "flow") && options->value[OPT_FLOW] == NULL)
-        client_say_once(client, "warning: a copy does not join the flow of its original, so it runs at once; --flow gives it a key");
+        client_say_once(client, "warning: a copy does not join the flow of its original, so it "
+                                "runs at once; --flow gives it a key");
     if (answer_is_true(original, "isEncrypted"))
         client_say_once(client, "note: copies are encrypted only if %s has encryptionEnabled",
                         options->queue);
@@ -153,9 +155,12 @@ static bool item_write_flow(const struct options *options, const struct shape *s
     BUF_PUT_LITERAL(out, ",\"flow\":{\"key\":");
     json_write_string(out, slice_of(options->value[OPT_FLOW]));
     if (options->value[OPT_FLOW_CONCURRENCY] != NULL)
-        buf_printf(out, ",\"concurrency\":%lld", (long long)options_number(options, OPT_FLOW_CONCURRENCY, 0));
-    if (options->value[OPT_FLOW_COOLDOWN] != NULL)
-        buf_printf(out, ",\"cooldownSeconds\":%lld", (long long)options_number(options, OPT_FLOW_COOLDOWN, 0));
+        buf_printf(out, ",\"concurrency\":%lld",
+                   (long long)options_number(options, OPT_FLOW_CONCURRENCY, 0));
+    int64_t ms;
+    if (options->value[OPT_FLOW_COOLDOWN] != NULL &&
+        options_parse_cooldown(options->value[OPT_FLOW_COOLDOWN], &ms))
+        buf_printf(out, ",\"cooldownSeconds\":%.8g", (double)ms / DURATION_SECOND_MS);
     if (options->value[OPT_FLOW_AFTER] != NULL)
         buf_printf(out, ",\"after\":\"%s\"", options->value[OPT_FLOW_AFTER]);
     buf_putc(out, '}');
@@ -199,7 +204,8 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
     }
     bool has_flow = item_write_flow(options, shape, &item);
     buf_putc(&item, '}');
-    bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape), has_flow);
+    bool added =
+        push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape), has_flow);
     buf_free(&item);
     return added;
 }

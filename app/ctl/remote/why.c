@@ -98,7 +98,8 @@ static void why_print_queue(struct arena *arena, const struct options *options,
         if (strcmp(answer_text(arena, finding, "state"), "no_consumer") == 0)
             suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
         if (strcmp(answer_text(arena, finding, "state"), "flow_held") == 0)
-            suggest(options, "  To see them:", (struct suggestion){.command = "jobs list --state held"});
+            suggest(options,
+                    "  To see them:", (struct suggestion){.command = "jobs list --state held"});
         if (answer_has(finding, "consumerGroup"))
             suggest(options, "  To remove it:",
                     (struct suggestion){.command = "unsubscribe",

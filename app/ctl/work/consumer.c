@@ -132,8 +132,9 @@ void consumer_read_groups(struct consumer *consumer, struct search search)
 void consumer_read_depth(struct consumer *consumer, struct search search)
 {
     struct call *call = consumer_begin(consumer, CALL_DEPTH, search);
-    client_path(&call->client, "resources/queues/:/depth?limit=1&group=:", search.source->name,
-                search.source->group);
+    client_path(&call->client, "resources/queues/:/depth?limit=1&group=:&releasing=true",
+                search.source->name, search.source->group);
+    call->client.expected_warning = "releasing"; /* 0.7.0 has no flows */
     consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
 }
 

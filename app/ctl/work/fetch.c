@@ -137,30 +137,48 @@ static void fetch_end(struct dispatch *dispatch)
     stop_with_failure(left ? CTL_FAILED : CTL_OK);
 }
 
-/* The last step of --until-empty. From this queue on, it reads the depth of those for which no pop
- * has shown that no job is ready. */
+/* The last step of --until-empty. It reads the depth of each queue, from this one on. */
 static void fetch_check_backlog(struct dispatch *dispatch, struct search search,
                                 struct source *from)
 {
-    search.entry_count = 0;
-    for (search.source = from; search.source < dispatch->sources + dispatch->source_count;
-         search.source++) {
-        if (search.source->rate_limited || search.unpopped) {
-            dispatch->searching = true;
-            consumer_read_depth(&dispatch->consumer, search);
-            return;
-        }
+    if (from == dispatch->sources + dispatch->source_count) {
+        fetch_end(dispatch);
+        return;
     }
-    fetch_end(dispatch);
+    search.entry_count = 0;
+    search.source = from;
+    dispatch->searching = true;
+    consumer_read_depth(&dispatch->consumer, search);
 }
 
-/* Ready jobs keep --until-empty waiting, unless their queue or group is paused. */
+/* Whether no pop has shown that the queue has no ready job. */
+static bool search_may_miss_jobs(const struct search *search)
+{
+    return search->source->rate_limited || search->unpopped;
+}
+
+/* A gateway may forbid the route, which is otherwise needed only for flows. */
+static bool fetch_can_skip_depth(const struct call *call)
+{
+    return call->kind == CALL_DEPTH &&
+           (call->client.exit_code == CTL_NOT_FOUND ||
+            (call->result == CONSUMER_REFUSED && !search_may_miss_jobs(&call->search)));
+}
+
+/* Jobs that are ready or about to be released keep --until-empty waiting, unless their queue or
+ * group is paused. */
 static void fetch_read_backlog(struct dispatch *dispatch, const struct call *call)
 {
     struct search search = call->search;
     struct json_value answer = call->client.answer;
     fetch_rest(dispatch);
-    if (call->kind == CALL_DEPTH && answer_int(answer, "ready") > 0 && !search.source->paused) {
+    if (answer_is_true(answer, "releasing"))
+        return;
+    if (call->result != CONSUMER_DONE && call->client.exit_code != CTL_NOT_FOUND)
+        report_note("cannot tell whether %s has held jobs: %s", search.source->name,
+                    call->client.error.text);
+    if (call->kind == CALL_DEPTH && answer_int(answer, "ready") > 0 &&
+        search_may_miss_jobs(&search) && !search.source->paused) {
         dispatch->searching = true;
         consumer_read_groups(&dispatch->consumer, search);
     } else if (call->kind == CALL_DEPTH || answer_is_true(answer_first(answer, ""), "paused")) {
@@ -308,8 +326,7 @@ void fetch_receive(struct dispatch *dispatch, const struct call *call, struct ta
             fetch_read_pop(dispatch, call, answer, found);
         else if (call->search.lists && answer_int(answer, "status") == 400)
             fetch_give_up_lists(dispatch);
-    } else if (call->result != CONSUMER_DONE &&
-               !(call->kind == CALL_DEPTH && call->client.exit_code == CTL_NOT_FOUND)) {
+    } else if (call->result != CONSUMER_DONE && !fetch_can_skip_depth(call)) {
         fetch_fail(dispatch, call);
     } else if (call->kind == CALL_DEPTH || call->kind == CALL_GROUPS) {
         fetch_read_backlog(dispatch, call);

@@ -1,6 +1,7 @@
 /* What is there and how much of it (contract 2, section 1). */
 #include "worker/control/resources.h"
 
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/access/audit.h"
@@ -19,6 +20,13 @@ PG_STATEMENT(queue_statement, "queue_get", "select queen.queue_get_v1($1, $2, $3
 
 PG_STATEMENT(depth_statement, "queue_depth", "select queen.queue_depth_v1($1, $2, $3, $4)", PG_TEXT,
              PG_TEXT, PG_INT4, PG_INT4);
+
+PG_STATEMENT(
+    releasing_statement, "queue_depth_releasing",
+    "select queen.json_extend_v1(queen.queue_depth_v1($1, $2, $3, $4)::json, json_build_object("
+    "'releasing', queen.job_flows_releasing_v1($1, coalesce(nullif($2, ''), "
+    "'__QUEUE_MODE__'))))::text",
+    PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(overview_statement, "overview", "select queen.overview_v1()");
 
@@ -59,7 +67,12 @@ void resources_handle_queue(const struct route_call *c)
 
 void resources_handle_depth(const struct route_call *c)
 {
-    struct report *report = report_new(c->w, c->r, &depth_statement);
+    struct err err;
+    bool releasing = false;
+    if (!uri_param_bool(input_current()->query, "releasing", &releasing, &err))
+        input_warn("%s, so it was ignored", err.text);
+    struct report *report =
+        report_new(c->w, c->r, releasing ? &releasing_statement : &depth_statement);
     report->not_found = queue_not_found;
     if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "group", 1))
         return;

@@ -7,27 +7,25 @@
 #include "worker/jobs/job_call.h"
 #include "worker/jobs/job_row.h"
 
-enum {
-    LIST_DEFAULT_LIMIT = 50,
-    LIST_BYTES = 16 << 20, /* a page ends with the job that exceeds this */
-};
-
 PG_STATEMENT(counts_statement, "job_counts",
-             "select row_to_json(n)::text, queen.job_queue_has_partitions_v1($1),"
-             " to_json(c.at_least)::text from queen.job_counts_v2($1, $2, nullif($3, 0)) as c,"
+             "select queen.json_extend_v1(row_to_json(n), h)::text,"
+             " queen.job_queue_has_partitions_v1($1), to_json(c.at_least || array("
+             "  select 'held' where (h ->> 'held')::bigint = queen.flow_count_limit_v1()))::text"
+             " from queen.job_counts_v2($1, $2, nullif($3, 0), true) as c,"
+             " queen.job_held_json_v1($4) as h,"
              " lateral (select c.scheduled, c.ready, c.running, c.retrying, c.completed, c.dead,"
              " c.cancelled) as n",
-             PG_UUID, PG_TEXT, PG_INT8);
+             PG_UUID, PG_TEXT, PG_INT8, PG_TEXT);
 
 PG_STATEMENT(page_statement, "job_page",
              "select " JOB_ROW_SQL
-             ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+             ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, true)",
              PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4, PG_TEXT, PG_TEXT);
 enum { PAGE_STATE = JOB_COLUMNS };
 
 /* In the order of a listing without a state. */
-static const char *const states[] = {"running", "retrying",  "ready",    "scheduled",
-                                     "dead",    "cancelled", "completed"};
+static const char *const states[] = {"running", "retrying", "ready",     "scheduled",
+                                     "held",    "dead",     "cancelled", "completed"};
 enum { STATE_COUNT = sizeof states / sizeof *states };
 
 struct job_list {
@@ -112,8 +110,6 @@ static void page_build(struct pg_job *job, struct pg_params *params)
 static int page_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     const struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
-    struct segment_iter segment = {0};
-    int row = 0;
     buf_putc(body, '{');
     job_call_write_names(&list->call, body);
     BUF_PUT_LITERAL(body, ",\"consumerGroups\":");
@@ -122,21 +118,14 @@ static int page_render(struct admin_call *admin, const PGresult *r, struct buf *
     json_write_bool(body, list->has_partitions);
     BUF_PUT_LITERAL(body, ",\"counts\":");
     buf_put_slice(body, list->counts);
-    if (list->count_limit > 0) {
+    if (list->count_limit > 0 || !slice_is(list->at_least, "[]")) {
         BUF_PUT_LITERAL(body, ",\"atLeast\":");
         buf_put_slice(body, list->at_least);
     }
-    BUF_PUT_LITERAL(body, ",\"jobs\":[");
-    for (; row < PQntuples(r) && !pg_is_null(r, row, JOB_SOURCE) && body->n < LIST_BYTES; row++) {
-        if (row > 0)
-            buf_putc(body, ',');
-        buf_putc(body, '{');
-        job_row_write(admin->w, r, row, &segment, body);
-        buf_putc(body, '}');
-    }
-    BUF_PUT_LITERAL(body, "],\"nextAfter\":");
-    if (row > 0 && row < PQntuples(r))
-        after_write(r, row - 1, body);
+    int last = job_row_write_page(admin->w, r, 0, body);
+    BUF_PUT_LITERAL(body, ",\"nextAfter\":");
+    if (last >= 0)
+        after_write(r, last, body);
     else
         BUF_PUT_LITERAL(body, "null");
     buf_putc(body, '}');
@@ -148,6 +137,7 @@ static void counts_build(struct pg_job *job, struct pg_params *params)
     const struct job_list *list = TABLE_OWNER(job, struct job_list, call.admin.pg.job);
     job_call_bind(&list->call, params);
     pg_param_int8(params, list->count_limit);
+    pg_param_text(params, list->call.queue);
 }
 
 static int counts_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -178,7 +168,7 @@ void jobs_handle_list(const struct route_call *c)
                                         {"countLimit", &unused}, {"cause", &unused}};
     struct slice state, after;
     list->call.resolved = list_resolved;
-    list->limit = LIST_DEFAULT_LIMIT;
+    list->limit = JOB_PAGE_DEFAULT_LIMIT;
     if (!job_call_init(&list->call, c, fields, sizeof fields / sizeof *fields) ||
         !job_call_read_text(&list->call, fields[0], &state) ||
         !job_call_read_text(&list->call, fields[1], &after) ||
@@ -197,8 +187,8 @@ void jobs_handle_list(const struct route_call *c)
     list->state_count = state.n > 0 ? 1 : STATE_COUNT;
     if (list->state == STATE_COUNT)
         request_answer_error(c->r, 400,
-                             "state must be scheduled, ready, running, retrying, completed, dead "
-                             "or cancelled");
+                             "state must be scheduled, ready, running, retrying, completed, dead, "
+                             "cancelled or held");
     else if (after.n > 0 && !after_read(list, after))
         request_answer_error(c->r, 400,
                              "after must be the nextAfter of a page with the same state");

@@ -77,6 +77,23 @@ void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_
     payload_write_data(w, &payload, body);
 }
 
+int job_row_write_page(struct worker *w, const PGresult *r, int first, struct buf *body)
+{
+    enum { PAGE_BYTES = 16 << 20 }; /* a page ends with the job that exceeds this */
+    struct segment_iter segment = {0};
+    int row = first;
+    BUF_PUT_LITERAL(body, ",\"jobs\":[");
+    for (; row < PQntuples(r) && !pg_is_null(r, row, JOB_SOURCE) && body->n < PAGE_BYTES; row++) {
+        if (row > first)
+            buf_putc(body, ',');
+        buf_putc(body, '{');
+        job_row_write(w, r, row, &segment, body);
+        buf_putc(body, '}');
+    }
+    buf_putc(body, ']');
+    return row > first && row < PQntuples(r) ? row - 1 : -1;
+}
+
 void job_row_write_stored(struct worker *w, const char *name, struct slice stored, struct buf *body)
 {
     struct err err;

@@ -31,6 +31,12 @@ enum {
 void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_iter *segment,
                    struct buf *body);
 
+enum { JOB_PAGE_DEFAULT_LIMIT = 50 };
+
+/* Writes the member "jobs" from the row `first` on. Returns the last row that it wrote if more jobs
+ * follow, and otherwise -1. */
+int job_row_write_page(struct worker *w, const PGresult *r, int first, struct buf *body);
+
 /* Reads the frame at `index` of a segment. An empty blob stands for the one in `segment`. */
 MUST_CHECK bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
                                    struct segment_iter *segment, struct frame *frame);

@@ -2,12 +2,15 @@
 --
 -- Parameters: p_group  NULL = the queue has none
 --             p_limit  of job_counts_cut_v1; NULL = none
+--             p_held_apart  the caller counts the held jobs. For SQS and hosts of 0.7.0 they are scheduled ones.
 -- Returns:    at_least  the states whose counts the limit has cut short. completed is then NULL.
 -- Algorithm:  ready, running and retrying are the figures of queue_depth_v1. Whatever is stored and in no other state is completed.
 --             A replay whose original is gone is the only job with a row that is not stored.
 -- Tables:     cancelled_timers, log_jobs, those of queue_idle_v1, partition_load_v2 and the job functions called (read)
 -- Locks:      none
-create or replace function queen.job_counts_v2(p_queue_id uuid, p_group text, p_limit bigint, out scheduled bigint, out ready bigint, out running bigint,
+create or replace function queen.job_counts_v2(p_queue_id uuid, p_group text, p_limit bigint,
+                                               p_held_apart boolean default false,
+                                               out scheduled bigint, out ready bigint, out running bigint,
                                                out retrying bigint, out completed bigint, out dead bigint, out cancelled bigint,
                                                out at_least text[])
 language plpgsql stable
@@ -54,6 +57,10 @@ begin
     select coalesce(sum(d.jobs), 0) into scheduled from queen.jobs_delayed_v1(c_group, c_now) as d;
     ready := greatest(ready - scheduled, 0);
     scheduled := scheduled + queen.job_scheduled_v1(p_queue_id);
+    if not p_held_apart then
+        scheduled := scheduled + (select queen.job_held_v1(q.name, queen.flow_count_limit_v1())
+                                  from queen.queues q where q.id = p_queue_id);
+    end if;
     dead := v_dead.letters;
     completed := completed + v_rows.gone_open - v_rows.cancelled - v_dead.stored;
     cancelled := v_rows.cancelled + v_rows.gone_cancelled - v_dead.marked

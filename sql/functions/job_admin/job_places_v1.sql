@@ -2,6 +2,7 @@
 --
 -- Parameters: p_group  of job_group_v1; p_source, p_id, p_number  the last place of the page before; NULL = none
 --             p_partition  as clients name it; '' = any
+--             p_state  'waiting' = scheduled or held
 -- Algorithm:  timers come by their time, and dead ones newest first. The others come by partition, as of job_offsets_v1:
 --             the job partition, and then the others by id. Timers precede the scheduled and cancelled jobs of the log.
 --             Open jobs are searched in the group's work list, unless the group lacks cursors.
@@ -16,20 +17,20 @@ as $$
 declare
     c_nil constant uuid := '00000000-0000-0000-0000-000000000000';
     c_jobs constant uuid := queen.job_partition_of_v1(p_group.queue_id);
-    c_listed constant boolean := p_state in ('scheduled', 'ready', 'running', 'retrying') and p_group.cursors_from is not null and not p_group.seeding;
+    c_asked constant text := p_state;
+    c_listed constant boolean := p_state in ('waiting', 'scheduled', 'ready', 'running', 'retrying')
+                                 and p_group.cursors_from is not null and not p_group.seeding;
     c_only constant uuid[] := case when p_partition <> '' then array(select queen.partitions_named_v1(p_group.queue_id, p_partition)) end;
     v_after uuid;
     v_partition uuid;
     v_offsets bigint[];
     v_rows int;
 begin
-    if p_state = 'scheduled' and p_source is distinct from 'log' then
+    p_state := coalesce(nullif(p_state, 'waiting'), 'scheduled');
+    if p_state in ('scheduled', 'held') and p_source is distinct from 'log' then
         return query
-        select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) from queen.log_timers t
-        where t.queue = (select q.name from queen.queues q where q.id = p_group.queue_id) collate "C" and t.deliver_at <= 'infinity'
-          and (t.deliver_at, t.message_id) > (coalesce(queen.job_time_v1(p_number), '-infinity'), coalesce(p_id, c_nil))
-          and p_partition in ('', t.partition)
-        order by t.deliver_at, t.message_id limit p_limit;
+        select 'timer', t.id, queen.job_number_v1(t.due)
+        from queen.job_timer_places_v1(p_group.queue_id, c_asked, p_id, p_number, p_limit, p_partition) as t;
         get diagnostics v_rows = row_count;
     elsif p_state = 'dead' then
         return query select 'letter', l.* from queen.job_letters_page_v1(p_group, p_id, p_number, p_limit, c_only) as l;
@@ -45,7 +46,7 @@ begin
         p_limit := p_limit - v_rows;
         p_id := null;
     end if;
-    if (p_group.id = 0 and p_state not in ('scheduled', 'ready', 'cancelled'))
+    if p_state = 'held' or (p_group.id = 0 and p_state not in ('scheduled', 'ready', 'cancelled'))
         or (p_state = 'scheduled' and (select q.delayed_processing = 0 from queen.queues q where q.id = p_group.queue_id)) then
         return;
     end if;

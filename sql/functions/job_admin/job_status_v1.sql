@@ -23,7 +23,10 @@ declare
 begin
     can_cancel := false;
     if p_source in ('timer', 'cancelled') then
-        select 'scheduled', 0, t.last_error, t.visible_at, t.partition into state, attempts, last_error, run_at, partition
+        select case when isfinite(t.visible_at) then 'scheduled' else 'held' end, 0, t.last_error,
+               case when isfinite(t.visible_at) then t.visible_at when t.deliver_at > p_now then t.deliver_at end,
+               t.partition
+        into state, attempts, last_error, run_at, partition
         from queen.job_timer_v1(p_group.queue_id, p_id, p_number) as t;
         can_cancel := found;
         if not found then

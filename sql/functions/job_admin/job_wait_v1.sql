@@ -61,6 +61,6 @@ begin
         select s.state, s.partition into v_state, partition from queen.job_status_v1(v_group, source, id, number, clock_timestamp()) as s;
         source := case when source = 'timer' and v_state = 'cancelled' then v_state else source end;
     end if;
-    ended := (v_state in ('scheduled', 'ready', 'running', 'retrying')) is not true;
+    ended := (v_state in ('scheduled', 'held', 'ready', 'running', 'retrying')) is not true;
 end
 $$;

@@ -7,7 +7,7 @@
 --             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
 --             because a group whose jobs are all dead has nothing pending.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1,
---             queue_unread_v1, host_defaults_differing_v1 and schedules_blocked_v1 (read)
+--             queue_unread_v1, host_defaults_differing_v1, flows_blocked_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
@@ -18,7 +18,7 @@ declare
     c_now constant timestamptz := clock_timestamp();
     c_due constant int := 10000;
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
-    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, full, timers_overdue, schedules_overdue, no_consumer,
+    c_urgency constant text[] := '{pop_maintenance, push_maintenance, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer,
                                    schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
@@ -41,6 +41,9 @@ begin
                                 where q.paused is not true and exists (select from queen.log_listed_v1(q.id, 0)) offset 0) as c
             cross join lateral queen.why_crash_loop_v1(c.batch_end, c.expiries, c.expiries_since_late_ack, c.isolating) as x
             where c.pending > 0
+        ), blocked as materialized (
+            select q.name, b.* from mine q, queen.flows_blocked_v1(q.name) as b
+            where exists (select from queen.flow_jobs f where f.state = 'failed' and f.ended_at is not null)
         ), findings (state, queue, consumer_group, count, since) as materialized (
             select v.state, null, null, null::numeric, null::timestamptz
             from queen.maintenance_get_v1() as m, lateral (values ('pop_maintenance', m.pop), ('push_maintenance', m.push)) as v (state, is_on)
@@ -79,6 +82,8 @@ begin
                                 order by d.queue_id, d.failed_at desc limit 1) as newest
             where newest.failed_at > c_now - interval '1 hour'
             union all
+            select 'flow_blocked', b.name, null, b.keys, b.since from blocked b
+            union all
             select 'schedules_blocked', b.queue, b.consumer_group, b.count, b.since from queen.schedules_blocked_v1(null, true) as b
             union all
             select t.state, t.queue collate "default", null, count(*), min(t.due_at)
@@ -91,9 +96,11 @@ begin
             group by t.state, t.queue
         )
         select json_build_object(
-            'findings', coalesce(json_agg(json_build_object(
+            'findings', coalesce(json_agg(queen.json_extend_v1(json_build_object(
                 'state', p.state, 'queue', queen.name_plain_v1(p.queue), 'consumerGroup', p.consumer_group, 'count', p.count,
-                'oldestSeconds', case when p.since is not null then queen.seconds_since_v1(p.since) end) order by p.place), '[]'),
+                'oldestSeconds', case when p.since is not null then queen.seconds_since_v1(p.since) end),
+                (select json_build_object('flowKey', b.flow_key) from blocked b
+                 where p.state = 'flow_blocked' and b.name = p.queue)) order by p.place), '[]'),
             'total', (select count(*) from findings))::text
         from (select f.*, row_number() over (order by array_position(c_urgency, f.state), f.count desc, f.queue, f.consumer_group) as place
               from findings f order by place limit p_limit offset p_offset) as p);

@@ -13,7 +13,8 @@ as $$
         where s.topic = 'jobs'
     ), groups as (
         select q.name, g.consumer_group, m.counts, count(*) over () as total,
-               row_number() over (order by (m.counts ->> 'ready')::bigint + (m.counts ->> 'running')::bigint + (m.counts ->> 'retrying')::bigint desc nulls last,
+               row_number() over (order by (m.counts ->> 'ready')::bigint + (m.counts ->> 'running')::bigint + (m.counts ->> 'retrying')::bigint
+                                           + coalesce((m.counts ->> 'held')::bigint, 0) desc nulls last,
                                            q.name, g.consumer_group) as place
         from queen.queues q
         left join lateral queen.job_groups_v1(q.id) as g on true

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_groups  how many are kept: in turn those with the most recent failures, ready jobs and waiting time
 -- Returns:    {omitted, groups: [{queue: its id, group: null if the queue has none, age: in seconds,
---             states: of job_counts_v1, outcomes: of job_outcomes_v1}]}
+--             states: of job_counts_v1 and job_held_json_v1, outcomes: of job_outcomes_v1}]}
 -- Tables:     queues, log_catalog, those of the functions called (read)
 -- Locks:      none
 create or replace function queen.metrics_jobs_v1(p_groups int)
@@ -10,9 +10,9 @@ returns jsonb
 language sql stable
 as $$
     with measured as materialized (
-        select q.id, g.consumer_group, c.ready, o.failed, to_jsonb(c) as states, to_jsonb(o) as outcomes,
+        select q.id, g.consumer_group, c.ready, o.failed, to_jsonb(c) || q.held as states, to_jsonb(o) as outcomes,
                case when c.ready > 0 then queen.job_ready_since_v1(q.id, coalesce(g.consumer_group, '')) end as since
-        from (select x.id, k.id as partition_id
+        from (select x.id, k.id as partition_id, coalesce(queen.job_held_json_v1(x.name)::jsonb, '{}') as held
               from queen.queues x
               left join lateral queen.log_catalog_named_v1(x.id, queen.job_partition_name_v1()) as k on true
               where k.id is not null or queen.spread_in_effect_v1(x.spread, x.lease_scope) < 0 offset 0) as q

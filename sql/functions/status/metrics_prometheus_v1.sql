@@ -38,7 +38,7 @@ as $$
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
         ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
         ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
-        ('queen_jobs', 'gauge', 'Jobs of the group, by state.'),
+        ('queen_jobs', 'gauge', 'Jobs of the group, by state. Held jobs are shown if there are any, up to 10,000.'),
         ('queen_jobs_oldest_ready_age_seconds', 'gauge', 'How long the oldest ready job of the group has been ready.'),
         ('queen_jobs_recent', 'gauge', 'The jobs that the group took last, by outcome. Failed ones are dead or will be retried.'),
         ('queen_jobs_omitted_groups', 'gauge', 'Groups of job queues that exceed the limit of 1,000.'),

@@ -1,4 +1,5 @@
--- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere. Schedules count as timers.
+-- tenants_list_v1: every tenant that has data, and how much. Tenants are not registered anywhere. Schedules count as timers,
+-- and held jobs as messages.
 --
 -- Tables:     queues, kv, log_timers, schedules, message_traces, stream_queries, ephemeral queues (read in full), those of queue_load_v1
 create or replace function queen.tenants_list_v1()
@@ -14,7 +15,9 @@ as $$
         union all
         select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k where not k.deleted
         union all
-        select queen.name_tenant_v1(t.queue), 'timer', 0 from queen.log_timers t
+        select queen.name_tenant_v1(t.queue), case when isfinite(t.visible_at) then 'timer' end,
+               (t.visible_at = 'infinity')::int
+        from queen.log_timers t
         union all
         select queen.name_tenant_v1(s.queue), 'timer', 0 from queen.schedules s
         union all

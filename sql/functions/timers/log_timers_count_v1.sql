@@ -15,9 +15,7 @@ declare
     v_count bigint := 0;
 begin
     for v_key in
-        select t.timer_key from queen.log_timers t
-        where t.queue = p_queue and t.timer_key >= p_prefix
-        order by t.timer_key
+        select t.timer_key from queen.timers_by_key_v1(p_queue, p_prefix) as t
     loop
         exit when not starts_with(v_key, p_prefix);
         v_count := v_count + 1;

@@ -12,9 +12,12 @@ returns table (timer_key text, partition text, deliver_at timestamptz, txn bytea
 language sql stable
 as $$
     (select t.timer_key, t.partition, t.deliver_at, t.txn, t.message_id, t.attempts, t.last_error, t.created_at, t.updated_at, t.blob, 0
-     from queen.log_timers t
-     where t.queue = p_queue and t.timer_key > p_after and (p_key = '' or t.timer_key = p_key)
-     order by t.timer_key limit p_limit)
+     from (select x.* from queen.timers_by_key_v1(p_queue, p_after) as x where p_key = ''
+           union all
+           select x.* from queen.log_timers x
+           where p_key <> '' and x.queue = p_queue and x.timer_key = p_key and isfinite(x.visible_at)) as t
+     where t.timer_key > p_after
+     limit p_limit)
     union all
     select r.timer_key collate "C", (select queen.partition_label_v1(k.name) from queen.log_catalog_v1(r.partition_id) as k), r.due_at,
            null, null, r.attempts, r.last_error, s.since, s.since,

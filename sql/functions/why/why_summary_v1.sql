@@ -2,7 +2,7 @@
 --
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
---             findings: a JSON array of states of why_advice_v1, and of schedules_blocked for each group
+--             findings: a JSON array of states of why_advice_v1 and why_flows_v1, and of schedules_blocked for each group
 -- Tables:     those of queue_room_look_v1, queue_unread_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
@@ -17,6 +17,8 @@ as $$
                                     case when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue' end,
                                     case when p_retries then 'retries_waiting' end,
                                     (select 'no_consumer' from queen.queue_unread_v1(p_queue) as u where u.is_late))
+                  union all
+                  select w.state, null, w.finding from queen.why_flows_v1(p_queue.name) as w
                   union all
                   select 'schedules_blocked', b.since, queen.json_extend_v1(json_build_object('state', 'schedules_blocked', 'count', b.count), to_json(a))
                   from queen.schedules_blocked_v1(p_queue.name, false) as b, queen.schedule_advice_v1(b.key, b.consumer_group) as a
