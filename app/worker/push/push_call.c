@@ -74,6 +74,8 @@ static void push_store_items(struct push_call *push)
 {
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
     if (push_room_limited(push->w, &demand) != NULL) {
+        if (push_delays_refuse_flows(push))
+            return;
         push->rest = push_store_delays;
         push->limited = push->group_count == 1 && push->groups->bytes < SEGMENT_FUSE_BYTES &&
                         !push->spools && pg_lane_connected(push->w->push_lane) &&

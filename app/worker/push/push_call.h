@@ -130,6 +130,7 @@ struct push_delay {
     double seconds;
     int64_t deliver_us;   /* since 1970; not together with seconds */
     size_t payload_bytes; /* before sealing */
+    struct slice flow;    /* from flow_parse(); with one, the item is a timer even without a time */
 };
 
 /* Delays a filled item. */

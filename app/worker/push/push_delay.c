@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "log/spread.h"
 #include "pg/result.h"
 #include "wire/input.h"
 #include "worker/access/key_guard.h"
@@ -20,8 +21,8 @@ PG_STATEMENT(delay_statement, "push_delayed",
              " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
              " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
              " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26,"
-             " p_new_ids => $27)",
-             STORE_TYPES, TIMER_PARAM_TYPES, PG_BOOL);
+             " p_new_ids => $27, p_timer_flows => $28::jsonb)",
+             STORE_TYPES, TIMER_PARAM_TYPES, PG_BOOL, PG_TEXT);
 enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID, DELAY_POSTPONES };
 
 /* In the request's arena. */
@@ -66,12 +67,14 @@ enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
     }
     if (absolute)
         seconds = (double)(deliver_us - clock_wall_us()) / US_PER_S;
-    else if (seconds <= 0)
+    else if (seconds <= 0 && delay.flow.n == 0)
         return PUSH_VALID;
     enum push_fault fault = delay_check(&w->settings, absolute ? "deliverAt" : "delaySeconds",
                                         seconds, delay.payload_bytes, item, err);
+    if (fault != PUSH_VALID && delay.flow.n > 0)
+        (void)err_prefix(err, "a job with a flow has the limits of a delayed item");
     if (fault != PUSH_VALID)
-        return seconds > 0 ? fault : PUSH_VALID;
+        return seconds > 0 || delay.flow.n > 0 ? fault : PUSH_VALID;
     item->status = PUSH_DELAYED;
     item->timer = arena_alloc(arena, sizeof *item->timer);
     *item->timer = (struct timer_op){.name = SLICE_LITERAL("push"),
@@ -83,7 +86,8 @@ enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
                                      .deliver_us = deliver_us,
                                      .message_id = item->message.id,
                                      .hash = item->message.hash,
-                                     .payload = item->message.payload};
+                                     .payload = item->message.payload,
+                                     .flow = delay.flow};
     return PUSH_VALID;
 }
 
@@ -124,6 +128,7 @@ static void delay_build(struct pg_job *job, struct pg_params *params)
     store_bind(push_store(w), call->probes, call->probe_count, &request_id, false, params);
     timer_ops_bind(w, &call->ops, params);
     pg_param_bool(params, call->new_ids);
+    timer_ops_bind_flows(&call->ops, params);
 }
 
 /* An item that repeats a message of the log stays PUSH_DELAYED. */
@@ -205,6 +210,25 @@ static bool delay_ids_are_new(const struct timer_ops *ops)
             return false;
     }
     return true;
+}
+
+bool push_delays_refuse_flows(struct push_call *push)
+{
+    for (const struct push_item *item = push->items; item < push->items + push->count; item++) {
+        if (item->timer == NULL || item->timer->flow.n == 0 ||
+            slice_is(item->partition, JOB_PARTITION) || !key_guard_can_decide(push->w, push->r))
+            continue;
+        struct err why;
+        struct slice queue = scope_plain_name(item->queue);
+        (void)err_set(&why, "flow needs a job queue, and \"%.*s\" is none", INPUT_QUOTE(queue));
+        struct pg_outcome *outcome = arena_alloc(request_arena(push->r), sizeof *outcome);
+        *outcome = (struct pg_outcome){.status = PG_REFUSED, .sqlstate = "22023"};
+        outcome->text = arena_cstr(request_arena(push->r), slice_of(why.text));
+        push->delays.outcome = outcome;
+        push->done(push, PUSH_CALL_DELAYS_FAILED);
+        return true;
+    }
+    return false;
 }
 
 bool push_delays_store(struct push_call *push)

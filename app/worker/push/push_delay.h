@@ -32,6 +32,10 @@ static inline void push_postponed_add(struct push_postponed *postponed, const st
 /* Adds one warning for all of them, if there are any. */
 void push_postponed_warn(const struct push_postponed *postponed, struct request *r);
 
+/* Ends the call as PostgreSQL would, if the worker knows that an item has a flow outside a job
+ * queue. For a call that stores other items first. False: nothing was done. */
+MUST_CHECK bool push_delays_refuse_flows(struct push_call *push);
+
 /* Stores the request's delayed items, gives each its status and calls push_continue(). If
  * PostgreSQL does not decide, it ends the call instead. False: there are none, and nothing was
  * done. */

@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/core/payload.h"
+#include "worker/flows/flow_params.h"
 #include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
 
@@ -70,10 +71,9 @@ static bool delay_read_time(struct arena *arena, struct json_value deliver_at, i
 }
 
 static int item_delay(const struct worker *w, struct arena *arena, struct json_value delay_seconds,
-                      struct json_value deliver_at, size_t payload_bytes, struct push_item *item,
+                      struct json_value deliver_at, struct push_delay delay, struct push_item *item,
                       struct err *err)
 {
-    struct push_delay delay = {.payload_bytes = payload_bytes};
     if ((delay_is_given(arena, delay_seconds, "delaySeconds") &&
          !json_field_number(delay_seconds, "delaySeconds", arena, &delay.seconds, err)) ||
         (delay_is_given(arena, deliver_at, "deliverAt") &&
@@ -102,7 +102,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct json_value delay_seconds, deliver_at, key;
+    struct json_value delay_seconds, deliver_at, key, flow;
     bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
         {"queue", &queue},
@@ -114,9 +114,10 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {sink ? "messageId" : "delaySeconds", sink ? &id : &delay_seconds},
         {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
         {sink ? "data" : "uniqueKey", sink ? &data : &key},
+        {"flow", &flow},
         {"data", &data},
         {"type", NULL}};
-    size_t count = origin == PUSH_TRANSACTION ? 11 : 9;
+    size_t count = origin == PUSH_TRANSACTION ? 12 : sink ? 9 : 10;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -161,5 +162,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
     if (status != 0 || sink)
         return status;
     push_key_read(arena, key, headers, item);
-    return item_delay(w, arena, delay_seconds, deliver_at, payload.raw.n, item, err);
+    struct push_delay delay = {.payload_bytes = payload.raw.n};
+    if (json_present(flow))
+        status = flow_parse(r, flow, item, &delay.flow, err);
+    return status != 0 ? status : item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
 }

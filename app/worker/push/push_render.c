@@ -6,6 +6,7 @@
 #include "worker/admission/admission.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
+#include "worker/flows/flow_params.h"
 
 static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
 {
@@ -25,6 +26,7 @@ static void push_write_item(struct buf *out, const struct push_call *push, size_
     BUF_PUT_LITERAL(out, ",\"status\":\"");
     buf_put_slice(out, slice_of(words[result.status]));
     buf_putc(out, '"');
+    flow_write_echo(out, &push->items[index]);
     if (result.status == PUSH_FAILED) {
         BUF_PUT_LITERAL(out, ",\"error\":");
         json_write_string(out, slice_of(result.failure));
@@ -76,8 +78,14 @@ static void push_answer_unknown(struct request *r)
 
 static void push_answer_delays_failed(const struct push_call *push)
 {
+    const struct pg_outcome *outcome = push->delays.outcome;
+    if (outcome->status == PG_REFUSED && !push->delays.unsettled &&
+        strcmp(outcome->sqlstate, "22023") == 0) {
+        request_answer_error(push->r, 400, "bad body: %s", outcome->text);
+        return;
+    }
     struct refusal refusal;
-    refusal_from_outcome(&refusal, "timers", push->delays.outcome, push->delays.unsettled);
+    refusal_from_outcome(&refusal, "timers", outcome, push->delays.unsettled);
     refusal_answer(push->r, &refusal);
 }
 

@@ -432,6 +432,25 @@ void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *p
     timer_bind_blobs(w, ops, params);
 }
 
+void timer_ops_bind_flows(const struct timer_ops *ops, struct pg_params *params)
+{
+    size_t count = ops->count;
+    while (count > 0 && ops->list[count - 1].flow.n == 0)
+        count--;
+    if (count == 0) {
+        pg_param_null(params);
+        return;
+    }
+    struct buf json = {0};
+    for (size_t i = 0; i < count; i++) {
+        buf_putc(&json, i == 0 ? '[' : ',');
+        buf_put_slice(&json, ops->list[i].flow.n > 0 ? ops->list[i].flow : SLICE_LITERAL("null"));
+    }
+    buf_putc(&json, ']');
+    pg_param_text(params, buf_slice(&json));
+    buf_free(&json);
+}
+
 static void timer_write_text(struct buf *out, const char *key, struct slice text)
 {
     buf_printf(out, ",\"%s\":", key);
@@ -481,7 +500,8 @@ void timer_ops_tell_keeper(struct worker *w, const struct timer_ops *ops)
 {
     int64_t earliest[2] = {INT64_MAX, INT64_MAX}; /* by whether they are paced */
     for (size_t i = 0; i < ops->count; i++) {
-        bool paced = i >= ops->count - ops->pushed && ops->list[i].delay_us > 0;
+        bool paced =
+            ops->list[i].flow.n > 0 || (i >= ops->count - ops->pushed && ops->list[i].delay_us > 0);
         if (!ops->list[i].cancel && ops->list[i].delay_us < earliest[paced])
             earliest[paced] = ops->list[i].delay_us;
     }

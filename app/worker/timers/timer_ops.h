@@ -20,6 +20,7 @@ struct timer_op {
     struct uuid message_id;
     struct txn_hash hash;
     struct slice payload; /* from payload_seal(); in the arena or the request */
+    struct slice flow;    /* of a push, from flow_parse(); empty = none */
     struct audit *audit;  /* of a cancel; NULL until timer_ops_audit_open() */
 };
 
@@ -61,6 +62,8 @@ void timer_op_audit_result(const struct timer_op *op, struct slice status);
 
 /* Appends the array parameters of log_timers_apply_v1, all but p_now. */
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params);
+/* Appends its p_flows, as text. */
+void timer_ops_bind_flows(const struct timer_ops *ops, struct pg_params *params);
 
 /* Writes the members of an operation's result, without braces. status and deliver_at as from
  * log_timers_apply_v1; txn is that of the timer, p = NULL when there is none. */

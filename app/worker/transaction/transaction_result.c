@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
+#include "worker/flows/flow_params.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_delay.h"
 #include "worker/wait/wake.h"
@@ -344,6 +345,7 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         json_write_uuid(body, &stored->id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(push->queue));
+        flow_write_echo(body, push);
         if (push_is_repeat(push))
             BUF_PUT_LITERAL(body, ",\"duplicate\":true");
     }

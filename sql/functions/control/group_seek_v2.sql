@@ -96,6 +96,7 @@ begin
     into v_back, skipped, redelivered
     from moved m, queen.group_move_v1(m.partition, m.before, m.after) as x;
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
+    perform queen.flow_offsets_settle_v1(u.id) from unnest(v_ids) as u (id) where queen.job_partition_is_v1(u.id);
     update queen.log_groups g set sought_at = v_now where g.id = v_group.id;
 end
 $$;

@@ -5,14 +5,16 @@
 --             p_step       partitions of a step, which also bounds its segments; NULL = everything at once
 --             p_counts     false: `skipped` is not needed
 --             p_small      a queue with more partitions is large
--- Returns:    cleared  messages dropped; NULL = no such queue or partition
+-- Returns:    cleared  messages and held jobs dropped; NULL = no such queue or partition
 --             next     the partition with which the next step begins; NULL = done
 --             skipped  by how much the queue's pending messages fell
 -- Algorithm:  steps are short, because pushes wait for their partitions. A large queue takes only one, which begins an
 --             epoch: everything older counts as cleared at once, and the cleanup deletes it.
 --             Its rows of log_jobs go at once. The records of ended jobs go too, although their partition may be empty.
+--             Held jobs go first, because the end of the open ones would release them.
 -- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of log_clear_v1 and log_cleanup_begin_v2
--- Locks, in order: the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
+-- Locks, in order: those of flow_jobs_clear_v1;
+--             the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
 --             log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1; or only the row of a large queue FOR NO KEY UPDATE
 create or replace function queen.queue_clear_v2(p_queue text, p_partition text, p_from text, p_step int,
                                                 p_counts boolean default true, p_small int default 5000,
@@ -24,10 +26,22 @@ as $$
 declare
     v_queue uuid;
     v_ids uuid[];
+    v_held int := 0;
+    v_more boolean;
 begin
+    if p_partition in ('', 'Default') and p_from = '' then
+        select * into v_held, v_more from queen.flow_jobs_clear_v1(p_queue, 10 * p_step);
+        if v_more then
+            select v_held, '', 0 into cleared, next, skipped;
+            return;
+        end if;
+        perform queen.flow_offsets_settle_v1(k.id)
+        from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
+        where q.name = p_queue;
+    end if;
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;
     if p_partition = '' and p_from = '' and exists (select from queen.log_catalog_page_v1(v_queue, '', 1, p_small)) then
-        cleared := (queen.queue_stored_v1(v_queue)).messages;
+        cleared := v_held + (queen.queue_stored_v1(v_queue)).messages;
         skipped := case when p_counts then (select l.pending from queen.queue_load_v1(array[v_queue]) as l) else 0 end;
         perform from queen.queues q where q.id = v_queue for no key update;
         update queen.queues q set cleared_before = queen.log_epoch_begin_v1(), jobs_cleared_at = clock_timestamp() where q.id = v_queue;
@@ -45,7 +59,7 @@ begin
           select k.id, k.name, 1
           from queen.partitions_named_v1(v_queue, nullif(p_partition, '')) as n (id), queen.log_catalog_v1(n.id) as k) as t;
     if v_ids is null then
-        cleared := case when v_queue is not null and p_partition = '' then 0 end;
+        cleared := case when v_queue is not null and (p_partition = '' or v_held > 0) then v_held end;
         skipped := 0;
         return;
     end if;
@@ -57,7 +71,8 @@ begin
     perform queen.await_standby_v1();
 
     skipped := (select coalesce(sum(l.pending), 0) from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l);
-    select c.cleared, least(next, (select min(k.name) from unnest(c.unfinished) as u (id), queen.log_catalog_v1(u.id) as k))
+    select v_held + c.cleared,
+           least(next, (select min(k.name) from unnest(c.unfinished) as u (id), queen.log_catalog_v1(u.id) as k))
     into cleared, next from queen.log_clear_v1(v_ids, true, p_step) as c;
     skipped := skipped - (select coalesce(sum(l.pending), 0) from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l);
 end

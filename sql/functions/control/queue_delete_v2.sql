@@ -21,14 +21,21 @@ declare
     v_spread int;
     v_unlisted boolean; -- sqs_queue_close_v1 took it off the workers' lists at least a second ago
     v_schedules bigint;
+    v_in_flows uuid[];
 begin
     perform 1 from queen.log_timers t where t.queue = p_queue order by t.timer_key for update;
-    delete from queen.log_timers t where t.queue = p_queue and queen.storage_pace_v1(length(t.blob));
-    get diagnostics timers = row_count;
+    with removed as (
+        delete from queen.log_timers t where t.queue = p_queue and queen.storage_pace_v1(length(t.blob))
+        returning t.message_id, t.in_flow
+    )
+    select count(*), array_agg(r.message_id) filter (where r.in_flow) into timers, v_in_flows from removed r;
+    perform queen.flow_jobs_drop_v1(v_in_flows);
     perform 1 from queen.schedules s where s.queue = p_queue order by s.key for update;
     delete from queen.schedules s where s.queue = p_queue and queen.storage_pace_v1(length(s.payload));
     get diagnostics v_schedules = row_count;
     timers := timers + v_schedules;
+    perform queen.flow_offsets_settle_v1(k.id)
+    from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k where q.name = p_queue;
     delete from queen.queues q where q.name = p_queue
     returning q.id, queen.spread_in_effect_v1(q.spread, q.lease_scope),
               q.sqs_closed_until - clock_timestamp() between '1 s' and '9 s' into v_id, v_spread, v_unlisted;

@@ -47,6 +47,7 @@ begin
     for v_partition in select u.id, array_agg(u.off) as offsets from unnest(p_ids, p_numbers) as u (id, off) group by u.id order by u.id loop
         changed := changed + case when p_action = 'run' then queen.job_run_v1(v_group, v_partition.id, v_partition.offsets)
                                   else queen.job_cancel_v1(v_group, v_partition.id, v_partition.offsets, p_state, p_running) end;
+        perform queen.flow_offsets_settle_v1(v_partition.id, v_partition.offsets, v_partition.offsets);
     end loop;
 end
 $$;

@@ -1,9 +1,10 @@
--- job_timers_change_v1: cancels scheduled jobs for all groups, or runs them now.
+-- job_timers_change_v1: cancels scheduled or held jobs for all groups, or runs them now.
 --
 -- Parameters: p_ids, p_numbers  their places, in the order in which they are due
 -- Returns:    changed  how many still waited; fired  timers of the queue that this call has fired. The keeper fires any others.
 -- Algorithm:  a cancelled timer is kept for reports. Its id is free again.
--- Tables:     log_timers (update, delete), cancelled_timers (insert), queues (read), those of log_timers_fire_v2
+-- Tables:     log_timers (update, delete), flow_jobs (update), cancelled_timers, flow_wakeups (insert), queues (read),
+--             those of log_timers_fire_v2
 -- Locks, in order: log_timers ascending by key; the queue KEY SHARE, or those of log_timers_fire_v2
 create or replace function queen.job_timers_change_v1(p_action text, p_queue_id uuid, p_ids uuid[], p_numbers bigint[],
                                                       out changed bigint, out fired bigint)
@@ -13,13 +14,14 @@ declare
     v_queue queen.queues;
     v_places tid[];
     v_now timestamptz;
+    v_in_flows uuid[];
 begin
     select * into v_queue from queen.queues q where q.id = p_queue_id;
-    select array_agg(t.place order by k.ord) into v_places
+    select array_agg(t.place order by k.ord), array_agg(k.id) filter (where t.in_flow) into v_places, v_in_flows
     from (select x.timer_key, u.id, u.ord
           from unnest(p_ids, p_numbers) with ordinality as u (id, number, ord), queen.job_timer_v1(p_queue_id, u.id, u.number) as x
           order by x.timer_key) as k
-    cross join lateral (select x.ctid as place, x.message_id from queen.log_timers x
+    cross join lateral (select x.ctid as place, x.message_id, x.in_flow from queen.log_timers x
                         where x.queue = v_queue.name collate "C" and x.timer_key = k.timer_key limit 1 for update) as t
     where t.message_id = k.id;
     changed := coalesce(cardinality(v_places), 0);
@@ -34,10 +36,17 @@ begin
                v_now + queen.job_cancel_kept_v1(v_queue)
         from removed r
         on conflict do nothing;
+        perform queen.flow_jobs_drop_v1(v_in_flows);
     elsif changed > 0 then
-        update queen.log_timers t set visible_at = least(t.visible_at, v_now - (changed - u.ord) * interval '1 microsecond')
+        update queen.log_timers t
+        set visible_at = least(t.visible_at, v_now - (changed - u.ord) * interval '1 microsecond'),
+            updated_at = case when t.in_flow then v_now else t.updated_at end
         from unnest(v_places) with ordinality as u (place, ord)
         where t.ctid = u.place;
+        with forced as (
+            update queen.flow_jobs f set state = 'open' where f.message_id = any (v_in_flows) returning f.key
+        )
+        insert into queen.flow_wakeups (due_at, key) select v_now, f.key from forced f group by f.key;
         fired := (select f.fired from queen.log_timers_fire_v2(1000, null, 0, v_queue.name) as f where f.queue is null);
     end if;
 end

@@ -18,6 +18,8 @@ declare
     v_groups text[];
     v_letters bigint;
     v_now timestamptz;
+    v_partitions uuid[];
+    v_offsets bigint[];
 begin
     select array_agg(d.partition_id), array_agg(d.consumer_group) into v_ids, v_groups
     from (select distinct x.partition_id, x.consumer_group from queen.log_dlq x where x.id = any (p_ids)) as d;
@@ -28,6 +30,8 @@ begin
     if v_letters < cardinality(p_counts) then
         return false;
     end if;
+    select array_agg(d.partition_id), array_agg(d."offset") into v_partitions, v_offsets
+    from queen.log_dlq d where d.id = any (p_ids);
     v_now := clock_timestamp();
     with ahead as materialized (
         select d.id, d.partition_id, d."offset", g.id as group_id
@@ -67,6 +71,8 @@ begin
     from unnest(v_ids, v_groups) as u (id, name)
     cross join lateral queen.log_catalog_v1(u.id) as k
     join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name;
+    perform queen.flow_offsets_settle_v1(u.id, array_agg(u.off), array_agg(u.off))
+    from unnest(v_partitions, v_offsets) as u (id, off) group by u.id;
     return true;
 end
 $$;

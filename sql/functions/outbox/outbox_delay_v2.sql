@@ -8,7 +8,7 @@
 --             dropped  in its queue, a duplicate may have been meant to postpone a delayed message
 -- Algorithm:  queen.push cannot see every timer that will have its key, and its caller has committed by now.
 --             So a message whose key is taken gets another one.
--- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, log_timer_push_v1, log_push_multi_v1,
+-- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, log_timer_push_v2, log_push_multi_v1,
 --             push_repeats_settle_v1 and job_keys_merge_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
 --             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
@@ -52,7 +52,8 @@ begin
     from unnest(p_ids, p_timer_hashes) as u (id, hash), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o;
     perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
     for v in
-        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, u.hash, u.blob
+        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, o.flow,
+               u.hash, u.blob
         from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
         cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
         order by o.queue collate "C", o.transaction_id collate "C", o.id
@@ -61,9 +62,9 @@ begin
         foreach v_key in array array[v.transaction_id,
                                      'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
                                      v.message_id::text] loop
-            exit when queen.log_timer_push_v1(v.queue, v_key, v.partition, greatest(v.deliver_at, now()),
-                                              convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
-                                              p_undelayed => v.undelayed) is not null;
+            exit when queen.log_timer_push_v2((v.queue, v_key, v.partition, greatest(v.deliver_at, now()),
+                                               convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
+                                               false, v.undelayed, v.flow)) is not null;
         end loop;
     end loop;
     delete from queen.outbox o where o.id = any (p_ids);

@@ -40,6 +40,8 @@ begin
     end if;
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
     if queen.job_partition_is_v1(p_partition_id) then
+        perform queen.flow_offsets_settle_v1(p.id, array[p.log_start], array[v_end])
+        from queen.log_partition_v1(p_partition_id) as p;
         perform queen.job_records_add_v1(c.group_id, p.id, p.log_start, v_end)
         from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
         where (c.cursor).committed is not null;

@@ -4,7 +4,7 @@
 -- Returns:    deleted  NULL = no such queue
 --             next     NULL = done
 -- Algorithm:  it waits for a timer that is firing, so the clear finds that message. Timers that are set meanwhile stay, so the steps end.
--- Tables:     queues (read), log_timers, sqs_keys (delete)
+-- Tables:     queues (read), log_timers, sqs_keys (delete), those of flow_jobs_drop_v1
 -- Locks, in order: its log_timers ascending by timer_key, those of sqs_keys_forget_v1
 create or replace function queen.sqs_queue_purge_v1(p_queue text, p_after text, p_began text, out deleted bigint, out next text, out began text)
 language plpgsql
@@ -22,6 +22,8 @@ begin
     v_keys := array(select t.timer_key from queen.log_timers t
                     where t.queue = p_queue and t.timer_key > p_after and t.created_at <= began::timestamptz
                     order by t.timer_key limit c_step for update);
+    perform queen.flow_jobs_drop_v1(array_agg(t.message_id))
+    from queen.log_timers t where t.queue = p_queue and t.timer_key = any (v_keys) and t.in_flow;
     delete from queen.log_timers t where t.queue = p_queue and t.timer_key = any (v_keys) and queen.storage_pace_v1(length(t.blob));
     deleted := cardinality(v_keys);
     next := v_keys[c_step];

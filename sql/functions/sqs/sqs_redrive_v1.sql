@@ -8,8 +8,9 @@
 --             copy_partition, copy_partition_id, copy_offset  if it has moved
 -- Algorithm:  the copy skips deduplication. The ack ends the lease, so a repeat of the call stores nothing.
 --             It names a row of log_jobs or a whole batch, so it needs no hashes that may be purged.
--- Tables:     queues (read), those of the functions called
--- Locks, in order: those of queue_room_take_v1, sqs_partitions_lock_v1 and log_transaction_acks_v2
+-- Tables:     queues (read), flow_jobs (update), those of the functions called
+-- Locks, in order: those of queue_room_take_v1, its row of flow_jobs, those of sqs_partitions_lock_v1 and
+--             log_transaction_acks_v2
 create or replace function queen.sqs_redrive_v1(p_counts int[], p_hashes bytea[], p_blobs bytea[], p_target text, p_label text,
                                                 p_partition_id uuid, p_offset bigint, p_lease text,
                                                 out outcome text, out copy_partition text, out copy_partition_id uuid, out copy_offset bigint)
@@ -28,6 +29,8 @@ begin
     elsif not queen.queue_room_take_v1(array[p_target], p_counts, '{0}', '{}', '{}') then
         outcome := 'full';
     else
+        update queen.flow_jobs f set redriven = true
+        where f.partition_id = queen.job_partition_v1(p_partition_id) and f."offset" = p_offset;
         v_ids := queen.sqs_partitions_lock_v1(array[p_target], array[copy_partition], p_counts);
         perform queen.log_transaction_acks_v2(array[p_lease], array[c_ack], null, false, false);
         select 'moved', v_ids[1], a.base_offset into strict outcome, copy_partition_id, copy_offset

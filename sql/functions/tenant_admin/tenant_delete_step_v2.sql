@@ -41,6 +41,14 @@ begin
     where (k.namespace, k.key) in (select x.namespace, x.key from queen.kv x
                                    where x.namespace >= c_low and x.namespace < c_high
                                    order by x.namespace, x.key limit 10000 for update);
+    if not found then -- the keys of flows count as keys too
+        delete from queen.flow_wakeups w where queen.name_tenant_v1(w.key) = c_tenant;
+        delete from queen.flow_jobs f
+        where f.message_id in (select x.message_id from queen.flow_jobs x
+                               where x.key >= c_low and x.key < c_high and queen.name_tenant_v1(x.key) = c_tenant
+                                 and x.watch is not null
+                               limit 10000);
+    end if;
     if not found then
         kind := 'traces';
         delete from queen.message_traces t where t.tenant = p_tenant;

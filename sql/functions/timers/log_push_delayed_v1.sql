@@ -14,7 +14,8 @@ create or replace function queen.log_push_delayed_v1(
     p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
     p_suspect_offsets bigint[], p_tell int,
     p_timer_ops text[], p_timer_queues text[], p_timer_keys text[], p_timer_partitions text[], p_timer_delays_us bigint[],
-    p_timer_txns bytea[], p_timer_ids uuid[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_new_ids boolean default false)
+    p_timer_txns bytea[], p_timer_ids uuid[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_new_ids boolean default false,
+    p_timer_flows jsonb default null)
 returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
                dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, timer_status text, txn bytea, postpones boolean)
@@ -33,7 +34,8 @@ declare
 begin
     select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal) into v_statuses, v_txns
     from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
-                                   p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null) as t;
+                                   p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, true,
+                                   p_timer_flows) as t;
     perform queen.queues_take_delays_v1(p_queues);
     if p_new_ids then
         perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, false);

@@ -1,6 +1,6 @@
 -- log_timers_apply_v1: schedules and cancels timers in the caller's transaction.
 --
--- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)), cancel, or push (log_timer_push_v1)
+-- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)), cancel, or push (log_timer_push_v2)
 --             p_queues, p_keys, p_partitions  names, checked by the caller
 --             p_delays_us   microseconds from now to the delivery; negative = minus its time in microseconds since 1970.
 --                           A time that has passed means now.
@@ -8,21 +8,23 @@
 --                           one frame. All of these are NULL for a cancel.
 --             p_now         NULL = the transaction's start
 --             p_retries     false: the timer of a retry is absent. For a caller that locks cursors afterwards.
+--             p_flows       an array with the checked flow of each operation, or null; NULL = none has one
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
--- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes; QS001
+-- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes, a flow outside
+--             a job queue or with a partition; QS001
 --             timers_disabled when the switch for scheduling is off (cancels alone still work);
 --             40001 for a schedule or cancel whose timer is still in the outbox, so that the worker tries again
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), outbox, system_state (read), those of log_timer_push_v1 and retry_timer_change_v1
+-- Tables:     log_timers (read, insert, update, delete), outbox, system_state (read), those of log_timer_push_v2 and retry_timer_change_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
                                                      p_txns bytea[], p_message_ids uuid[],
                                                      p_hashes bytea[], p_blobs bytea[], p_now timestamptz,
-                                                     p_retries boolean default true)
+                                                     p_retries boolean default true, p_flows jsonb default null)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -35,6 +37,10 @@ declare
     v_op record;
     v_seen boolean;
     v_first uuid;
+    v_flow jsonb;
+    v_checked text; -- the last queue that was found to take flows
+    v_timer queen.log_timers;
+    v_in_flow boolean;
 begin
     if (cardinality(p_queues), cardinality(p_keys), cardinality(p_partitions), cardinality(p_delays_us),
         cardinality(p_txns), cardinality(p_message_ids), cardinality(p_hashes), cardinality(p_blobs))
@@ -69,8 +75,14 @@ begin
             end if;
         end if;
         if v_op.op = 'push' then
-            v_first := queen.log_timer_push_v1(v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
-                                               v_op.message_id, v_op.hash, v_op.blob, true);
+            v_flow := nullif(p_flows -> (ordinal - 1), 'null');
+            if v_flow is not null and v_op.queue is distinct from v_checked then
+                perform queen.flow_queue_check_v1(v_op.queue);
+                v_checked := v_op.queue;
+            end if;
+            v_first := queen.log_timer_push_v2((v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
+                                                v_op.message_id, v_op.hash, v_op.blob, true,
+                                                nullif(v_flow is not null and v_op.delay_us = 0, false), v_flow));
             status := case when v_first = v_op.message_id then 'scheduled' when v_first is null then 'taken' else 'duplicate' end;
             txn := case when status = 'duplicate' then uuid_send(v_first) end;
         elsif v_op.op in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)
@@ -87,17 +99,31 @@ begin
                     v_op.message_id, v_op.hash, v_op.blob, v_now, v_now)
             on conflict (queue, timer_key) do update
             set partition = excluded.partition, deliver_at = excluded.deliver_at,
-                visible_at = excluded.visible_at, txn = excluded.txn, message_id = excluded.message_id,
+                visible_at = excluded.visible_at, txn = excluded.txn,
+                message_id = case when t.in_flow then t.message_id else excluded.message_id end,
                 hash = excluded.hash, blob = excluded.blob, attempts = 0, last_error = null,
                 updated_at = excluded.updated_at
-            returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end into status;
+            returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end, t.in_flow, t.message_id
+            into status, v_in_flow, v_first;
+            if v_in_flow and v_op.partition <> 'Default' then
+                raise exception 'QTIMER op %: a job with a flow takes no partition', v_op.ord - 1
+                    using errcode = '22023';
+            elsif v_in_flow then -- the upsert has kept the old id, by which its row is found
+                update queen.log_timers t set message_id = v_op.message_id
+                where t.queue = v_op.queue and t.timer_key = v_op.key
+                returning t.* into v_timer;
+                perform queen.flow_job_move_v1(v_first, v_timer);
+            end if;
         elsif v_op.op = 'cancel' then
             perform queen.await_standby_v1();
             select true into v_seen from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key;
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
-            returning t.txn into txn;
+            returning t.txn, t.in_flow, t.message_id into txn, v_in_flow, v_first;
             status := case when found then 'cancelled' when v_seen then 'too_late'
                            when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, null, null, null) else 'absent' end;
+            if v_in_flow then
+                perform queen.flow_jobs_drop_v1(array[v_first]);
+            end if;
         else
             raise exception 'QTIMER op %: unknown operation', v_op.ord - 1 using errcode = '22023';
         end if;

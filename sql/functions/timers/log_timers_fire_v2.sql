@@ -17,8 +17,12 @@
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
--- Tables:     log_timers (delete), queues, system_state (read), those of log_timers_store_v1 and push_receipts_add_v1
--- Locks, in order: log_timers rows (never waiting), those of log_timers_store_v1, those of push_receipts_add_v1
+--             A fire of all queues begins with flows_step_v1, and next_us includes the next such step. A fire of one
+--             timer leaves it out, because the keeper is then looking for what fails.
+-- Tables:     log_timers (delete), flow_jobs (update), queues, system_state (read), those of flows_step_v1,
+--             log_timers_store_v1 and push_receipts_add_v1
+-- Locks, in order: those of flows_step_v1, log_timers rows (never waiting), those of log_timers_store_v1,
+--             those of push_receipts_add_v1
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
                                                     p_queue text default null, p_pace_ms int default 0)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz, prompt_us bigint,
@@ -28,8 +32,9 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 #variable_conflict use_column
 declare
+    v_flows_at timestamptz := case when p_queue is null and p_limit > 1 then queen.flows_step_v1(p_pace_ms > 0) end;
     v_now constant timestamptz := clock_timestamp(); -- the index on visible_at serves no volatile function
-    v_until constant timestamptz := coalesce(v_now + p_ahead_ms * interval '1 ms', 'infinity');
+    v_until constant timestamptz := coalesce(v_now + p_ahead_ms * interval '1 ms', '9999-01-01');
     v_first constant timestamptz := (select t.visible_at from queen.log_timers t
                                      where t.visible_at between coalesce(p_from, '-infinity') and v_until
                                      order by t.visible_at limit 1);
@@ -47,6 +52,8 @@ declare
     v_digests bytea[];
     v_message_ids uuid[];
     v_undelayed bytea[];
+    v_flows jsonb; -- by {queue,partition}: the ids of the segment's messages, with null for one without a flow
+    v_ids jsonb;
 begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
@@ -67,17 +74,24 @@ begin
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
                       t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
-                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash
+                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,
-                   string_agg(k.blob, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob
+                   string_agg(k.blob, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob,
+                   bool_or(k.in_flow) as has_flows
             from taken k
             group by k.queue, k.partition
         )
         select s.*, r.*
-        into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_receipt_queues, v_digests, v_message_ids, v_undelayed
-        from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob) from segments) as s,
+        into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_flows,
+             v_receipt_queues, v_digests, v_message_ids, v_undelayed
+        from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob),
+                     jsonb_object_agg(array[g.queue, g.partition]::text, array(
+                         select case when k.in_flow then k.message_id end from taken k
+                         where k.queue = g.queue and k.partition = g.partition
+                         order by k.deliver_at, k.updated_at, k.message_id, k.timer_key)) filter (where g.has_flows)
+              from segments g) as s,
              (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash)
               from taken where digest is not null) as r;
         select t.visible_at into v_next from queen.log_timers t
@@ -86,9 +100,17 @@ begin
     end if;
 
     if v_queues is not null then
-        return query
-        select s.queue, s.partition, s.fired, null::bigint, null::timestamptz, null::bigint, s.partition_id, s.last_offset
-        from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs) as s;
+        for queue, partition, fired, partition_id, last_offset in
+            select * from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs)
+        loop
+            return next;
+            v_ids := v_flows -> array[queue, partition]::text;
+            if v_ids is not null then
+                perform queen.flow_jobs_fired_v1(array(select jsonb_array_elements_text(v_ids)::uuid), partition_id,
+                                                 last_offset - fired + 1);
+                v_flows_at := least(v_flows_at, v_now + interval '100 ms');
+            end if;
+        end loop;
     end if;
     if v_digests is not null then
         perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed);
@@ -98,10 +120,13 @@ begin
     elsif v_next <= v_now + p_pace_ms * interval '1 ms' then
         v_prompt := queen.timers_prompt_at_v1(v_next, v_now + p_pace_ms * interval '1 ms', p_limit);
     end if;
+    if v_flows_at <= v_now then
+        v_prompt := v_flows_at;
+    end if;
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
-           (select greatest(ceil(extract(epoch from v_next - clock_timestamp()) * 1000000), 0)::bigint
-            where v_next is not null),
+           (select greatest(ceil(extract(epoch from n.at - clock_timestamp()) * 1000000), 0)::bigint
+            from (select least(v_next, v_flows_at)) as n (at) where n.at is not null),
            least(coalesce(v_next, v_first), v_now - interval '1 second'),
            (select greatest(ceil(extract(epoch from v_prompt - clock_timestamp()) * 1000000), 0)::bigint
             where v_prompt is not null),

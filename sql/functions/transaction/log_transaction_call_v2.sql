@@ -46,7 +46,7 @@ create or replace function queen.log_transaction_call_v2(
     p_lease_pids uuid[] default null, p_restores boolean default false,
     p_limit_queues text[] default null, p_limit_counts int[] default null, p_limit_requests int[] default null,
     p_limit_acked_by int[] default null, p_errors jsonb default null, p_key_digests bytea[] default null, p_key_ids uuid[] default null,
-    p_members int[] default null)
+    p_members int[] default null, p_timer_flows jsonb default null)
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -97,7 +97,7 @@ begin
             into v_timers, v_again
             from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions,
                                            p_timer_delays_us, p_timer_txns, p_timer_ids, p_timer_hashes,
-                                           p_timer_blobs, null, false) as t;
+                                           p_timer_blobs, null, false, p_timer_flows) as t;
             if v_again is not null then
                 raise exception 'a delayed transactionId is in use' using errcode = 'QT001', detail = v_again::text;
             end if;

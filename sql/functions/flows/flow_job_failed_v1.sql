@@ -1,0 +1,27 @@
+-- flow_job_failed_v1: whether a job has failed in a group that has passed it, and has no row or completion of it.
+--
+-- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
+-- Returns:    NULL if the group subscribed too late to get it
+-- Algorithm:  a cursor keeps only eight skipped ranges, so a failed job before those stays failed.
+-- Tables:     those of job_letters_at_v1, log_head_v1 and group_start_time_v1
+-- Locks:      none
+create or replace function queen.flow_job_failed_v1(p_job queen.flow_jobs, p_group_id bigint, p_group text,
+                                                    p_committed bigint, p_cursor queen.log_consumers, p_first bigint)
+returns boolean
+language plpgsql stable
+as $$
+declare
+    v_too_early boolean;
+begin
+    if p_job."offset" < p_first or p_cursor.skips @> p_job."offset"
+       or exists (select from queen.job_letters_at_v1(p_group, p_job.partition_id, p_job."offset", p_job."offset"))
+       or (p_job.state = 'failed' and p_job."offset" < lower(p_cursor.skips)
+           and (select count(*) from unnest(p_cursor.skips)) >= 8) then
+        return true;
+    end if;
+    select h.created_at < queen.group_start_time_v1(p_group_id) into v_too_early
+    from queen.log_head_v1(p_job.partition_id, p_job."offset") as h;
+    return case when queen.search_group_state_v1(p_job."offset", p_committed, p_cursor, now(), false, v_too_early)
+                     = 'completed' then false end;
+end
+$$;

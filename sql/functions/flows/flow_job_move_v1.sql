@@ -1,0 +1,21 @@
+-- flow_job_move_v1: keeps a job in its flow after its timer has got another time or message.
+--
+-- Parameters: p_message_id  the id that it had; p_timer  as it is now
+-- Algorithm:  a job that was released and has not fired is held again, so that it takes no place until its time.
+-- Tables:     flow_jobs, log_timers (update), flow_wakeups (insert)
+-- Locks:      the caller holds the timer
+create or replace function queen.flow_job_move_v1(p_message_id uuid, p_timer queen.log_timers)
+returns void
+language plpgsql
+as $$
+declare
+    v_job queen.flow_jobs;
+begin
+    update queen.flow_jobs f set message_id = p_timer.message_id, due_at = p_timer.deliver_at, state = 'held'
+    where f.message_id = p_message_id
+    returning f.* into v_job;
+    update queen.log_timers t set visible_at = 'infinity'
+    where v_job.kind > 0 and t.queue = p_timer.queue and t.timer_key = p_timer.timer_key;
+    insert into queen.flow_wakeups (due_at, key) values (now(), v_job.key), (v_job.due_at, v_job.key);
+end
+$$;

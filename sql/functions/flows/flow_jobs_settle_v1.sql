@@ -1,0 +1,53 @@
+-- flow_jobs_settle_v1: brings rows into line with their jobs, and wakes the keys of those whose state changes.
+--
+-- Parameters: p_places  as of flow_jobs_progress_v1
+-- Returns:    the places of the rows that it has changed or deleted
+-- Algorithm:  a row in `place` or `final` stays there while it runs, which saves most looks a read of its key.
+-- Tables:     flow_jobs (update, delete), flow_wakeups (insert), those of the functions called
+-- Locks:      the rows that change FOR UPDATE SKIP LOCKED
+create or replace function queen.flow_jobs_settle_v1(p_places tid[])
+returns tid[]
+language plpgsql
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+    v_changed tid[];
+begin
+    if p_places = '{}' then
+        return p_places;
+    end if;
+    with judged as materialized (
+        select p.place, (p.job).key, (p.job).state, (p.job).watch as was, e.*,
+               case when p.progress = 'completed' then case when e.cools_until > c_now then 'cooling' end
+                    when p.progress = 'failed' and (p.job).state = 'failed'
+                         then case when queen.flow_failure_is_kept_v1(p.job, c_now) then 'failed' end
+                    when p.progress in ('new', 'failed') then p.progress
+                    when p.progress = 'running' and (p.job).watch in ('place', 'final') then (p.job).watch
+                    else queen.flow_watch_v1(p.job, p.progress, c_now) end as watch -- NULL = delete it
+        from queen.flow_jobs_progress_v1(p_places, c_now) as p
+        left join lateral (
+            select t.ended_at, t.ended_at + make_interval(secs => nullif((p.job).cooldown_seconds, 0)) as cools_until
+            from (select coalesce(p.completed_at, (p.job).ended_at, c_now) as ended_at) as t
+            where p.progress in ('completed', 'failed')) as e on true
+    ), changed as materialized (
+        select j.*, case when j.ended_at is null then 'open' else j.watch end as new_state
+        from judged j
+        where case when j.watch is distinct from j.was
+                   then j.place = (select x.ctid from queen.flow_jobs x where x.ctid = j.place
+                                   for update skip locked) end
+    ), deleted as (
+        delete from queen.flow_jobs f where f.ctid = any (array(select c.place from changed c where c.watch is null))
+    ), updated as (
+        update queen.flow_jobs f
+        set state = c.new_state, watch = c.watch, ended_at = c.ended_at, cools_until = c.cools_until
+        from changed c where f.ctid = c.place and c.watch is not null
+    ), woken as (
+        insert into queen.flow_wakeups (due_at, key)
+        select distinct w.at, c.key
+        from changed c, unnest(array[now(), case when c.watch is not null then c.cools_until end]) as w (at)
+        where c.new_state is distinct from c.state and w.at is not null
+    )
+    select array(select c.place from changed c) into v_changed;
+    return v_changed;
+end
+$$;

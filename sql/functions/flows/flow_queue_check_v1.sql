@@ -1,0 +1,15 @@
+-- flow_queue_check_v1: raises 22023 unless a queue takes jobs, or will once a push has created it.
+--
+-- Tables:     queues (read)
+-- Locks:      none
+create or replace function queen.flow_queue_check_v1(p_queue text)
+returns void
+language plpgsql stable
+as $$
+begin
+    if queen.queue_spread_v1(p_queue) >= 0 then
+        raise exception 'flow needs a job queue, and "%" is none: configure it with the profile "jobs" first',
+            queen.name_plain_v1(p_queue) using errcode = '22023';
+    end if;
+end
+$$;
