@@ -11,14 +11,14 @@ function rangeOf(cells) {
 }
 
 /** The ranges cover both disks, so they include Queen's worst ratios.
- * @param {string} page @returns {string | undefined} nothing unless the page has the rates of jobs and messages */
+ * @param {string} page @returns {string | undefined} nothing unless the page has the throughput */
 export function headline(page) {
-  const jobs = DISKS.flatMap((disk) => tableOf(page, '## Background jobs', disk)).filter(([load]) => load.startsWith('empty jobs'));
-  const [rates, ratios] = [1, 3].map((column) => rangeOf(jobs.map((row) => row[column])));
-  const throughput = sectionOf(page, '## Throughput'), brokers = rangeOf(throughput.match(/(?<=\()[\d.]+(?=×\))/g) ?? []);
-  if (!rates || !ratios || !brokers) return undefined;
+  const rows = DISKS.flatMap((disk) => tableOf(page, '## Throughput', disk)), section = sectionOf(page, '## Throughput');
+  const [singly, batched] = ['pop 1 + ack', 'pop 100 + ack'].map((load) => rangeOf(rows.filter((row) => row[0] === load).map((row) => row[1])));
+  const ratios = rangeOf(section.match(/(?<=\()[\d.]+(?=×\))/g) ?? []);
+  if (!singly || !batched || !ratios) return undefined;
   return `## Speed
 
-On ${/\d+ cores/.exec(throughput)}, Queen runs ${rates} empty jobs a second, [depending on batching and the disk](docs/performance.md). \
-That is ${ratios} times graphile-worker's rate. Its message rates are ${brokers} times those of RabbitMQ, NATS and Valkey.`;
+On ${/\d+ cores/.exec(section)}, Queen delivers ${singly} messages a second singly, or ${batched} in batches, depending on the disk. \
+Over [all loads](docs/performance.md), its rate is ${ratios} times that of RabbitMQ, NATS and Valkey.`;
 }

@@ -60,9 +60,11 @@ describe('the performance page', () => {
     });
 
     it('gives the README the lowest and highest figures of both disks', (t) => {
-        const brokers = '## Throughput\n\n| push | 9 (12.0×) |\n\n| push | 9 (0.25×) | 9 (2.00×) |\n\nOn 2 cores\n';
-        const jobs = ['1,200 | 600 | 2.00', '900 | 1,000 | 0.90'].map((cells) => `| load |\n| --- |\n| empty jobs | ${cells} |\n`);
-        assert.match(headlineOf([brokers, '## Background jobs', ...jobs].join('\n')), /^## Speed\n\nOn 2 cores.* 900 to 1,200 .* 0.90 to 2.00 .* 0.25 to 12.0 .*$/);
+        const speed = headlineOf(pageOf(t, [[PLAIN, 1200], [SLOW, 100]].flatMap(([machine, ours]) => [
+            rateOf(QUEEN, 'pop 1 + ack', ours, machine), rateOf(QUEEN, 'pop 100 + ack', 9 * ours, machine),
+            rateOf(QUEEN, 'push 1', ours, machine), rateOf('Valkey streams', 'push 1', 400, machine),
+        ])));
+        assert.match(speed, /^## Speed\n\n.* 100 to 1,200 .* 900 to 10,800 .* 0.25 to 3.00 .*$/);
         assert.equal(headlineOf(pageOf(t, [])), undefined);
     });
 
