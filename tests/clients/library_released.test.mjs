@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { checkout, run } from '../lib/instance.mjs';
-import { scratchWith } from './installed.mjs';
+import { npmInstall, scratchWith } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
 const python = async (cwd, code) => run(await pythonWith('flask'), ['-B', '-c', code], { cwd });
@@ -18,6 +18,20 @@ describe('a program for the single-file job modules', { timeout: 300000 }, () =>
             assert.equal(typeof (await import(`${folder}/queen_jobs.mjs`)).Jobs, 'function');
             assert.match(await python(folder, 'from queen_jobs import Jobs; print(Jobs.add.__name__)'), /^add/);
         }
+    });
+
+    it('is told what to install for a copy of them, which then works', async (t) => {
+        const cwd = scratchWith('docs/examples/queen_jobs.mjs', 'docs/examples/queen_jobs.py');
+        t.after(() => fs.rmSync(cwd, { recursive: true }));
+        const node = () => run(process.execPath, ['--input-type=module', '-e', "import { Jobs } from './queen_jobs.mjs'; console.log(Jobs.name)"], { cwd });
+        await assert.rejects(node(), /Error: queen_jobs.mjs needs the package/);
+        await npmInstall(cwd, '--install-links', `${checkout}/app/clients/node`);
+        assert.match(await node(), /^Jobs/);
+
+        await assert.rejects(python(cwd, 'import queen_jobs'), /ImportError: .*pip install/);
+        const withoutHttpx = run(await pythonWith('flask'), ['-BS', '-c', 'import queen_jobs'], { cwd: `${checkout}/docs/examples` });
+        await assert.rejects(withoutHttpx, /ImportError: .*pip install/);
+        assert.match(await python(cwd, `import sys; sys.path.append("${checkout}/app/clients/python"); from queen_jobs import Jobs; print(Jobs.__name__)`), /^Jobs/);
     });
 
     it('finds no job for a missing id in Node', async () => {
