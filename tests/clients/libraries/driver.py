@@ -55,6 +55,12 @@ async def coroutine(job):
     raise ValueError("no user")
 
 
+async def in_subtask(error):
+    async def child():
+        raise error
+    await asyncio.gather(child())
+
+
 BEHAVIOURS = {
     "fail": lambda job: throw(ValueError("no user")),
     "permanent": lambda job: throw(PermanentError("no user")),
@@ -72,6 +78,10 @@ BEHAVIOURS = {
     "coroutine": coroutine,
     "future": lambda job: ThreadPoolExecutor().submit(throw, ValueError("no user")),
     "exit": lambda job: sys.exit("no user"),
+    "exitInSubtask": lambda job: in_subtask(SystemExit("no user")),
+    "interruptInSubtask": lambda job: in_subtask(KeyboardInterrupt("no user")),
+    "exitInThread": lambda job: asyncio.to_thread(sys.exit, "no user"),
+    "hangInThread": lambda job: asyncio.to_thread(lambda: say("in a thread") or time.sleep(3600)),
     "interrupt": lambda job: throw(KeyboardInterrupt("no user")),
     "cancelledError": lambda job: throw(asyncio.CancelledError("no user")),
     "nothing": lambda job: throw(StopIteration()),

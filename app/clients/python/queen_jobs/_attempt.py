@@ -11,6 +11,7 @@ from typing import Any, Literal, NoReturn, TypedDict
 from ._broker import Broker, complete
 from ._errors import JobCancelled, JobPostponed, PermanentError, has_status, log
 from ._input import check_range, path_of, to_json
+from ._loop_guard import guard_current_task
 from ._threads import in_thread
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
@@ -108,6 +109,7 @@ class Attempt:
     async def _await(self, result: Any) -> Outcome:
         self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
         try:
+            guard_current_task()
             while _is_pending(result):
                 self._raise_if_stopped()
                 result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
