@@ -10,7 +10,7 @@ _queenctl() {
         case "$command $previous" in
         'dlq dlq') words='list reasons replay purge add' ;;
         'schedule schedule') words='list show set delete pause resume run' ;;
-        'jobs jobs') words='list show run cancel' ;;
+        'jobs jobs') words='list show run move cancel' ;;
         'jobs --state') words='scheduled ready running retrying completed dead cancelled held' ;;
         'push --after') words='completed ended' ;;
         'push --flow' | 'push --concurrency' | 'push --cooldown') ;;

@@ -3136,6 +3136,28 @@ paths:
                   stored: {type: boolean, description: false for a message of an ordered partition.}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/jobs/{queue}/{transactionId}/move:
+    post:
+      operationId: moveJob
+      summary: Give a scheduled, held or retrying job another time
+      description: >-
+        Give either delaySeconds or deliverAt; a time that has passed means now. Nothing else changes, so a held job still waits for its key.
+        Any other job gets 409 with its state, and so does one that delayedProcessing holds.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/transactionIdInPath'
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/JobMove'}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/JobChange'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/jobs/{queue}/{transactionId}/run:
     post:
       operationId: runJob
@@ -6089,6 +6111,7 @@ components:
         reason: {$ref: '#/components/schemas/JobReason'}
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
+        retriesLeft: {type: [integer, 'null'], description: 'Of a running job. At 0, a failure is final.'}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
         flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
@@ -6138,6 +6161,7 @@ components:
         reason: {$ref: '#/components/schemas/JobReason'}
         endedAt: {$ref: '#/components/schemas/JobTime'}
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
+        retriesLeft: {type: [integer, 'null'], description: 'Of a running job. At 0, a failure is final.'}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
         flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
@@ -6153,6 +6177,15 @@ components:
       additionalProperties: false
       properties:
         running: {type: boolean, description: Cancel it even if it runs. Its ack is then refused.}
+        consumerGroup: {$ref: '#/components/schemas/Name'}
+        partition: {$ref: '#/components/schemas/Name'}
+        offset: {$ref: '#/components/schemas/JobOffset'}
+    JobMove:
+      type: object
+      additionalProperties: false
+      properties:
+        delaySeconds: {type: number}
+        deliverAt: {$ref: '#/components/schemas/Time'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         offset: {$ref: '#/components/schemas/JobOffset'}

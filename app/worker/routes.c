@@ -199,6 +199,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/jobs/:/:", ACCESS_READ, WORK_GLANCE, job_handle_get, .reach = BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/cancel", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_cancel,
      .reach = BY_QUEUE},
+    {"POST", "api/v1/jobs/:/:/move", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_move,
+     .reach = BY_QUEUE},
     {"POST", "api/v1/jobs/:/:/progress", ACCESS_READ_WRITE, WORK_KEYS, job_handle_progress,
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/jobs/:/:/run", ACCESS_READ_WRITE, WORK_CONTROL, job_handle_run,

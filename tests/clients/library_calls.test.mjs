@@ -108,17 +108,6 @@ describe('the calls of the library', { timeout: 900000 }, () => {
             await assert.rejects(named.call('cancel', [other, id]), /no_such_group/);
         });
 
-        it('do not bring back a job that is cancelled during its move', async (t) => {
-            const queue = await form.queue();
-            const QUEEN_URL = await startRelay(t, context.instance.url, async (request) => {
-                if (request.url === '/api/v1/timers') await context.queen.post(`/api/v1/jobs/${queue}/a/cancel`, {});
-            });
-            const { call } = form.client(t, { QUEEN_URL });
-            await call('add', [queue, 1], { id: 'a', ...HOUR });
-            assert.equal(await call('move', [queue, 'a'], HOUR), false);
-            assert.equal((await call('get', [queue, 'a'])).state, 'cancelled');
-        });
-
         if (form.name === 'Node') {
             it('warn of a number that JavaScript rounds', async (t) => {
                 const queue = await form.queue(), { call, says } = form.client(t);

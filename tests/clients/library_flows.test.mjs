@@ -45,7 +45,7 @@ describe('the flows of the library', { timeout: 900000 }, () => {
             assert.equal((await call('addOrFind', [queue, 1], { id: 'a', flow: { key } })).duplicate, true);
             await call(form.name === 'Python' ? 'add' : 'commit', [queue, 'text'], { id: 'c', flow: { key, after: 'ended' } });
             await until(async () => (await call('get', [queue, 'c']))?.state === 'held', 'the final job is held');
-            assert.deepEqual([await call('move', [queue, 'b'], { delaySeconds: 0 }), await call('move', [queue, 'c'], { delaySeconds: 0 })], [true, false]);
+            assert.equal(await call('move', [queue, 'b'], { delaySeconds: 0 }), true);
             assert.deepEqual((await call('get', [queue, 'b'])).flow, { ...flow, waitsFor: 'place' });
             const page = await call('flow', [key], { state: 'held', limit: 1 }), next = await call('flow', [key], { state: 'held', after: page.nextAfter });
             assert.deepEqual([...page.jobs, ...next.jobs].map((job) => job.transactionId).sort(), ['b', 'c']);

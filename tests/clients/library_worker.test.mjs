@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hangUp, routeOf, startRelay } from '../e2e/docs/relay.mjs';
+import { ackOf, hastenJobs } from '../lib/jobs.mjs';
 import { unique, useQueen } from '../lib/queen.mjs';
 import { useForms } from './libraries/forms.mjs';
 
@@ -26,7 +27,8 @@ describe('the worker of the library', { timeout: 900000 }, () => {
 
         it('completes only the jobs whose function has finished, and outlasts them all', async (t) => {
             const queue = await form.queue({ retryLimit: 0 }), worker = form.worker(t, [queue]);
-            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inPromise'] : ['coroutine', 'future', 'exit', 'interrupt', 'cancelledError']];
+            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inPromise']
+                : ['coroutine', 'future', 'exit', 'interrupt', 'exitInSubtask', 'interruptInSubtask', 'exitInThread', 'cancelledError']];
             const cases = [
                 ...['unawaitedProgress', 'circularResult', 'deepResult', 'largeResult', 'oddResult', 'afterEnd'].map((name) => [name, 'completed', /^$/]),
                 ...failing.map((name) => [name, 'dead', /^.*no user/]),
@@ -64,6 +66,14 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             await worker.until(() => worker.starts().length === 2);
             await stop(worker);
             for (const id of ids) assert.equal((await outcomes(queue, id))[0], 'postponed');
+        });
+
+        if (!isNode) it('exits although a thread of an async handler hangs', async (t) => {
+            const queue = await form.queue(), [id] = await add(queue, ['hangInThread']), worker = form.worker(t, [queue], { graceSeconds: 0 });
+            await worker.says('in a thread');
+            worker.child.kill();
+            await worker.until(() => worker.child.exitCode === 0);
+            assert.equal((await outcomes(queue, id))[0], 'postponed');
         });
 
         it('fails a job at its timeout, and frees the slot', async (t) => {
@@ -114,6 +124,25 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             await stop(worker);
             assert.deepEqual([id, plain, permanent].map(lasts), [[false, false, true], [false, true, false, true], [false]]);
             assert.deepEqual([(await get(queue, postponed)).state, await outcomes(queue, postponed)], ['retrying', ['postponed']]);
+        });
+
+        it('knows the last attempt without a history, after a lost lease, a give-back and a change of retryLimit', async (t) => {
+            const { queen } = context, queue = await form.queue({ retryLimit: 5, jobHistory: false }), [id] = await add(queue, ['fail']);
+            await queen.pop(queue);
+            await hastenJobs(queen, queue, 'running');
+            for (let i = 0; i < 3; i++) await queen.post('/api/v1/ack', ackOf((await queen.pop(queue, { wait: true })).json.messages[0], 'retry'));
+            const worker = form.worker(t, [queue]);
+            async function diesAfter(job, retries) {
+                const lasts = () => worker.starts().filter((line) => line.startsWith(job)).map((line) => line.endsWith('true'));
+                assert.equal((await ended(queue, job)).state, 'dead');
+                await worker.until(() => lasts().length > retries);
+                assert.deepEqual(lasts(), [...Array(retries).fill(false), true]);
+            }
+            await diesAfter(id, 5);
+            for (const [retryLimit, retryMode, partition] of [[1, 'later'], [6, 'later'], [2, 'later', 'p'], [1, 'inOrder', 'q']]) {
+                await queen.configure(queue, { retryLimit, retryMode });
+                for (const job of (await add(queue, [1, 'fail', 'fail'], { partition })).slice(1)) await diesAfter(job, retryLimit);
+            }
         });
 
         it('runs a named partition in order, and creates a missing queue', async (t) => {

@@ -31,7 +31,7 @@ const BEYOND_SCHEMA = [
     // The grammar of times, and the content of a timer's payload
     'does not parse as a time', 'is ambiguous', 'timers_payload_not_json', 'the payload is not zstd',
     // A time's distance from now
-    'deliverAt: the limit is',
+    'deliverAt: the limit is', 'delaySeconds must be a number up to',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter', 'after must be the nextAfter',
     // NUL at any depth of an unknown queue option
@@ -41,7 +41,7 @@ const BEYOND_SCHEMA = [
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
-    'for the action', 'cutoff cannot be used', 'group_required',
+    'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ',
     // Rules over all operations of a call

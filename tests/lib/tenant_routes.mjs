@@ -151,6 +151,7 @@ export const byQueue = {
     'POST api/v1/jobs/:': (w) => [['cancel', 'scheduled'], ['run', 'dead']]
         .map(([action, state]) => [`${V1}/jobs/${w.queue}`, (r) => r.count === 1, { action, state }]),
     'POST api/v1/jobs/:/:/cancel': (w) => [[`${V1}/jobs/${w.queue}/${w.mark}/cancel`, (r) => r.changed, {}]],
+    'POST api/v1/jobs/:/:/move': (w) => [[`${V1}/jobs/${w.queue}/${w.mark}/move`, (r) => r.changed, { delaySeconds: 7200 }]],
     'POST api/v1/jobs/:/:/progress': (w) => [[`${V1}/jobs/${w.queue}/held/progress`, (r) => r.success, { leaseId: w.leaseId, progress: 1 }]],
     'POST api/v1/jobs/:/:/run': (w) => [[`${V1}/jobs/${w.queue}/dead/run`, (r) => r.changed, { consumerGroup: 'g' }]],
     'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],

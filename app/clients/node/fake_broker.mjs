@@ -43,12 +43,14 @@ export class FakeBroker {
         return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
     };
 
-    /** Makes each held job ready whose `after` is met. Later `after` jobs do not count. */
+    /** Releases each held job whose `after` is met. Later `after` jobs do not count. */
     release() {
         this.jobs.forEach((job, place) => {
             if (job.state !== 'held') return;
             const others = this.jobs.filter(({ flow }, i) => flow?.key === job.flow?.key && (i < place || !flow?.after));
-            if (others.every(({ state }) => state === 'completed' || (job.flow?.after === 'ended' && STATE_IN_FLOW[state] === 'failed'))) job.state = 'ready';
+            if (others.every(({ state }) => state === 'completed' || (job.flow?.after === 'ended' && STATE_IN_FLOW[state] === 'failed'))) {
+                job.state = job.delaySeconds || job.runAt ? 'scheduled' : 'ready';
+            }
         });
     }
 
@@ -63,7 +65,7 @@ export class FakeBroker {
     #answer(method, [route, queue, name, action], body) {
         if (route === 'push') return body.items.map(this.#push);
         if (route === 'jobs') return this.#act(this.#find(queue, name), action, body);
-        if (route === 'timers') return body ? { results: body.map(this.#setTimer) } : { found: this.#find(queue, name)?.state === 'scheduled' };
+        if (route === 'timers') return body.map(this.#setTimer);
         if (route === 'schedules') {
             const others = this.schedules.filter((each) => each.queue !== queue || each.key !== name), deleted = others.length < this.schedules.length;
             this.schedules = method === 'PUT' ? [...others, { queue, key: name, ...body }] : others;
@@ -78,7 +80,7 @@ export class FakeBroker {
 
     /** @param {any} item */
     #store({ queue, transactionId: id, payload, uniqueKey, flow, delaySeconds, deliverAt: runAt }) {
-        const state = delaySeconds > 0 || runAt ? 'scheduled' : flow?.after ? 'held' : 'ready';
+        const state = flow?.after ? 'held' : delaySeconds > 0 || runAt ? 'scheduled' : 'ready';
         this.jobs.push({ queue, id, payload, uniqueKey, flow, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null });
     }
 
@@ -92,10 +94,9 @@ export class FakeBroker {
 
     /** @param {any} timer */
     #setTimer = (timer) => {
-        const job = this.#find(timer.queue, timer.timerKey), waits = job?.state === 'scheduled';
-        if (waits) Object.assign(job, { delaySeconds: timer.delaySeconds, runAt: timer.deliverAt }, 'data' in timer && { payload: timer.data });
+        const job = this.#find(timer.queue, timer.timerKey);
+        if (job?.state === 'scheduled') Object.assign(job, { delaySeconds: timer.delaySeconds, runAt: timer.deliverAt, payload: timer.data });
         else this.#store({ ...timer, transactionId: timer.txn, payload: timer.data });
-        return { status: waits ? 'rescheduled' : 'scheduled' };
     };
 
     /** @type {(job: AddedJob | undefined, action: string | undefined, body: any) => object} */
@@ -105,6 +106,7 @@ export class FakeBroker {
         else if (action === 'cancel' && !['completed', 'dead'].includes(job.state)) job.state = 'cancelled';
         else if (action === 'run' && job.state === 'dead') Object.assign(job, { state: 'ready', attempts: 0, failures: 0 });
         else if (action === 'run' && [...WAITING, 'held'].includes(job.state)) job.state = 'ready';
+        else if (action === 'move' && ['scheduled', 'held', 'retrying'].includes(job.state)) Object.assign(job, { delaySeconds: body.delaySeconds, runAt: body.deliverAt });
         else if (action) return { status: 409, state: job.state };
         return shown(job);
     }

@@ -149,22 +149,14 @@ export class Jobs {
     }
 
     /**
-     * Gives a delayed job another time.
+     * Gives a scheduled, held or retrying job another time.
      * @param {string} queue
      * @param {string} id
      * @param {When} when
-     * @returns {Promise<boolean>} false if the job no longer waits for its delay
+     * @returns {Promise<boolean>} false if it is in another state, or unknown
      */
     async move(queue, id, when) {
-        const time = requiredTimeOf(when), path = pathOf('timers', queue, id);
-        const { found, txn, partition, payload, headers, traceId, decryptionError } = await this.#broker.request('GET', path);
-        if (!found) return false;
-        if (decryptionError) throw new Error(`Queen cannot read the job: ${decryptionError}`);
-        const { results: [{ status }] } = await this.#broker.request('POST', 'timers',
-            [{ op: 'reschedule', queue, timerKey: id, txn, partition, payload, headers, traceId, ...time }]);
-        // The job fell due or was cancelled between the two requests, so the second has made a copy.
-        if (status === 'scheduled') await this.#broker.request('DELETE', path);
-        return status === 'rescheduled';
+        return this.#change(queue, id, 'move', requiredTimeOf(when), ['ready', 'running', 'completed', 'dead', 'cancelled']);
     }
 
     /**

@@ -58,23 +58,16 @@ export class Queues {
     }
 
     /**
-     * Whether a failure would make the job dead. Deliveries that were postponed or expired have used no retry.
+     * Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request.
      * @param {import('./attempt.mjs').Delivery} delivery
      * @returns {Promise<boolean>}
      */
     async isLastAttempt({ queue, transactionId, consumerGroup, offset, deliveryAttempt }) {
-        const limit = (await this.#lookUp(queue)).options?.retryLimit ?? Infinity, earlier = deliveryAttempt - 1;
-        if (limit === 0 || earlier < limit) return limit === 0;
-        try {
-            const query = new URLSearchParams({ consumerGroup, offset: String(offset) });
-            /** @type {{ history?: { outcome: string }[] }} */
-            const { history = [] } = await this.#broker.request('GET', `${pathOf('jobs', queue, transactionId)}?${query}`, undefined, LOOKUP);
-            const shown = history.slice(-earlier), failed = shown.filter(({ outcome }) => outcome === 'failed').length;
-            // The history has 20 attempts at most. Older ones are taken to be like most of those.
-            return failed + (2 * failed >= shown.length ? earlier - shown.length : 0) >= limit;
-        } catch {
-            return true;
-        }
+        const beyondLimit = deliveryAttempt > ((await this.#lookUp(queue)).options?.retryLimit ?? Infinity);
+        if (deliveryAttempt === 1) return beyondLimit;
+        const query = new URLSearchParams({ consumerGroup, offset: String(offset) });
+        const job = await this.#broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
+        return job?.retriesLeft == null ? beyondLimit : job.retriesLeft === 0;
     }
 
     /** Never rejects. @type {(queue: string) => Promise<Knowledge>} */

@@ -33,6 +33,7 @@ MUST_CHECK bool command_schedule_run(struct client *client, const struct options
 MUST_CHECK bool command_jobs_list(struct client *client, const struct options *options);
 MUST_CHECK bool command_jobs_show(struct client *client, const struct options *options);
 MUST_CHECK bool command_jobs_run(struct client *client, const struct options *options);
+MUST_CHECK bool command_jobs_move(struct client *client, const struct options *options);
 MUST_CHECK bool command_jobs_cancel(struct client *client, const struct options *options);
 MUST_CHECK bool command_jobs_progress(struct client *client, const struct options *options);
 MUST_CHECK bool command_dlq_list(struct client *client, const struct options *options);

@@ -1,4 +1,4 @@
-/* queenctl jobs: list, show, run and cancel. */
+/* queenctl jobs: list, show, run, move and cancel. */
 #include "ctl/remote/jobs.h"
 
 #include "base/exit_code.h"
@@ -164,6 +164,35 @@ static bool job_show(struct client *client, const struct options *options, const
 bool command_jobs_show(struct client *client, const struct options *options)
 {
     return jobs_check_ids(client, options) && jobs_each(client, options, job_show);
+}
+
+static bool job_move(struct client *client, const struct options *options, const char *id)
+{
+    char seconds[24];
+    (void)snprintf(seconds, sizeof seconds, "%lld",
+                   (long long)options_number(options, OPT_DELAY, 0));
+    client_path(client, "jobs/:/:/move", options->queue, id);
+    client_parameter(client, "delaySeconds", options->value[OPT_DELAY] != NULL ? seconds : NULL);
+    client_parameter(client, "deliverAt", options->value[OPT_AT]);
+    if (!jobs_send(client, options, "POST"))
+        return false;
+    if (options->value[OPT_JSON])
+        answer_print(client->answer);
+    else
+        terminal_print("Job %s was moved.", id);
+    return true;
+}
+
+/* Without operands and a time, the word is the name of a queue to list. */
+bool command_jobs_move(struct client *client, const struct options *options)
+{
+    if (options->value[OPT_DELAY] != NULL || options->value[OPT_AT] != NULL)
+        return jobs_check_ids(client, options) && jobs_each(client, options, job_move);
+    if (options->queue != NULL)
+        return client_wrong_usage(client, "--delay or --at is required");
+    struct options listing = *options;
+    listing.queue = "move";
+    return command_jobs_list(client, &listing);
 }
 
 /* A dry run only looks the job up. */

@@ -73,6 +73,10 @@ static const struct remote {
      "cancel",
      command_jobs_cancel,
      {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(RUNNING)}}},
+    {"jobs",
+     "move",
+     command_jobs_move,
+     {0, OPTIONS_ANY_NUMBER, JOB | JOBS, 0, {OPT(DELAY) | OPT(AT)}}},
     {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0, {OPT(PARTITION)}}},
     /* Any other word is a queue. */
     {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},

@@ -1,10 +1,14 @@
-/* Cancelling and running one job. If the job moves between the look-up and the change, as when its
- * timer fires, the call starts again. */
+/* Cancelling, running and moving one job. If the job leaves its place between the look-up and the
+ * change, as when its timer fires, the call starts again. */
 #include "worker/jobs/jobs.h"
 
+#include "base/clock.h"
 #include "fcgi/request_input.h"
 #include "log/job_id.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "wire/timestamp.h"
+#include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
 #include "worker/jobs/job_find.h"
@@ -17,6 +21,11 @@ PG_STATEMENT(act_statement, "job_act",
              PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL, PG_BYTEA);
 enum { ACT_CHANGED, ACT_FIRED, ACT_STATE, ACT_ORDERED };
 
+PG_STATEMENT(move_statement, "job_move",
+             "select changed, state from queen.job_move_v1($1, $2, $3, $4, $5, $6, $7)", PG_UUID,
+             PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_INT8, PG_INT8);
+enum { MOVE_CHANGED, MOVE_STATE };
+
 PG_STATEMENT(copies_statement, "job_copies_cancel",
              "select changed, scan_id, scan_from, scan_below"
              " from queen.job_copies_cancel_v1($1, nullif($2, ''), $3, $4, nullif($5, -1), $6)",
@@ -25,8 +34,9 @@ enum { COPIES_CHANGED, COPIES_SCAN_ID, COPIES_SCAN_FROM, COPIES_SCAN_BELOW };
 
 struct job_action {
     struct job_find find;
-    bool cancel;  /* else run */
-    bool running; /* cancel it even then */
+    bool cancel, move;       /* else run */
+    int64_t at_us, delay_us; /* of a move; 0 = not given */
+    bool running;            /* cancel it even then */
     /* The job's place. */
     struct slice source;
     struct uuid id;
@@ -196,6 +206,69 @@ static void act_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
 }
 
+static int move_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct job_action *action = TABLE_OWNER(admin, struct job_action, find.call.admin);
+    struct slice state = pg_get_bytes_or_empty(r, 0, MOVE_STATE);
+    if (pg_get_bool(r, 0, MOVE_CHANGED)) {
+        job_call_wake(&action->find.call, slice_is(action->source, "timer"), 0);
+        audit_done(admin->audit, 1);
+        return action_answer(action, state, true, body);
+    }
+    if (state.n == 0 || slice_is(state, "retrying")) {
+        job_call_resolve(admin);
+        return 0;
+    }
+    return action_refuse(state, "job_state",
+                         slice_is(state, "scheduled")
+                             ? " by the queue's delayedProcessing, so it cannot be moved"
+                             : "; only a scheduled, held or retrying job can be moved",
+                         body);
+}
+
+static void move_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_action *action = TABLE_OWNER(job, struct job_action, find.call.admin.pg.job);
+    job_call_bind(&action->find.call, params);
+    pg_param_text(params, action->source);
+    pg_param_uuid(params, &action->id);
+    pg_param_int8(params, action->number);
+    pg_param_int8(params, action->at_us);
+    pg_param_int8(params, action->delay_us);
+}
+
+/* The text of a field of any type, from the body or the query. */
+static bool move_read_field(struct json_field field, struct slice *out, struct err *err)
+{
+    const struct input *input = input_current();
+    *out = json_present(*field.out) ? json_prose(*field.out, input->arena) : SLICE_LITERAL("");
+    return uri_param_text(input->query, field.name, input->arena, out, err);
+}
+
+static bool move_read_time(struct job_action *action, const struct json_field *fields,
+                           struct err *err)
+{
+    const struct admin_call *admin = &action->find.call.admin;
+    long long limit = admin->w->settings.timers_max_horizon_s;
+    struct json_value number;
+    double seconds = 0;
+    struct slice delay, at;
+    if (!move_read_field(fields[0], &delay, err) || !move_read_field(fields[1], &at, err))
+        return false;
+    if ((delay.n > 0) == (at.n > 0))
+        return err_set(err, "give either delaySeconds or deliverAt");
+    if (at.n > 0)
+        return timestamp_parse(at, "deliverAt", &action->at_us, err) &&
+               ((action->at_us - clock_wall_us()) / 1000000 <= limit ||
+                err_set(err, "deliverAt: the limit is %lld s from now", limit));
+    if (!json_field_document(delay, &number, NULL) || number.type != JSON_NUMBER ||
+        !json_field_number(number, "delaySeconds", request_arena(admin->r), &seconds, err) ||
+        seconds > (double)limit)
+        return err_set(err, "delaySeconds must be a number up to %lld", limit);
+    action->delay_us = seconds > 0 ? (int64_t)(seconds * 1e6) : 0;
+    return true;
+}
+
 static int action_found(struct job_find *find, const PGresult *r, struct buf *body)
 {
     struct job_action *action = TABLE_OWNER(find, struct job_action, find);
@@ -213,12 +286,16 @@ static int action_found(struct job_find *find, const PGresult *r, struct buf *bo
         action->partition_id = job_id_partition(&id);
         action->offset = pg_get_int8(r, 0, JOB_OFFSET);
     }
+    const char *event = action->move ? "job.move" : "job.run";
     if (admin->audit == NULL)
         admin->audit =
-            AUDIT_BEGIN(admin, action->cancel ? "job.cancel" : "job.run",
-                        {"queue", find->call.queue}, {"group", find->call.group},
-                        {"partition", action->partition}, {"transaction_id", find->transaction_id});
-    admin_call_next(admin, &act_statement, act_build, act_render);
+            AUDIT_BEGIN(admin, action->cancel ? "job.cancel" : event, {"queue", find->call.queue},
+                        {"group", find->call.group}, {"partition", action->partition},
+                        {"transaction_id", find->transaction_id});
+    if (action->move)
+        admin_call_next(admin, &move_statement, move_build, move_render);
+    else
+        admin_call_next(admin, &act_statement, act_build, act_render);
     return 0;
 }
 
@@ -241,6 +318,22 @@ static void action_start(const struct route_call *c, bool cancel)
 void job_handle_cancel(const struct route_call *c)
 {
     action_start(c, true);
+}
+
+void job_handle_move(const struct route_call *c)
+{
+    struct job_action *action = arena_zarray(request_arena(c->r), 1, sizeof *action);
+    action->move = true;
+    action->find.found = action_found;
+    struct err err;
+    struct json_value values[2];
+    const struct json_field fields[] = {{"delaySeconds", &values[0]}, {"deliverAt", &values[1]}};
+    if (!job_find_init(&action->find, c, fields, 2))
+        return;
+    if (move_read_time(action, fields, &err))
+        job_call_resolve(&action->find.call.admin);
+    else
+        request_answer_error(c->r, 400, "%s", err.text);
 }
 
 void job_handle_run(const struct route_call *c)

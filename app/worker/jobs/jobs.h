@@ -10,6 +10,7 @@ void jobs_handle_overview(const struct route_call *c);
 void jobs_handle_bulk(const struct route_call *c);
 void job_handle_get(const struct route_call *c);
 void job_handle_cancel(const struct route_call *c);
+void job_handle_move(const struct route_call *c);
 void job_handle_progress(const struct route_call *c);
 void job_handle_run(const struct route_call *c);
 

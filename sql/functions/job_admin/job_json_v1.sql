@@ -18,6 +18,8 @@ begin
                          queen.time_text_v1(s.started_at)::json as "startedAt",
                          queen.time_text_v1(s.lease_expires_at)::json as "leaseExpiresAt",
                          queen.time_text_v1(s.failed_at)::json as "failedAt", queen.time_text_v1(s.cancelled_at)::json as "cancelledAt",
+                         case s.state when 'running' then queen.job_retries_left_v1(p_group, p_id, p_number) end
+                             as "retriesLeft",
                          s.letter_id as "dlqId", s.reason, s.can_cancel as "canCancel",
                          queen.time_text_v1(case s.state when 'dead' then s.failed_at else coalesce(s.cancelled_at, a.ended_at) end)::json as "endedAt",
                          round(1000 * extract(epoch from greatest(a.ended_at, a.started_at) - a.started_at)) as "durationMs") as j

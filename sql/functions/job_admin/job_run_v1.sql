@@ -1,9 +1,10 @@
--- job_run_v1: makes a group's retrying jobs in one partition due.
+-- job_run_v1: makes a group's retrying jobs in one partition due, now or at p_at.
 --
 -- Returns:    how many there were
 -- Tables:     log_jobs (update), those of job_cursor_settle_v1
 -- Locks:      those of job_rows_lock_v1
-create or replace function queen.job_run_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[])
+create or replace function queen.job_run_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[],
+                                            p_at timestamptz default null)
 returns bigint
 language plpgsql
 as $$
@@ -16,12 +17,13 @@ begin
         return 0;
     end if;
     v_now := clock_timestamp();
-    update queen.log_jobs j set due_at = v_now - interval '1 microsecond'
+    p_at := greatest(p_at, v_now - interval '1 microsecond');
+    update queen.log_jobs j set due_at = p_at
     where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) = 'retrying';
     get diagnostics v_rows = row_count;
     if v_rows > 0 then
         perform queen.retry_tallies_void_v1(p_group.id);
-        perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, v_now - interval '1 microsecond');
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, p_at);
     end if;
     return v_rows;
 end

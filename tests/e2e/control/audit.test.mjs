@@ -67,6 +67,7 @@ const audited = {
         { message: 'schedule.run', count: '1', queue: QUEUE, key: 's', transaction_id: 'r' }],
     'POST api/v1/jobs/:': () => [`${V1}/jobs/${QUEUE}`, { action: 'run', state: 'dead' }, { message: 'job.run', count: '1', queue: QUEUE, group: 'g', state: 'dead' }],
     'POST api/v1/jobs/:/:/cancel': (w) => [`${V1}/jobs/${QUEUE}/${w.mark}/cancel`, undefined, { message: 'job.cancel', count: '1', queue: QUEUE, transaction_id: w.mark }],
+    'POST api/v1/jobs/:/:/move': (w) => [`${V1}/jobs/${QUEUE}/${w.mark}/move`, { delaySeconds: 7200 }, { message: 'job.move', count: '1', queue: QUEUE, transaction_id: w.mark }],
     'POST api/v1/jobs/:/:/run': (w) => [`${V1}/jobs/${QUEUE}/dead/run`, undefined,
         { message: 'job.run', count: '1', queue: QUEUE, group: 'g', partition: w.mark, transaction_id: 'dead' }],
     'POST api/v1/kv': () => [`${V1}/kv`, [{ op: 'delete', ns: 'ns', key: 'k' }], { message: 'kv.delete', count: '1', namespace: 'ns', key: 'k' }],

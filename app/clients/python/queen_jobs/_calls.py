@@ -113,19 +113,9 @@ class Calls:
         return key
 
     async def move(self, queue: str, id: str, *, delay_seconds: float | None = None, run_at: datetime | None = None) -> bool:
-        """Gives a delayed job another time. Returns False if it no longer waits for its delay."""
-        when, path = time_of(delay_seconds, run_at, required=True), path_of("timers", queue, id)
-        timer = await self._broker.request("GET", path)
-        if not timer["found"]:
-            return False
-        if "decryptionError" in timer:
-            raise RuntimeError(f"Queen cannot read the job: {timer['decryptionError']}")
-        kept = {name: timer.get(name) for name in ("txn", "partition", "payload", "headers", "traceId")}
-        answer = await self._broker.request("POST", "timers", [present(op="reschedule", queue=queue, timerKey=id, **kept, **when)])
-        status: str = answer["results"][0]["status"]
-        if status == "scheduled":  # The job fell due or was cancelled between the two requests, so the second has made a copy.
-            await self._broker.request("DELETE", path)
-        return status == "rescheduled"
+        """Gives a scheduled, held or retrying job another time. Returns False if it is in another state, or unknown."""
+        when = time_of(delay_seconds, run_at, required=True)
+        return await self._change(queue, id, "move", when, ("ready", "running", "completed", "dead", "cancelled"))
 
     async def schedule(self, queue: str, key: str, payload: object, *, cron: str | None = None, timezone: str | None = None,
                        every_seconds: int | None = None, overlap: Literal["allow", "skip"] | None = None) -> None:

@@ -49,12 +49,12 @@ class FakeBroker(Broker):
         return answer
 
     def release(self) -> None:
-        """Makes each held job ready whose `after` is met. Later `after` jobs do not count."""
+        """Releases each held job whose `after` is met. Later `after` jobs do not count."""
         for place, job in enumerate(self.jobs):
             ends = ("completed", "dead", "cancelled") if job.flow.get("after") == "ended" else ("completed",)
             if job.state == "held" and all(other.state in ends for i, other in enumerate(self.jobs)
                                            if other.flow.get("key") == job.flow["key"] and (i < place or "after" not in other.flow)):
-                job.state = "ready"
+                job.state = "scheduled" if job.delay_seconds or job.run_at else "ready"
 
     def _answer(self, method: str, path: str, sent: Any) -> Any:
         match [method, *map(unquote, path.partition("?")[0].split("/"))]:
@@ -65,9 +65,7 @@ class FakeBroker(Broker):
             case ["GET", "flows", key]:
                 return self._flow(key, dict(parse_qsl(path.partition("?")[2])).get("state"))
             case ["POST", "timers"]:
-                return {"results": [{"status": self._set_timer(timer)} for timer in sent]}
-            case ["GET", "timers", queue, id]:
-                return {"found": (job := self._find(queue, id)) and job.state == "scheduled"}
+                self._set_timer(sent[0])
             case ["PUT", "schedules", queue, key]:
                 self.schedules[queue, key] = {"queue": queue, "key": key, **sent}
             case ["DELETE", "schedules", queue, key]:
@@ -88,7 +86,7 @@ class FakeBroker(Broker):
 
     def _store(self, item: dict[str, Any], id: str, payload: object) -> None:
         flow = {name.replace("Seconds", "_seconds"): value for name, value in item.get("flow", {}).items()}
-        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "held" if "after" in flow else "ready"
+        state = "held" if "after" in flow else "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "ready"
         self.jobs.append(AddedJob(item["queue"], id, payload, state,
                                   item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow))
 
@@ -100,13 +98,11 @@ class FakeBroker(Broker):
         self._store(item, item["transactionId"], item["payload"])
         return {"status": "queued", "transaction_id": item["transactionId"]}
 
-    def _set_timer(self, timer: dict[str, Any]) -> str:
-        job = self._find(timer["queue"], timer["timerKey"])
-        if not job or job.state != "scheduled":
+    def _set_timer(self, timer: dict[str, Any]) -> None:
+        if (job := self._find(timer["queue"], timer["timerKey"])) and job.state == "scheduled":
+            job.payload, job.delay_seconds, job.run_at = timer["data"], timer.get("delaySeconds"), timer.get("deliverAt")
+        else:
             self._store(timer, timer["txn"], timer["data"])
-            return "scheduled"
-        job.payload, job.delay_seconds, job.run_at = timer.get("data", job.payload), timer.get("delaySeconds"), timer.get("deliverAt")
-        return "rescheduled"
 
     def _act(self, job: AddedJob | None, action: str, sent: Any) -> object:
         if not job:
@@ -119,6 +115,8 @@ class FakeBroker(Broker):
             job.state, job.attempts, job.failures = "ready", 0, 0
         elif action == "run" and job.state in (*WAITING, "held"):
             job.state = "ready"
+        elif action == "move" and job.state in ("scheduled", "held", "retrying"):
+            job.delay_seconds, job.run_at = sent.get("delaySeconds"), sent.get("deliverAt")
         elif action:
             raise QueenError(409, to_json({"state": job.state}))
         return _shown(job)

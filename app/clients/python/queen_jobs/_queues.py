@@ -71,21 +71,14 @@ class Queues:
             thread.start()
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
-        """Whether a failure would make the job dead. Deliveries that were postponed or expired have used no retry."""
+        """Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request."""
         limit: float = (await self._look_up(delivery["queue"])).options.get("retryLimit", math.inf)
-        earlier = delivery["deliveryAttempt"] - 1
-        if limit == 0 or earlier < limit:
-            return limit == 0
-        try:
-            path = path_of("jobs", delivery["queue"], delivery["transactionId"])
-            query = urlencode({"consumerGroup": delivery["consumerGroup"], "offset": delivery["offset"]})
-            job = await self._broker.request("GET", f"{path}?{query}", seconds=LOOKUP_SECONDS)
-        except Exception:
-            return True
-        shown = [attempt["outcome"] for attempt in job.get("history", [])[-earlier:]]
-        failed = shown.count("failed")
-        # The history has 20 attempts at most. Older ones are taken to be like most of those.
-        return failed + (earlier - len(shown) if 2 * failed >= len(shown) else 0) >= limit
+        if delivery["deliveryAttempt"] > 1:
+            with suppress(Exception):
+                path = path_of("jobs", delivery["queue"], delivery["transactionId"])
+                query = urlencode({"consumerGroup": delivery["consumerGroup"], "offset": delivery["offset"]})
+                return int((await self._broker.request("GET", f"{path}?{query}", seconds=LOOKUP_SECONDS))["retriesLeft"]) == 0
+        return delivery["deliveryAttempt"] > limit
 
     async def _look_up(self, queue: str) -> Knowledge:
         """Never raises."""
