@@ -1272,6 +1272,7 @@ paths:
                         segments: {$ref: '#/components/schemas/SegmentCounts'}
                         messages: {$ref: '#/components/schemas/Backlog'}
                         oldestSeconds: {type: [number, 'null']}
+                        noWorker: {type: boolean, description: 'Present with count=true, while the finding no_worker applies.'}
                         pushed: {type: integer, description: A running total. This field and the next four need count=true.}
                         consumed: {type: integer, description: A running total over all groups.}
                         waitingPolls: {type: integer, description: Long polls on all hosts. Each worker counts them every five seconds.}
@@ -1521,13 +1522,15 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are flow_blocked, flow_held, full, paused, no_consumer, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are flow_blocked, flow_held, full, paused, no_consumer, no_worker, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
+                        groups: {type: array, items: {type: string}, description: Only in no_worker. It is empty if the queue has no group.}
+                        seconds: {type: integer, description: Only in no_worker. How long nobody has polled for ready jobs.}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
                         count: {type: integer, description: 'The schedules that this group blocks, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: Only in flow_blocked. One of the keys.}
@@ -1868,10 +1871,11 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
-                            A group has at most one finding in a queue, besides retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
+                            A group has at most one finding in a queue, besides no_worker, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
+                            no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. Busy consumers, pauses and limits do not cause it.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
@@ -1920,6 +1924,10 @@ paths:
                         leaseExpiresAt: {type: string, format: date-time}
                         progress: {description: 'Any JSON, or null.'}
                         progressError: {type: string, description: Why the progress cannot be decrypted.}
+                        worker: {$ref: '#/components/schemas/JobWorker'}
+                        data: {description: The payload.}
+                        dataOmitted: {type: boolean, description: 'data is null because the stored payload exceeds 16 KiB, or for the reasons of transactionId.'}
+                        decryptionError: {type: string}
                   runningTotal: {type: integer}
                   runningSampled: {type: boolean, description: More jobs may be running in named partitions.}
                   errors:
@@ -1957,6 +1965,7 @@ paths:
                     items:
                       type: object
                       properties:
+                        noWorker: {type: boolean, description: Present if the finding no_worker applied when the counts were measured.}
                         queue: {type: string}
                         consumerGroup: {type: [string, 'null']}
                         counts: {type: [object, 'null'], additionalProperties: {type: integer}, description: 'Jobs by state, as in the metric queen_jobs; null if they are not measured yet.'}
@@ -2952,6 +2961,94 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/Replay'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/workers:
+    get:
+      operationId: listWorkers
+      summary: List the runners and library workers
+      description: >-
+        Live workers come first, by host. A worker that has been silent for 45 seconds is lost, and stays listed for a day. One that has stopped is not listed.
+        A tenant keeps the 5,000 that were seen last. A token with a queues claim sees only those queues and their workers.
+      tags: [Jobs]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/queue'
+        - {name: limit, in: query, description: 'From 1 to 1,000. The default is 100.', schema: {type: integer, format: int64}}
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [workers, total]
+                properties:
+                  workers:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        id: {type: string}
+                        kind: {type: string, description: 'runner, node, python, or what another client sends.'}
+                        host: {type: string}
+                        pid: {type: integer}
+                        state: {type: string, enum: [working, stopping, lost]}
+                        queues: {type: array, items: {type: string}}
+                        consumerGroups: {type: array, items: {type: [string, 'null']}, description: One for each queue. Null is the default group.}
+                        concurrency: {type: integer}
+                        running: {type: integer, description: Its jobs at the last heartbeat.}
+                        startedAt: {type: string, format: date-time, description: Its first heartbeat.}
+                        lastSeenAt: {type: string, format: date-time}
+                        lastSeenSeconds: {type: integer}
+                  total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/workers/{workerId}:
+    post:
+      operationId: sendHeartbeat
+      summary: Send a worker's heartbeat
+      description: Send one every ten seconds, and within two when the leases change. It only feeds reports, and renews no lease.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - {name: workerId, in: path, required: true, description: 'Up to 64 bytes. Choose a new one at each start, such as a UUID.', schema: {type: string, minLength: 1, maxLength: 64}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [kind, host, queues]
+              properties:
+                kind: {type: string, minLength: 1, maxLength: 64}
+                host: {type: string, minLength: 1, maxLength: 255}
+                pid: {type: integer, minimum: 0, maximum: 2147483647}
+                state: {type: string, enum: [working, stopping, stopped], description: 'The default is working. After stopped, heartbeats with this id are ignored for five minutes.'}
+                concurrency: {type: integer, minimum: 1, maximum: 2147483647}
+                running: {type: integer, minimum: 0, maximum: 2147483647, description: 'A worker that runs a job counts as busy, so its queues are not reported as no_worker. The default is the number of leases.'}
+                queues:
+                  type: array
+                  minItems: 1
+                  maxItems: 1000
+                  items:
+                    type: object
+                    additionalProperties: false
+                    required: [queue]
+                    properties:
+                      queue: {$ref: '#/components/schemas/Name'}
+                      consumerGroup: {$ref: '#/components/schemas/Name'}
+                leases: {type: array, maxItems: 2000, items: {type: string, minLength: 1, maxLength: 64}, description: The lease ids of its jobs.}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success]
+                properties:
+                  success: {type: boolean}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/jobs/{queue}:
     get:
@@ -6093,6 +6190,14 @@ components:
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
     FlowState: {type: string, enum: [held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
+    JobWorker:
+      type: object
+      description: The worker of a running job. It is absent until a heartbeat has named the job's lease.
+      required: [id, host, pid]
+      properties:
+        id: {type: string}
+        host: {type: string}
+        pid: {type: integer}
     JobTime: {type: [string, 'null'], format: date-time}
     JobOffset: {type: integer, format: int64, minimum: 0, maximum: 140737488355328}
     Job:
@@ -6106,6 +6211,7 @@ components:
         runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due. A held job has it only during its own delay.'}
         startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        worker: {$ref: '#/components/schemas/JobWorker'}
         failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
         reason: {$ref: '#/components/schemas/JobReason'}
@@ -6156,6 +6262,7 @@ components:
         runAt: {$ref: '#/components/schemas/JobTime'}
         startedAt: {$ref: '#/components/schemas/JobTime'}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        worker: {$ref: '#/components/schemas/JobWorker'}
         failedAt: {$ref: '#/components/schemas/JobTime'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
         reason: {$ref: '#/components/schemas/JobReason'}
@@ -6636,6 +6743,7 @@ components:
         partitionsWithLag: {type: integer}
         totalLag: {type: integer}
         maxTimeLag: {type: integer}
+        noWorker: {type: boolean, description: 'Present with count=true, while the finding no_worker applies.'}
         state: {type: string}
         storage: {type: string}
         subscriptionMode: {type: [string, 'null']}

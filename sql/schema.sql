@@ -946,6 +946,45 @@ create table queen.metrics_last (
     primary key (host, instance)
 );
 
+-- The last heartbeat of a runner or library worker (functions/workers/README.md).
+create table queen.workers (
+    key bytea not null,   -- a hash of the caller's scope and the id
+    tenant text not null,
+    id text not null,
+    kind text not null,
+    host text not null,
+    pid int not null,
+    concurrency int not null,
+    running int not null,
+    leases text[] not null,
+    state text not null,  -- working, stopping or stopped
+    started_at timestamptz not null,
+    seen_at timestamptz not null,
+    busy_at timestamptz,  -- its last heartbeat with a running job, before it began to stop
+    primary key (key)
+);
+create index workers_tenant on workers (tenant);
+
+-- A queue of such a worker, by stored name. It need not exist.
+create table queen.worker_queues (
+    worker bytea not null,
+    place int not null,
+    queue text not null,
+    consumer_group text not null,
+    primary key (worker, place),
+    foreign key (worker) references workers(key) on delete cascade
+);
+create index worker_queues_queue on worker_queues (queue);
+
+-- When a poll of several queues that named this group last had a delivery. The time is up to 15 seconds late.
+create table queen.list_polls (
+    queue_id uuid not null,
+    consumer_group text not null,
+    polled_at timestamptz not null,
+    served jsonb[] not null,  -- the latest groups that such deliveries came from, each as [stored queue name, group]
+    primary key (queue_id, consumer_group)
+);
+
 -- The long polls of one worker in a minute. A worker without any has no row.
 create table queen.parked_minute (
     minute timestamptz not null,

@@ -106,6 +106,10 @@ static const struct command commands[] = {
      "The largest backlog comes first. Takes --search, --sort, --limit and --offset as queues "
      "does.",
      remote_command},
+    {TASK_DIAGNOSE, "workers", "[QUEUE] [--limit N] [--offset N]",
+     "List the runners and library workers.\n"
+     "One that has been silent for 45 seconds is lost, and stays in the list for a day.",
+     remote_command},
     {TASK_DIAGNOSE, "why", "QUEUE [--group GROUP] [--partition NAME] [--limit N] [--offset N]",
      "Explain why messages are not moving, and suggest a remedy.\n"
      "It shows the blocking messages.",

@@ -17,6 +17,7 @@
 #include "worker/wait/waiters.h"
 #include "worker/wait/wake.h"
 #include "worker/pop/pop_engine.h"
+#include "worker/pop/pop_served.h"
 #include "worker/push/push_dispatch.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
@@ -209,6 +210,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);
+    pop_served_start(w);
     pg_progress_start(w->loop, w->admin_lane);
     admission_start(w, routes_dispatch);
     push_whole_start(w);

@@ -44,6 +44,7 @@
 #include "worker/streams/streams.h"
 #include "worker/timers/timers.h"
 #include "worker/transaction/transaction.h"
+#include "worker/workers/workers.h"
 
 enum { ROUTE_MAX_PARTS = 10 };
 
@@ -133,6 +134,9 @@ static const struct route routes[] = {
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/jobs", ACCESS_READ, WORK_REPORT, jobs_handle_overview,
      .reach = BY_QUEUE},
+    {"GET", "api/v1/workers", ACCESS_READ, WORK_REPORT, workers_handle_list, .reach = BY_QUEUE},
+    {"POST", "api/v1/workers/:", ACCESS_READ_WRITE, WORK_CONTROL, workers_handle_heartbeat,
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:/leases", ACCESS_READ, WORK_REPORT, dashboard_handle_leases,

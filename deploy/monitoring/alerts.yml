@@ -84,6 +84,14 @@ groups:
           summary: "Group {{ $labels.group }} is more than ten minutes behind on {{ $labels.queue }}."
           runbook_url: docs/troubleshooting.md#queenconsumerlagging
 
+      - alert: QueenNoWorker
+        # The broker has already waited for a minute.
+        expr: max by (job, tenant, queue, group) (queen_jobs_no_worker_seconds) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Jobs are ready in {{ $labels.queue }}, but no worker polls for them."
+          runbook_url: docs/troubleshooting.md#queennoworker
+
       - alert: QueenNoConsumer
         expr: max by (job, tenant, queue) (queen_queue_no_consumer_seconds) > 300
         for: 5m

@@ -375,6 +375,23 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: queen_jobs_no_worker_seconds{instance="a", job="queen", queue="mail", group="g"}
+        values: _ 60 120 stale
+      - series: queen_jobs_no_worker_seconds{instance="b", job="queen", queue="mail", group="g"}
+        values: _ 60 120 stale
+    alert_rule_test:
+      - {alertname: QueenNoWorker, eval_time: 0m, exp_alerts: []}
+      - alertname: QueenNoWorker
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: mail, group: g, severity: critical}
+            exp_annotations:
+              summary: Jobs are ready in mail, but no worker polls for them.
+              runbook_url: docs/troubleshooting.md#queennoworker
+      - {alertname: QueenNoWorker, eval_time: 3m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - series: queen_queue_no_consumer_seconds{instance="a", job="queen", queue="mial", tenant="t"}
         values: 0+60x20 stale
       - series: queen_queue_no_consumer_seconds{instance="b", job="queen", queue="mial", tenant="t"}

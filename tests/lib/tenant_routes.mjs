@@ -15,6 +15,7 @@ const cycle = (w) => ({ ...state(w), consumer_group: 'g', state_ops: [{ type: 'u
 const ephemeral = (w) => ({ queue: w.queue, partition: w.mark, messages: [{ payload: w.mark }] });
 const acquire = (w) => [{ op: 'acquire', name: 'lock', owner: w.mark, ttlSeconds: 900 }];
 const schedule = (w) => ({ everySeconds: 86400, payload: w.mark });
+const heartbeat = (w) => ({ kind: 'test', host: w.mark, queues: [{ queue: w.queue, consumerGroup: 'g' }], leases: [w.leaseId] });
 const NEW_GROUP = 'consumerGroup=new&subscriptionMode=all';
 
 /* Sends requests with these headers. ok() also requires success and parses the body. */
@@ -48,6 +49,7 @@ export async function populate(who, { queue = 'shop.orders', kv = true } = {}) {
         w.ok('POST', `${V1}/timers`, { operations: [timer(w, 't')] }),
         w.ok('PUT', `${V1}/schedules/${queue}/s`, schedule(w)),
         w.ok('POST', `${V1}/ephemeral/push`, ephemeral(w)),
+        w.ok('POST', `${V1}/workers/w`, heartbeat(w)),
         kv && w.ok('POST', `${V1}/locks`, acquire(w)),
         kv && w.ok('POST', `${V1}/kv`, [put(w), put(w, w.mark)]),
     ]);
@@ -97,6 +99,8 @@ export const byQueue = {
     'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
     'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
         .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),
+    'GET api/v1/workers': (w) => ['', `?queue=${w.queue}`].map((filter) => [`${V1}/workers${filter}`, (r) => r.total === 1 && r.workers[0].host === w.mark]),
+    'POST api/v1/workers/:': (w) => [[`${V1}/workers/w`, (r) => r.success, heartbeat(w)]],
     'GET api/v1/resources/jobs': (w) => ['', `?queue=${w.queue}`].map((filter) => [`${V1}/resources/jobs${filter}`,
         (r) => r.queues.every(({ queue }) => queue === w.queue) && r.errors.length === 1 && r.errors[0].dead === 1]),
     'GET api/v1/resources/attention': (w) => [[`${V1}/resources/attention`, (r) => r.total === 1 && r.findings[0].queue === w.queue]],

@@ -4,6 +4,7 @@ import { ackOf, sendAcks } from './acks.mjs';
 import { Attempt, LEASE_LOST } from './attempt.mjs';
 import { backoffMs, POLL_SECONDS } from './broker.mjs';
 import { requestFailure } from './errors.mjs';
+import { Heartbeat } from './heartbeat.mjs';
 import { checkHandlers, checkOptions, checkRange, pathOf } from './input.mjs';
 
 const ACK_REQUESTS = 2; // While this many are open, further acks gather into one.
@@ -39,6 +40,7 @@ export class Worker {
     #graceIsOver = false;
     #poll = new AbortController();
     #wake = () => {};
+    #heartbeat;
     #done;
 
     /**
@@ -57,6 +59,8 @@ export class Worker {
         this.#parts = parts;
         this.#handlers = { ...handlers };
         this.#options = { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds) };
+        this.#heartbeat = new Heartbeat(parts.broker, () => ({ queues: this.#sources, concurrency: this.#options.concurrency,
+            leases: [...this.#slots].map(({ message }) => message.leaseId), stopping: this.#stopping.signal.aborted }));
         this.#done = this.#work();
     }
 
@@ -86,6 +90,7 @@ export class Worker {
         }
         while (this.#slots.size > 0) await slotFreed();
         clearInterval(renewals);
+        await this.#heartbeat.stop();
     }
 
     /** @param {number} ms */
@@ -98,6 +103,7 @@ export class Worker {
             this.#sources.push({ queue, consumerGroup: await groups.choose(queue) });
             if (this.#stopping.signal.aborted) return;
         }
+        this.#heartbeat.start();
         const start = performance.now();
         this.#poll = new AbortController();
         const answer = await broker.request('POST', `pop/queues?wait=true&timeout=${POLL_SECONDS * 1000}`,

@@ -5,7 +5,7 @@
 #include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
 
-enum { MAX_COLUMNS = 8, SHORT_WIDTH = 60, GAP = 2 };
+enum { MAX_COLUMNS = 10, SHORT_WIDTH = 60, GAP = 2 };
 
 static const char *columns_marks(struct arena *arena, struct json_value row)
 {
@@ -13,7 +13,7 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
         {"paused", "paused"},       {"queuePaused", "queue paused"},
         {"idle", "idle"},           {"maxConcurrency", "maxConcurrency"},
         {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"},
-        {"blockedBy", "blocked"}};
+        {"blockedBy", "blocked"},   {"noWorker", "no worker"}};
     const char *text = "";
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)

@@ -6,6 +6,7 @@
 
 MUST_CHECK bool command_queues(struct client *client, const struct options *options);
 MUST_CHECK bool command_lag(struct client *client, const struct options *options);
+MUST_CHECK bool command_workers(struct client *client, const struct options *options);
 MUST_CHECK bool command_why(struct client *client, const struct options *options);
 MUST_CHECK bool command_push(struct client *client, const struct options *options);
 MUST_CHECK bool command_tail(struct client *client, const struct options *options);

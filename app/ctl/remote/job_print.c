@@ -29,6 +29,7 @@ static const struct column job_columns[] = {
     {"RAN", "ran", COLUMN_NUMBER},
     {"PARTITION", "job.partition", COLUMN_NAME},
     {"FLOW", "job.flow.key", COLUMN_NAME},
+    {"WORKER", "worker", COLUMN_NAME},
     {0},
 };
 
@@ -70,6 +71,15 @@ static const char *job_when(struct arena *arena, struct json_value job)
     return answer_format(arena, "%s %s ago", times[i].label, answer_seconds(arena, -seconds));
 }
 
+/* Such as "web-1:4711", or empty. */
+static const char *job_worker(struct arena *arena, struct json_value job)
+{
+    if (!answer_has(job, "worker"))
+        return "";
+    return answer_format(arena, "%s:%lld", answer_text(arena, job, "worker.host"),
+                         answer_int(job, "worker.pid"));
+}
+
 static bool job_count_is_cut(struct json_value page, const char *state, struct arena *arena)
 {
     struct json_value cut;
@@ -98,6 +108,7 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     struct buf text = {0};
     struct json_value job, rows;
     bool has_flows = false;
+    bool has_workers = false;
     if (answer_get(page, "counts").type == JSON_OBJECT)
         job_print_counts(arena, page, one_partition ? "Jobs of all partitions" : "Jobs");
     buf_putc(&text, '[');
@@ -108,13 +119,17 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
         bool ran = answer_has(job, "durationMs");
         buf_printf(&text, ",\"ran\":\"%s\"",
                    ran ? job_duration(arena, answer_int(job, "durationMs")) : "");
+        BUF_PUT_LITERAL(&text, ",\"worker\":");
+        json_write_string(&text, slice_of(job_worker(arena, job)));
+        has_workers |= answer_has(job, "worker");
         buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
     struct column columns[sizeof job_columns / sizeof *job_columns] = {0}, *next = columns;
     for (const struct column *column = job_columns; column->title != NULL; column++)
         if ((strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions")) &&
-            (strcmp(column->title, "FLOW") != 0 || has_flows))
+            (strcmp(column->title, "FLOW") != 0 || has_flows) &&
+            (strcmp(column->title, "WORKER") != 0 || has_workers))
             *next++ = *column;
     if (json_validate(buf_slice(&text), &rows, NULL))
         (void)columns_print(columns, answer_each(rows, ""));
@@ -180,6 +195,8 @@ void job_print_state(struct arena *arena, struct json_value status)
             (completed || strcmp(times[i].path, "endedAt") != 0))
             terminal_print("  %-9s %s", answer_format(arena, "%s:", times[i].label),
                            answer_text(arena, status, times[i].path));
+    if (answer_has(status, "worker"))
+        terminal_print("  worker:   %s", job_worker(arena, status));
     if (answer_has(status, "lastError"))
         job_print_lines("error:", "", answer_text(arena, status, "lastError"));
     job_print_value(arena, status, "progress");

@@ -1,4 +1,4 @@
-/* The commands that print one page of a listing: queues, lag, dlq list and dlq reasons. */
+/* The commands that print one page of a listing: queues, lag, workers, dlq list and dlq reasons. */
 #include "base/clock.h"
 #include "base/exit_code.h"
 #include "ctl/remote/cause.h"
@@ -38,6 +38,18 @@ static const struct column lag_columns[] = {
     {"OLDEST", "maxTimeLag", COLUMN_SECONDS},
     {"PARTITIONS BEHIND", "partitionsWithLag", COLUMN_NUMBER},
     {"STATE", "", COLUMN_MARKS},
+    {0},
+};
+
+static const struct column worker_columns[] = {
+    {"HOST", "host", COLUMN_NAME},
+    {"PID", "pid", COLUMN_NUMBER},
+    {"KIND", "kind", COLUMN_NAME},
+    {"STATE", "state", COLUMN_NAME},
+    {"RUNNING", "running", COLUMN_NUMBER},
+    {"SLOTS", "concurrency", COLUMN_NUMBER},
+    {"LAST SEEN", "lastSeenSeconds", COLUMN_SECONDS},
+    {"QUEUES", "queues", COLUMN_JSON},
     {0},
 };
 
@@ -131,6 +143,12 @@ bool command_lag(struct client *client, const struct options *options)
         ok = listing_show(client, options, &groups) || client->exit_code == CTL_DEGRADED;
     }
     return ok;
+}
+
+bool command_workers(struct client *client, const struct options *options)
+{
+    const struct listing workers = {"workers", "workers", "workers", worker_columns, NULL};
+    return listing_show(client, options, &workers);
 }
 
 bool command_dlq_list(struct client *client, const struct options *options)

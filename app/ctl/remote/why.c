@@ -95,6 +95,8 @@ static void why_print_queue(struct arena *arena, const struct options *options,
         terminal_print("%s %s",
                        default_group_reword(arena, answer_text(arena, finding, "explanation")),
                        answer_text(arena, finding, "remedy"));
+        if (strcmp(answer_text(arena, finding, "state"), "no_worker") == 0)
+            suggest(options, "  To see its workers:", (struct suggestion){.command = "workers"});
         if (strcmp(answer_text(arena, finding, "state"), "no_consumer") == 0)
             suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
         if (strcmp(answer_text(arena, finding, "state"), "flow_held") == 0)

@@ -169,6 +169,14 @@ void consumer_renew(struct consumer *consumer, const struct task *task)
                   timeout_ms < REQUEST_TIMEOUT_MS ? timeout_ms : REQUEST_TIMEOUT_MS);
 }
 
+void consumer_beat(struct consumer *consumer, const char *id, struct slice body, int timeout_ms)
+{
+    struct call *call = consumer_begin(consumer, CALL_HEARTBEAT, (struct search){0});
+    buf_put_slice(&call->body, body);
+    client_path(&call->client, "workers/:", id);
+    consumer_send(consumer, call, timeout_ms);
+}
+
 void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search search)
 {
     struct call *call = consumer_begin(consumer, CALL_ACK, search);
@@ -221,7 +229,7 @@ static void consumer_end(struct consumer *consumer, struct call *call, CURLcode 
         call->search.entries[i].source->polls -= call->kind == CALL_POLL;
     }
     call->result = call_judge(call, code);
-    if (call->kind == CALL_STATE ||
+    if (call->kind == CALL_STATE || call->kind == CALL_HEARTBEAT ||
         (call->kind == CALL_OPTIONS && call->search.source->group != NULL))
         return; /* the worker can do without them */
     if (call->result == CONSUMER_UNAVAILABLE ||

@@ -20,6 +20,7 @@ enum call_kind {
     CALL_POLL,
     CALL_ACK,
     CALL_RENEWAL,
+    CALL_HEARTBEAT,
     CALL_KINDS
 };
 
@@ -71,6 +72,7 @@ void consumer_read_depth(struct consumer *consumer, struct search search);
 void consumer_read_state(struct consumer *consumer, struct task *task);
 void consumer_pop(struct consumer *consumer, struct search search, int wait_ms);
 void consumer_renew(struct consumer *consumer, const struct task *task);
+void consumer_beat(struct consumer *consumer, const char *id, struct slice body, int timeout_ms);
 void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search search);
 
 /* Whether the time has come. If not, the next consumer_wait() ends then. */

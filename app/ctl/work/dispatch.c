@@ -264,6 +264,8 @@ static void dispatch_receive(void *context, struct call *call)
         dispatch_receive_state(dispatch, call);
     else if (call->kind == CALL_RENEWAL)
         lease_end_renewal(call, &dispatch->policy.held);
+    else if (call->kind == CALL_HEARTBEAT)
+        heartbeat_end(&dispatch->heartbeat, call);
     else if (call->kind == CALL_ACK)
         dispatch_end_ack(dispatch, call);
     if (call->search.slots > 0)
@@ -288,7 +290,9 @@ void *dispatch_run(void *argument)
             if (setup_read(dispatch))
                 fetch_start(dispatch);
         }
+        heartbeat_check(dispatch);
     } while (!stop_reached(STOP_DRAIN) || !TAILQ_EMPTY(&dispatch->policy.held) ||
              consumer->reserved > 0 || dispatch->reach.probing);
+    heartbeat_say_goodbye(dispatch);
     return NULL;
 }

@@ -3,6 +3,7 @@
 #ifndef CTL_WORK_DISPATCH_H
 #define CTL_WORK_DISPATCH_H
 
+#include "ctl/work/heartbeat.h"
 #include "ctl/work/policy.h"
 #include "ctl/work/reach.h"
 #include "ctl/work/slot.h"
@@ -15,6 +16,7 @@ struct dispatch {
     struct consumer consumer;
     struct slots slots;
     struct reach reach;
+    struct heartbeat heartbeat;
     struct tasks unacked; /* held tasks that wait for a request */
     struct task *waiting; /* the held task that waits to start, or NULL */
     size_t occupied;      /* slots; a job frees its own while its ack is under way */

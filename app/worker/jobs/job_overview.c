@@ -3,9 +3,10 @@
 
 #include "wire/json_write.h"
 #include "worker/call/report.h"
+#include "worker/core/payload.h"
 #include "worker/jobs/job_row.h"
 
-enum { OVERVIEW_DEFAULT_LIMIT = 25, OVERVIEW_MAX_LIMIT = 200 };
+enum { OVERVIEW_DEFAULT_LIMIT = 25, OVERVIEW_MAX_LIMIT = 200, OVERVIEW_DATA_BYTES = 16 << 10 };
 
 PG_STATEMENT(overview_statement, "jobs_overview",
              "select list, entry, blob, index, txn, progress from queen.jobs_overview_v1($1, $2)",
@@ -20,19 +21,29 @@ static void overview_write_entry(const PGresult *r, int row, struct buf *body)
     buf_put(body, entry.p, entry.n - 1);
 }
 
-static void overview_write_id(struct worker *w, const PGresult *r, int row,
-                              struct segment_iter *segment, struct buf *body)
+static void overview_write_message(struct worker *w, const PGresult *r, int row,
+                                   struct segment_iter *segment, struct buf *body)
 {
     struct frame frame;
+    struct payload payload;
+    bool found = !pg_is_null(r, row, ROW_BLOB) &&
+                 job_row_find_frame(w, pg_get_bytes(r, row, ROW_BLOB),
+                                    pg_get_int4(r, row, ROW_INDEX), segment, &frame);
     BUF_PUT_LITERAL(body, ",\"transactionId\":");
     if (!pg_is_null(r, row, ROW_TXN))
         json_write_string(body, pg_get_bytes(r, row, ROW_TXN));
-    else if (!pg_is_null(r, row, ROW_BLOB) &&
-             job_row_find_frame(w, pg_get_bytes(r, row, ROW_BLOB), pg_get_int4(r, row, ROW_INDEX),
-                                segment, &frame))
+    else if (found)
         json_write_string(body, frame.transaction_id);
     else
         BUF_PUT_LITERAL(body, "null");
+    if (pg_get_int4(r, row, ROW_LIST) != LIST_RUNNING)
+        return;
+    if (found && frame.payload.n <= OVERVIEW_DATA_BYTES) {
+        payload_open(&frame, &payload);
+        payload_write_data(w, &payload, body);
+    } else {
+        BUF_PUT_LITERAL(body, ",\"data\":null,\"dataOmitted\":true");
+    }
 }
 
 static int overview_render(struct admin_call *call, const PGresult *r, struct buf *body)
@@ -46,7 +57,7 @@ static int overview_render(struct admin_call *call, const PGresult *r, struct bu
             if (row > first)
                 buf_putc(body, ',');
             overview_write_entry(r, row, body);
-            overview_write_id(call->w, r, row, &segment, body);
+            overview_write_message(call->w, r, row, &segment, body);
             if (list == LIST_RUNNING)
                 job_row_write_stored(call->w, "progress",
                                      pg_get_bytes_or_empty(r, row, ROW_PROGRESS), body);

@@ -167,6 +167,7 @@ struct pop_engine {
     struct table sets;            /* by key */
     struct table skips;           /* pop_skips.c */
     struct pop_doubts *doubts;    /* pop_doubts.c */
+    struct pop_served *served;    /* pop_served.c */
     uint64_t waiting; /* calls with wait=true, for the gauge that other workers look at */
     uint64_t keeper_looks, keeper_looked_ms; /* slot_keeper_looks(), and when it last moved */
     bool met_encrypted[1024];                /* by pop_call.name: pop_encrypted.h */

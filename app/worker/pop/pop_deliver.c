@@ -11,6 +11,7 @@
 #include "shm/lease_index.h"
 #include "shm/registry.h"
 #include "worker/pop/pop_gather.h"
+#include "worker/pop/pop_served.h"
 #include "worker/pop/pop_unreadable.h"
 
 enum { REGISTRY_MARGIN_MS = 10000 }; /* an entry outlives its lease by so long */
@@ -208,6 +209,8 @@ ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, i
         result->partitions = p.messages;
     result->batch_in_vain = jobs && call->at.lacks_partitions;
     note_autopilot(&p, first, result);
+    if (!pop_call_is_single(call))
+        pop_served_note(call, pg_get_bytes(r, first, POP_QUEUE));
     if (!call->auto_ack && !p.undecryptable)
         lease_index_put(call->w->shm, lease_index_key(pop_call_lease(call), call->scope),
                         call->at.group, buf_slice(&leased));

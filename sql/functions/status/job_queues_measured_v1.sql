@@ -8,11 +8,12 @@ returns json
 language sql stable
 as $$
     with measured as materialized (
-        select (e.value ->> 'queue')::uuid as id, coalesce(e.value ->> 'group', '') as name, e.value -> 'states' as counts
+        select (e.value ->> 'queue')::uuid as id, coalesce(e.value ->> 'group', '') as name, e.value -> 'states' as counts,
+               case when e.value ->> 'noWorker' is not null then json_build_object('noWorker', true) end as mark
         from queen.stats s, jsonb_array_elements(s.value -> 'groups') as e
         where s.topic = 'jobs'
     ), groups as (
-        select q.name, g.consumer_group, m.counts, count(*) over () as total,
+        select q.name, g.consumer_group, m.counts, m.mark, count(*) over () as total,
                row_number() over (order by (m.counts ->> 'ready')::bigint + (m.counts ->> 'running')::bigint + (m.counts ->> 'retrying')::bigint
                                            + coalesce((m.counts ->> 'held')::bigint, 0) desc nulls last,
                                            q.name, g.consumer_group) as place
@@ -22,7 +23,8 @@ as $$
         where q.id = any (p_queue_ids)
     )
     select json_build_object(
-        'queues', coalesce(json_agg(json_build_object('queue', queen.name_plain_v1(g.name), 'consumerGroup', g.consumer_group, 'counts', g.counts)
+        'queues', coalesce(json_agg(queen.json_extend_v1(json_build_object(
+            'queue', queen.name_plain_v1(g.name), 'consumerGroup', g.consumer_group, 'counts', g.counts), g.mark)
                                     order by g.place), '[]'),
         'queuesTotal', coalesce(max(g.total), 0))
     from groups g where g.place <= p_limit;

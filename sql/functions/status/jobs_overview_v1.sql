@@ -80,7 +80,9 @@ begin
                (select j.progress from queen.job_row_v1(s.group_id, s.partition_id, s."offset") as j where s.list = 1) as progress,
                queen.json_extend_v1(json_build_object(
                    'queue', g.queue, 'consumerGroup', g.consumer_group, 'offset', s."offset",
-                   'partition', (select queen.partition_label_v1(k.name) from queen.log_catalog_v1(s.partition_id) as k)), s.fields) as entry
+                   'partition', (select queen.partition_label_v1(k.name) from queen.log_catalog_v1(s.partition_id) as k)),
+                   queen.json_extend_v1(s.fields, case when s.list = 1
+                       then queen.job_worker_v1(g.member, s.partition_id, s."offset") end)) as entry
         from shown s
         join groups g on g.id = s.group_id
         left join lateral (select * from queen.job_message_v1(g.member, 'log', s.partition_id, s."offset") where s.txn is null offset 0) as m on true

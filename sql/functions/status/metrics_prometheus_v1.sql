@@ -5,8 +5,9 @@
 --             every few seconds. Each queue's latest minute within five, of 1,000 queues: five minutes hold at
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
 --             the outbox are counted up to 10,000.
+--             Only a group that had ready jobs and a worker is checked again, so that its alert is not a minute late.
 -- Tables:     stats, queue_metrics_minute, queues, log_timers, schedules, kv, outbox, pg_stat_activity,
---             pg_prepared_xacts, those of schedules_blocked_v1 (read)
+--             pg_prepared_xacts, those of schedules_blocked_v1 and why_no_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -40,6 +41,7 @@ as $$
         ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
         ('queen_jobs', 'gauge', 'Jobs of the group, by state. Held jobs are shown if there are any, up to 10,000.'),
         ('queen_jobs_oldest_ready_age_seconds', 'gauge', 'How long the oldest ready job of the group has been ready.'),
+        ('queen_jobs_no_worker_seconds', 'gauge', 'Present after a minute: how long nobody has polled for ready jobs.'),
         ('queen_jobs_recent', 'gauge', 'The jobs that the group took last, by outcome. Failed ones are dead or will be retried.'),
         ('queen_jobs_omitted_groups', 'gauge', 'Groups of job queues that exceed the limit of 1,000.'),
         ('queen_database_oldest_transaction_age_seconds', 'gauge', 'Age of the oldest open or prepared transaction in the database.'),
@@ -150,6 +152,15 @@ as $$
         cross join lateral jsonb_each_text(j.value -> v.member) as e
         union all
         select 'queen_jobs_oldest_ready_age_seconds', '{' || j.labels || '}', (j.value ->> 'age')::bigint from jobs j
+        union all
+        select 'queen_jobs_no_worker_seconds', '{' || j.labels || '}', w.seconds
+        from jobs j
+        cross join lateral (select coalesce((j.value ->> 'noWorker')::bigint, (
+            select queen.seconds_since_v1(n.since)
+            from queen.queues q, queen.why_no_worker_v1(q, j.value ->> 'group') as n
+            where q.id = (j.value ->> 'queue')::uuid and n.consumer_group is not distinct from j.value ->> 'group'))
+            as seconds where (j.value #>> '{states,ready}')::bigint > 0 offset 0) as w
+        where w.seconds is not null
         union all
         select 'queen_schedule_blocked_seconds',
                '{' || concat_ws(',', queen.prometheus_queue_v1(b.queue), queen.prometheus_label_v1('group', b.consumer_group)) || '}',

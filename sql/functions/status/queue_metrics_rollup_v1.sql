@@ -13,6 +13,7 @@
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, queue_losses (delete), those of retry_tallies_renew_v1
+--             and workers_purge_v1
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -42,6 +43,7 @@ begin
     v_cursors_percent := (select least(100, 100 * c_cursors / greatest(t.reltuples, 1)::numeric) from pg_class t
                           where t.oid = 'queen.log_work'::regclass);
     perform queen.retry_tallies_renew_v1();
+    perform queen.workers_purge_v1();
 
     with load as materialized (
         select * from queen.queue_load_v1(array(select x.id from queen.queues x))

@@ -4,7 +4,8 @@
 --             deleted  how many of that kind
 -- Algorithm:  the outbox, timers and schedules go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
--- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces, stream_queries, ephemeral queues (delete)
+-- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces, stream_queries, ephemeral queues,
+--             workers (delete)
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(p_tenant uuid, out kind text, out deleted bigint)
 language plpgsql
@@ -64,6 +65,7 @@ begin
     end if;
     get diagnostics deleted = row_count;
     if deleted = 0 then
+        delete from queen.workers w where w.tenant = c_tenant;
         perform queen.await_standby_v1();
     end if;
 end

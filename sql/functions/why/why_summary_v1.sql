@@ -2,8 +2,8 @@
 --
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
---             findings: a JSON array of states of why_advice_v1 and why_flows_v1, and of schedules_blocked for each group
--- Tables:     those of queue_room_look_v1, queue_unread_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
+--             findings: a JSON array of states of why_advice_v1 and why_flows_v1, no_worker, and schedules_blocked for each group
+-- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
@@ -19,6 +19,15 @@ as $$
                                     (select 'no_consumer' from queen.queue_unread_v1(p_queue) as u where u.is_late))
                   union all
                   select w.state, null, w.finding from queen.why_flows_v1(p_queue.name) as w
+                  union all
+                  select 'no_worker', min(n.since), json_build_object(
+                      'state', 'no_worker',
+                      'explanation', format('Jobs are ready, but no worker%s has polled for them for over a minute.',
+                          ' of the group ' || string_agg(nullif(n.consumer_group, '__QUEUE_MODE__'), ' or ')),
+                      'remedy', 'Start a worker. If one is running, check its log, queue name, group and tenant.',
+                      'groups', array_remove(array_agg(n.consumer_group order by n.consumer_group), null),
+                      'seconds', queen.seconds_since_v1(min(n.since)))
+                  from queen.why_no_worker_v1(p_queue) as n having count(*) > 0
                   union all
                   select 'schedules_blocked', b.since, queen.json_extend_v1(json_build_object('state', 'schedules_blocked', 'count', b.count), to_json(a))
                   from queen.schedules_blocked_v1(p_queue.name, false) as b, queen.schedule_advice_v1(b.key, b.consumer_group) as a

@@ -98,7 +98,7 @@ const exempt = {
         'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state'],
     'stores data': ['POST api/v1/push', 'POST api/v1/ephemeral/push', 'POST api/v1/traces', 'PUT api/v1/kv/:/*'],
     'is part of consuming a message': ['POST api/v1/ack', 'POST api/v1/ack/batch', 'POST api/v1/lease/:/extend', 'POST api/v1/ephemeral/ack',
-        'POST api/v1/pop/queues', 'POST api/v1/jobs/:/:/progress',
+        'POST api/v1/pop/queues', 'POST api/v1/jobs/:/:/progress', 'POST api/v1/workers/:',
         'POST streams/v1/claim', 'POST streams/v1/cycle'],
     'releases only a permit whose token the caller holds': ['POST api/v1/locks'],
     'only measures again': ['POST api/v1/stats/refresh'],

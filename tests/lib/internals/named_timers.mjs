@@ -15,6 +15,8 @@ export const KEY_ABANDON = 'key-abandon';
 export const OUTBOX_PATIENCE = 'outbox-patience';
 /** A new connection waits for a pause in which to warm up. */
 export const WARM_UP = 'warm-up';
+/** A worker collects the polls of several queues before it records them. */
+export const LIST_POLLS = 'list-polls';
 /** A scrape waits for the database's figures. */
 export const SCRAPE = 'scrape';
 /** After a job's crash, the runner waits for other jobs to crash with it. This timer also ends when its hold does. */

@@ -11,6 +11,7 @@ from ._attempt import LEASE_LOST, Attempt, Handlers, Outcome
 from ._broker import POLL_SECONDS, Broker, backoff_seconds
 from ._errors import log
 from ._groups import Groups
+from ._heartbeat import Heartbeat
 from ._input import check_handlers, check_range, path_of
 from ._queues import Queues
 
@@ -60,6 +61,8 @@ class Worker:
         self._slot_freed = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         self._stopping = self._grace_is_over = False
+        self._heartbeat = Heartbeat(self._broker, self._sources, self._concurrency,
+                                    lambda: [slot.message["leaseId"] for slot in self._slots])
 
     async def work(self, stop_requests: Callable[[], int]) -> None:
         """The first request to stop drains the worker, as a cancel of its task does. The second gives running jobs back."""
@@ -78,6 +81,7 @@ class Worker:
                     for slot in self._slots if self._grace_is_over else ():
                         slot.give_back()
                     await asyncio.sleep(STOP_CHECK_SECONDS)
+                await self._heartbeat.say_goodbye()
             finally:
                 for task in self._tasks:
                     task.cancel()
@@ -106,6 +110,8 @@ class Worker:
             self._sources.append({"queue": queue, "consumerGroup": await self._groups.choose(queue)})
             if self._stopping:
                 return
+            if len(self._sources) == len(self._handlers):
+                self._spawn(self._heartbeat.run(lambda: self._stopping))
         start = time.monotonic()
         answer = await self._broker.request("POST", f"pop/queues?wait=true&timeout={POLL_SECONDS * 1000}",
                                             self._list_for(self._concurrency - len(self._slots)))

@@ -7,7 +7,7 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1 and cursor_lag_v1 (read)
+-- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1, why_no_worker_v1 and cursor_lag_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(p_queue text, p_group text, p_search text, p_sort text,
                                                 p_limit int, p_offset int, p_count boolean)
@@ -45,7 +45,11 @@ begin
     ), page as materialized (
         select * from matching f order by f.weight desc, f.consumer_group, f.queue limit p_limit offset p_offset
     )
-    select coalesce(json_agg(case when t.pauses = '{}' then entry else (entry::jsonb || t.pauses)::json end
+    select coalesce(json_agg(queen.json_extend_v1(
+                                 case when t.pauses = '{}' then entry else (entry::jsonb || t.pauses)::json end,
+                                 (select json_build_object('noWorker', true)
+                                  from queen.queues q, queen.why_no_worker_v1(q, t.consumer_group)
+                                  where p_count and t.lag > 0 and q.id = t.queue_id))
                              order by t.weight desc, t.consumer_group, t.queue), '[]'),
            (select count(*) from matching)
     into v_groups, v_total

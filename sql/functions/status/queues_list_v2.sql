@@ -6,7 +6,7 @@
 --             p_count   adds the total and the time, and each queue's dead letters, oldest pending message and activity
 -- Returns:    the answer of GET /api/v1/resources/queues, as text. A queue shows its pause and limits if it has any.
 -- Algorithm:  only the queues of the page are counted, unless it is sorted by backlog
--- Tables:     queues, queue_usage, those of queue_load_v1, queue_leases_v1 and parked_now_v1 (read)
+-- Tables:     queues, queue_usage, those of queue_load_v1, queue_leases_v1, why_no_worker_v1 and parked_now_v1 (read)
 -- Locks:      none
 create or replace function queen.queues_list_v2(p_search text, p_sort text, p_limit int, p_offset int, p_count boolean)
 returns text
@@ -39,7 +39,8 @@ begin
             case when p_count then json_build_object(
                 'oldestSeconds', queen.seconds_since_v1(o.oldest), 'pushed', coalesce(l.pushed, 0), 'consumed', coalesce(l.consumed, 0),
                 'waitingPolls', coalesce(w.polls, 0), 'leases', e.leases, 'oldestLeaseSeconds', queen.seconds_since_v1(e.oldest)) end),
-            case when q.paused or q.max_concurrency > 0 or q.rate_limit is not null then json_strip_nulls(json_build_object(
+            case when q.paused or q.max_concurrency > 0 or q.rate_limit is not null or o.no_worker
+            then json_strip_nulls(json_build_object('noWorker', nullif(o.no_worker, false),
                 'paused', nullif(q.paused, false), 'maxConcurrency', nullif(q.max_concurrency, 0), 'rateLimit', q.rate_limit)) end)
             order by g.place), '[]')),
             case when p_count then json_build_object('total', cardinality(v_found), 'timestamp', queen.time_text_v1(now())::json) end)::text
@@ -52,7 +53,8 @@ begin
                             where p_count and l.processing > 0) as e
         left join lateral (
             select least((select min(x.oldest) from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as x),
-                         (select queen.queue_idle_oldest_v1(q.id) from queen.queue_idle_v1(q.id) as i where i.pending > 0)) as oldest
+                         (select queen.queue_idle_oldest_v1(q.id) from queen.queue_idle_v1(q.id) as i where i.pending > 0)) as oldest,
+                   exists (select from queen.why_no_worker_v1(q)) as no_worker
             where p_count and l.pending > 0
             offset 0) as o on true);
 end

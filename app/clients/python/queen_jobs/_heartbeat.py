@@ -1,0 +1,51 @@
+"""Keeps a worker in the broker's list. Failures are ignored, because the work does not depend on it."""
+import asyncio
+import os
+import socket
+import time
+import uuid
+from collections.abc import Callable
+
+from ._broker import Broker
+from ._errors import log
+
+CHECK_SECONDS = 2
+INTERVAL_SECONDS = 10  # The longest time between heartbeats.
+GOODBYE_SECONDS = 2
+QUICK_REPEATS = 5
+
+
+class Heartbeat:
+    def __init__(self, broker: Broker, queues: list[dict[str, str]], concurrency: int, leases: Callable[[], list[str]]) -> None:
+        """`queues` is complete by the time of run(). `leases` gives one for each job."""
+        self._broker, self._queues, self._concurrency, self._leases = broker, queues, concurrency, leases
+        self._path = f"workers/{uuid.uuid4()}"
+        self._started = False
+
+    async def run(self, stopping: Callable[[], bool]) -> None:
+        self._started = True
+        sent, sent_at, failures = None, 0.0, 0
+        while True:
+            body = self._body("stopping" if stopping() else "working")
+            has_news = failures < QUICK_REPEATS if failures else body != sent
+            if has_news or time.monotonic() - sent_at >= INTERVAL_SECONDS:
+                sent, sent_at = body, time.monotonic()
+                failures = 0 if await self._send(body, INTERVAL_SECONDS) else failures + 1
+            await asyncio.sleep(CHECK_SECONDS)
+
+    async def say_goodbye(self) -> None:
+        if self._started:
+            await self._send(self._body("stopped"), GOODBYE_SECONDS)
+
+    def _body(self, state: str) -> dict[str, object]:
+        leases = self._leases()
+        return {"kind": "python", "host": socket.gethostname() or "unknown", "pid": os.getpid(), "state": state,
+                "queues": self._queues, "concurrency": self._concurrency, "running": len(leases), "leases": sorted(set(leases))}
+
+    async def _send(self, body: object, seconds: float) -> bool:
+        try:
+            await self._broker.request("POST", self._path, body, seconds)
+        except Exception as error:
+            log.debug("The worker's heartbeat failed: %s", error)
+            return False
+        return True

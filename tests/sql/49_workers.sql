@@ -1,0 +1,32 @@
+-- The list of workers is bounded in size and age, and keeps to the caller's scope.
+\ir helpers.psql
+select no_plan();
+
+create function pg_temp.beat(p_id text, p_queues text[], p_state text default 'working') returns void language sql as $$
+    select queen.worker_beat_v1(p_id, 'test', 'h', p_state, 1, 1, 1, p_queues, p_queues, '{}') $$;
+create function pg_temp.listed() returns text language sql as $$
+    select string_agg(concat_ws(' ', w ->> 'id', w ->> 'state', w ->> 'queues'), '; ' order by w ->> 'id')
+    from json_array_elements(queen.workers_list_v1('', 10, 0)::json -> 'workers') as w $$;
+create function pg_temp.pass(p_time interval) returns void language sql as $$
+    update queen.workers set seen_at = seen_at - p_time;
+    select queen.queue_metrics_rollup_v1(0) $$;
+
+select pg_temp.beat('v', '{a}'), pg_temp.beat('v', '{b,a}'), pg_temp.beat('w', '{b}') \g /dev/null
+select set_config('queen.scope', queen.tenant_default_v1() || '["a"]', true) \g /dev/null
+select pg_temp.beat('v', '{a}', 'stopped') \g /dev/null
+select is(pg_temp.listed(), 'v working ["a"]', 'a confined caller sees only its queues, and cannot stop others');
+select set_config('queen.scope', '', true), pg_temp.pass('23 hours') \g /dev/null
+select is(pg_temp.listed(), 'v lost ["b", "a"]; w lost ["b"]', 'a lost worker stays');
+select is(count(*), 2::bigint, 'a stopped one goes') from queen.workers;
+select pg_temp.pass('2 hours') \g /dev/null
+select is(count(*), 0::bigint, 'nothing is left after a day') from queen.worker_queues;
+
+insert into queen.workers
+select int4send(n), queen.tenant_default_v1(), n, 'test', 'h', 1, 1, 0, '{}', 'working', now(),
+       now() - n * interval '1 s'
+from generate_series(1, 5000) as n;
+select pg_temp.beat('0', '{a}') \g /dev/null
+select is(array[min(id::int), max(id::int)], '{0,4999}', 'the worker that was seen longest ago makes room')
+from queen.workers;
+
+select finish();
