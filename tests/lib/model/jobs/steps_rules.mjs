@@ -1,4 +1,4 @@
-// The steps that check the rules in docs/queues.md, "What a job queue promises". The ledger and every pop check them too.
+// The steps that check the rules in docs/job-rules.md, "What a job queue promises". The ledger and every pop check them too.
 import assert from 'node:assert/strict';
 import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
