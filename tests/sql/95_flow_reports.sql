@@ -68,6 +68,11 @@ select is((select array[messages, timers] from queen.tenants_list_v1()), '{10102
 select is(queen.job_flows_releasing_v1('q', 'g'), false, 'no key moves');
 insert into queen.flow_wakeups (due_at, key) values (now(), 'qz1');
 select is(queen.job_flows_releasing_v1('q', 'g'), true, 'until one has a wake-up');
+select gen_random_uuid() as tenant \gset
+select pg_temp.configure(queen.name_stored_v1(:'tenant', 'q'), '{"profile": "jobs"}') \g /dev/null
+select queen.push_flow_as(:'tenant', 'q', '{}'::jsonb, '{"key": "new"}') \g /dev/null
+select is(array[queen.flow_counts_v1(queen.name_stored_v1(:'tenant', 'new')) ->> 'held', queen.flow_counts_v1('new') ->> 'held'], '{1,0}',
+          'a job in the outbox counts as held, for its tenant');
 update calls set small = pg_temp.buffers(sql);
 
 select pg_temp.hold('q', 'jj', pg_temp.sized(20000, 100000), null, false), pg_temp.hold('q', 'kk', 1000, 'completed', true) \g /dev/null

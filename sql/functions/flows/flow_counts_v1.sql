@@ -14,7 +14,9 @@ declare
         select count(*)
         from (select from queen.flow_rows_v1(p_key, 'held', 0, 2, c_most)
               union all
-              select from queen.outbox o where o.flow is not null and (o.flow ->> 'key') collate "C" = p_key
+              select from queen.outbox o
+              where o.flow is not null and (o.flow ->> 'key') collate "C" = queen.name_plain_v1(p_key)
+                and queen.name_tenant_v1(o.queue) = queen.name_tenant_v1(p_key)
               limit c_most) as h);
     c_open constant bigint := (select count(*) from queen.flow_rows_v1(p_key, 'open', 0, 2, c_most));
     c_failed constant bigint := (select count(*) from queen.flow_rows_v1(p_key, 'failed', 0, 2, c_most));

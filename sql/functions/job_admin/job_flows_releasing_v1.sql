@@ -3,22 +3,26 @@
 -- Algorithm:  one snapshot covers each stage between the end of a job and the delivery of the next: the end is not
 --             noted yet, the place cools, the key has a wake-up, the timer is due, or the job is ready.
 --             It looks at up to 10,000 keys.
--- Tables:     queues, log_timers, flow_jobs, flow_wakeups, system_state, those of job_status_v1 (read)
+-- Tables:     queues, log_timers, flow_jobs, flow_wakeups, system_state, those of job_status_v1 and
+--             flow_jobs_progress_v1 (read)
 -- Locks:      none
 create or replace function queen.job_flows_releasing_v1(p_queue text, p_group text)
 returns boolean
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
+set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
+    c_soon constant timestamptz := c_now + interval '100 ms'; -- a release that met a lock is tried again by then
     c_most constant bigint := queen.flow_count_limit_v1();
     c_queue constant queen.queues := (select q from queen.queues q where q.name = p_queue);
     c_group constant queen.log_groups := queen.job_group_v1(c_queue.id, p_group);
     c_jobs constant uuid := queen.job_partition_of_v1(c_queue.id);
     c_passed constant bigint := (queen.job_position_v1(c_group, c_jobs, c_now)).committed;
     v_woken text[];
+    v_open tid[];
     v_key text := '';
     v_kind smallint := 0;
     v_due timestamptz;
@@ -46,13 +50,14 @@ begin
         order by f.key, f.kind, f.due_at limit 1;
         exit when not found;
         continue when v_due > c_now;
-        v_woken := coalesce(v_woken, array(select w.key from queen.flow_wakeups w where w.due_at <= c_now
+        v_woken := coalesce(v_woken, array(select w.key from queen.flow_wakeups w where w.due_at <= c_soon
                                            order by w.due_at limit c_most));
+        v_open := array(select f.ctid from queen.flow_jobs f where f.key = v_key and f.state = 'open'
+                        order by f.kind, f.due_at, f.message_id limit case v_kind when 1 then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
             or (v_kind = 1 and exists (select from queen.flow_jobs f where f.key = v_key and f.cools_until > c_now))
-            or exists (select from queen.flow_rows_v1(v_key, 'open', 0, 2, case v_kind when 1 then c_most else 1 end) as f
-                       where (queen.job_of_flow_v1(f, c_now)).status::json ->> 'state'
-                             in ('completed', 'dead', 'cancelled')) then
+            or exists (select from queen.flow_jobs_progress_v1(v_open, c_now) as p
+                       where p.progress in ('completed', 'failed')) then
             return true;
         end if;
     end loop;

@@ -1,7 +1,7 @@
 -- log_timers_get_v1: one timer with its message.
 --
 -- Parameters: p_queue, p_key  which
--- Returns:    its row, as queue_timers_v1, or none
+-- Returns:    its row, as queue_timers_v1, or none. A held job has one only during its own delay, which can be moved.
 -- Tables:     those of queue_timers_v1
 -- Locks:      none
 create or replace function queen.log_timers_get_v1(p_queue text, p_key text)
@@ -14,7 +14,7 @@ begin
     return query
     select t.timer_key, t.partition, t.deliver_at, t.txn, t.message_id, t.attempts, t.last_error, t.created_at, t.updated_at, t.blob, 0
     from queen.log_timers t
-    where t.queue = p_queue and t.timer_key = p_key and isfinite(t.visible_at);
+    where t.queue = p_queue and t.timer_key = p_key and (isfinite(t.visible_at) or t.deliver_at > now());
     if not found and starts_with(p_key, 'retry:') then
         return query select * from queen.queue_timers_v1(p_queue, p_key, '', 1);
     end if;
