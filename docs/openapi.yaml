@@ -1320,6 +1320,7 @@ paths:
                         stats: {$ref: '#/components/schemas/MessageCounts'}
                         oldestMessage: {type: [string, 'null'], format: date-time}
                         newestMessage: {type: [string, 'null'], format: date-time}
+                  held: {$ref: '#/components/schemas/HeldCount'}
                   totals: {$ref: '#/components/schemas/MessageCounts'}
                   retainedBytes: {type: integer}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}

@@ -25,7 +25,7 @@ declare namespace Api {
         pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number;
     }
     interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
-    interface Queue { totals: Load; retainedBytes: number; options: Limits & Record<string, unknown> }
+    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown> }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;

@@ -31,6 +31,16 @@ static bool queue_look_up(struct client *client, const char *name, struct json_v
     return found || client->exit_code == CTL_NOT_FOUND || terminal_error("%s", client->error.text);
 }
 
+/* Says how many held jobs would be lost. Returns their member of the JSON output, or "". */
+static const char *removal_note_held(struct client *client, long long held)
+{
+    enum { COUNT_LIMIT = 10000 }; /* of the broker */
+    if (held == 0)
+        return "";
+    terminal_note("Held jobs of flows that go too: %lld%s.", held, held >= COUNT_LIMIT ? "+" : "");
+    return answer_format(&client->arena, ",\"held\":%lld", held);
+}
+
 /* Sends the DELETE for the current path, unless this is a dry run. */
 static bool removal_send(struct client *client, const struct options *options,
                          struct json_value queue)
@@ -64,6 +74,7 @@ bool command_delete(struct client *client, const struct options *options)
                   "%lld. Timers: %s%lld. Schedules: %s%lld.",
                   stored, pending, dead, timers.more ? "over " : "", timers.rows,
                   schedules.more ? "over " : "", schedules.rows);
+    const char *held = removal_note_held(client, answer_int(queue, "held"));
     terminal_note("The options and groups go too. A later push or pop creates the queue again.");
     client_path(client, "resources/queues/:", options->queue);
     if (!removal_send(client, options, queue))
@@ -72,16 +83,17 @@ bool command_delete(struct client *client, const struct options *options)
     bool deleted = !dry_run && answer_is_true(client->answer, "deleted");
     if (options->value[OPT_JSON])
         terminal_print("{\"deleted\":%s,\"messages\":%lld,\"pending\":%lld,\"deadLetters\":%lld,"
-                       "\"timers\":%lld,\"schedules\":%lld,\"truncated\":%s}",
+                       "\"timers\":%lld,\"schedules\":%lld,\"truncated\":%s%s}",
                        deleted ? "true" : "false", stored, pending, dead, timers.rows,
-                       schedules.rows, timers.more || schedules.more ? "true" : "false");
+                       schedules.rows, timers.more || schedules.more ? "true" : "false", held);
     else if (!dry_run)
         terminal_print(deleted ? "Deleted %s." : "%s was already deleted.", options->queue);
     return true;
 }
 
 /* A fetch beyond the end reads no message, and answers with the partition's bounds. */
-static bool partition_count(struct client *client, const struct options *options, long long *stored)
+static bool partition_count(struct client *client, const struct options *options, bool has_held,
+                            long long *stored)
 {
     struct json_object *body = json_tree_new(), *entry = json_tree_new();
     struct json_object *entries = json_object_new_array();
@@ -95,7 +107,7 @@ static bool partition_count(struct client *client, const struct options *options
         return false;
     struct json_value bounds = answer_first(client->answer, "entries");
     *stored = answer_int(bounds, "highWatermark") - answer_int(bounds, "logStartOffset");
-    return answer_int(bounds, "highWatermark") > 0 ||
+    return answer_int(bounds, "highWatermark") > 0 || has_held ||
            client_not_found(client, "partition", options->value[OPT_PARTITION]);
 }
 
@@ -107,13 +119,17 @@ bool command_clear(struct client *client, const struct options *options)
     if (!json_present(queue))
         return client_not_found(client, "queue", options->queue);
     long long stored = answer_int(queue, "totals.total");
-    if (options->value[OPT_PARTITION] == NULL)
+    const char *partition = options->value[OPT_PARTITION];
+    long long held_jobs =
+        partition == NULL || strcmp(partition, "Default") == 0 ? answer_int(queue, "held") : 0;
+    if (partition == NULL)
         terminal_note("Messages to delete permanently: %lld, of which %lld are pending.", stored,
                       answer_int(queue, "totals.pending"));
-    else if (partition_count(client, options, &stored))
+    else if (partition_count(client, options, held_jobs > 0, &stored))
         terminal_note("Messages to delete permanently: %lld.", stored);
     else
         return false;
+    const char *held = removal_note_held(client, held_jobs);
     terminal_note("Messages that arrive meanwhile go too. Options, groups, dead letters, timers "
                   "and schedules stay.");
     client_path(client, "queues/:/clear", options->queue);
@@ -123,7 +139,7 @@ bool command_clear(struct client *client, const struct options *options)
     bool dry_run = options->value[OPT_DRY_RUN];
     long long cleared = dry_run ? 0 : answer_int(client->answer, "cleared");
     if (options->value[OPT_JSON])
-        terminal_print("{\"messages\":%lld,\"cleared\":%lld}", stored, cleared);
+        terminal_print("{\"messages\":%lld,\"cleared\":%lld%s}", stored, cleared, held);
     else if (!dry_run)
         terminal_print("Cleared %lld.", cleared);
     return true;

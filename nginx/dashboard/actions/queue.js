@@ -30,13 +30,16 @@ export function pushMessage(toQueue = '') {
     });
 }
 
+/** The broker stops counting at 10,000. @param {number} held */
+const heldText = (held = 0) => (held > 0 ? `, ${held >= 10000 ? 'at least ' : ''}${count(held, 'held job')}` : '');
+
 /** @param {string} queue */
 export async function clearQueue(queue) {
-    const { totals } = await loadQueue(queue);
+    const { totals, held } = await loadQueue(queue);
     ask({
         title: `Clear ${queue}?`,
         body: [
-            el('p', '', `This deletes ${count(totals.total, 'message')} and any that arrive before you confirm. Groups and dead letters stay. It cannot be undone.`),
+            el('p', '', `This deletes ${count(totals.total, 'message')}${heldText(held)} and any that arrive before you confirm. Groups and dead letters stay. It cannot be undone.`),
             cursorEffects({ skipped: totals.pending, redelivered: 0 }),
         ],
         confirm: 'Clear',
@@ -47,10 +50,10 @@ export async function clearQueue(queue) {
 
 /** @param {string} queue */
 export async function deleteQueue(queue) {
-    const { totals } = await loadQueue(queue);
+    const { totals, held } = await loadQueue(queue);
     ask({
         title: `Delete ${queue}?`,
-        body: `This deletes the queue with ${count(totals.total, 'message')}, ${count(totals.deadLetter, 'dead letter')}, `
+        body: `This deletes the queue with ${count(totals.total, 'message')}${heldText(held)}, ${count(totals.deadLetter, 'dead letter')}, `
             + 'its groups, timers and schedules. It cannot be undone.',
         confirm: 'Delete',
         danger: true,

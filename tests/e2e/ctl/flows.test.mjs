@@ -34,6 +34,16 @@ describe('queenctl with flows', { concurrency: 3 }, () => {
             assert.match((await ctl(['push', 'q', '--url', url, option], { input, code: 1 })).err, /does not support flows/);
     });
 
+    it('clear and delete announce the held jobs that they remove', async () => {
+        const queue = await jobQueue(c.queen, []);
+        await push(queue, '1\n2', '--flow', unique(), '--after', 'ended', '--delay', '1h');
+        for (const args of ['delete --dry-run', 'clear --dry-run', 'clear --yes --partition Default']) {
+            const { out, err } = await ctl([...args.split(' '), queue, '--json']);
+            assert.match(err, /Held jobs of flows that go too: 2\./);
+            assert.equal(JSON.parse(out).held, 2);
+        }
+    });
+
     it('work --until-empty runs every round, through cooldowns and across queues', async () => {
         const photos = await jobQueue(c.queen, []), albums = await jobQueue(c.queen, []), key = unique();
         await push(photos, '1\n2', '--flow', key, '--concurrency', '1', '--cooldown', '0.7');
