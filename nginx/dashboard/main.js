@@ -5,6 +5,7 @@ import { errorText } from './core/format.js';
 import { session } from './core/session.js';
 import { accountControls, signInPage } from './pages/account.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
+import { flowPage } from './pages/flow.js';
 import { groupsPage } from './pages/groups.js';
 import { jobPage } from './pages/job.js';
 import { jobOverviewPage } from './pages/job_overview.js';
@@ -19,6 +20,7 @@ import { searchPage } from './pages/search.js';
 import { systemPage } from './pages/system.js';
 import { timersPage } from './pages/timers.js';
 import { tracePage, tracesPage } from './pages/traces.js';
+import { workerPage, workersPage } from './pages/workers.js';
 import { toast } from './ui/dialog.js';
 import { byId, fill } from './ui/dom.js';
 import { refresh } from './ui/panel.js';
@@ -32,7 +34,8 @@ import { restoreTheme, themeButton } from './ui/theme.js';
 const SECTIONS = [
     { title: 'Overview', pages: { overview: overviewPage } },
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
-    { title: 'Jobs', pages: { jobs: jobOverviewPage } },
+    { title: 'Jobs', pages: { jobs: jobOverviewPage, flow: flowPage } },
+    { title: 'Workers', pages: { workers: workersPage, worker: workerPage } },
     { title: 'Consumer groups', pages: { groups: groupsPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
     { title: 'Search', pages: { search: searchPage } },

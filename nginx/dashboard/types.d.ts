@@ -11,7 +11,7 @@ declare namespace Api {
         minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number; pending: number | null; processing: number | null }[];
     }
     interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string }
-    interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null }
+    interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null; flowKey?: string }
     interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string }
     interface Leases { leases: Lease[]; total: number }
     interface Rate { messages: number; perSeconds: number }
@@ -22,19 +22,19 @@ declare namespace Api {
     }
     interface QueueRow extends Limits {
         id: string; name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null;
-        pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number;
+        pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number; noWorker?: boolean;
     }
     interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
     interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown> }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
-        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean;
+        totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
-        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null }[];
+        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {
@@ -59,7 +59,15 @@ declare namespace Api {
     interface JobStatus {
         consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
         runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
-        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean;
+        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; flow?: JobFlow; worker?: WorkerName;
+    }
+    interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; waitsFor?: string }
+    interface FlowJob extends Job { queue: string }
+    interface Flow { held: number; open: number; failed: number; atLeast: string[]; jobs: FlowJob[]; nextAfter: string | null }
+    interface WorkerName { id: string; host: string; pid: number }
+    interface Worker extends WorkerName {
+        kind: string; state: string; queues: string[]; consumerGroups: (string | null)[]; concurrency: number; running: number;
+        startedAt: string; lastSeenAt: string; lastSeenSeconds: number;
     }
     interface Attempt { startedAt: string | null; endedAt: string | null; outcome: string; error: string | null }
     interface Job extends JobStatus, Pick<Message, 'transactionId' | 'partition' | 'data' | 'headers' | 'replayOf' | 'traceId' | 'producerSub'> {
@@ -70,12 +78,12 @@ declare namespace Api {
         consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number | null>; atLeast?: string[]; jobs: Job[]; nextAfter: string | null; hasPartitions?: boolean;
     }
     interface JobPlace { queue: string; consumerGroup: string; partition: string; offset: number; transactionId: string | null }
-    interface RunningJob extends JobPlace { attempts: number; startedAt: string; progress: unknown; progressError?: string }
+    interface RunningJob extends JobPlace { attempts: number; startedAt: string; progress: unknown; progressError?: string; data: unknown; dataOmitted?: boolean; worker?: WorkerName }
     interface JobError extends JobPlace { cause: string; retrying: number; dead: number; dropped: number; atLeast: string[]; lastError: string | null; lastFailedAt: string }
     interface JobOverview {
         sampleSize: number; minutes: { minute: string; completed: number; failed: number }[];
         running: RunningJob[]; runningTotal: number; runningSampled: boolean; errors: JobError[]; errorsTotal: number; errorsSampled: boolean;
-        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null }[]; queuesTotal: number;
+        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null; noWorker?: boolean }[]; queuesTotal: number;
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
     interface Hit {

@@ -17,7 +17,7 @@ function readPage() {
     return {
         title: texts('h1')[0],
         alerts: texts('[role=alert]'),
-        items: main.querySelectorAll('tbody tr, .cursor').length + texts('.notice .badge').filter((text) => text === 'no consumer').length,
+        items: main.querySelectorAll('tbody tr, .cursor').length + texts('.notice .badge').filter((text) => text === 'no worker' || text === 'no consumer').length,
         errors: texts('.last-error .preview, [data-title=Error] .preview').length,
         links: [...main.querySelectorAll('a')].filter((a) => a.checkVisibility()).map((a) => ({
             href: a.getAttribute('href'), text: a.textContent,
@@ -94,8 +94,12 @@ describe('dashboard links and the Jobs page', () => {
             await failed('running', null, {}, 1);
             await (await queen.take('running', ['j0'], { ...GROUP, consumerGroup: 'audit' })).complete();
         }, ['Running 1']],
-        'jobs without a consumer': [async () => {
-            await queen.configure('unread', { profile: 'jobs' });
+        'jobs without a worker': [async () => {
+            await queen.configure('unpolled', { profile: 'jobs' });
+            await queen.push('unpolled', ['a']);
+            await ageMessages(instance, 'unpolled', '1 hour');
+        }, ['See its workers', 'See the ready jobs']],
+        'messages without a consumer': [async () => {
             await queen.push('unread', ['a']);
             await ageMessages(instance, 'unread', '1 hour');
         }, ['See the remedy', 'Compare the queues']],

@@ -12,13 +12,15 @@ import { table } from '../ui/table.js';
 /** @typedef {{queue: string, consumerGroup?: string}} Scope */
 /** @typedef {typeof CHANGES[number]} Change */
 
-/** `states` are those in which all jobs can be changed at once. */
+/** `states` are those that allow the change. */
 const CHANGES = [
-    { label: 'Run now', verb: 'Run', done: 'Released', route: 'run', states: ['scheduled', 'retrying'], effect: 'The wait ends now.' },
+    { label: 'Run now', verb: 'Run', done: 'Released', route: 'run', states: ['held', 'scheduled', 'retrying'], effect: 'The wait ends now.' },
     { label: 'Replay', verb: 'Replay', done: 'Replayed', route: 'run', states: ['dead'], effect: 'A replayed job gets all its retries again.' },
-    { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
+    { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['held', 'scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
 ];
 const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its consumer may go on until it notices.';
+const HELD_RUN_EFFECT = "A held job starts even above its key's limit, or before the jobs that it waits for.";
+const HELD_CANCEL_EFFECT = 'It counts as failed in its flow, so a job that waits for it to complete stays held.';
 
 /** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'> & Partial<Api.Job>} job */
 export function changesFor(job) {
@@ -31,8 +33,9 @@ export function changesFor(job) {
 function question({ verb, route, effect }, { consumerGroup }, amount, states) {
     const confirm = `${verb} ${count(amount, 'job')}`;
     const body = el('p', '', states.includes('running') ? RUNNING_EFFECT : effect,
-        consumerGroup && states.some((state) => state !== 'scheduled') && ` This applies to ${groupPhrase(consumerGroup, 'the group ')}.`,
-        states.includes('scheduled') && ' A scheduled job changes for all groups.');
+        consumerGroup && states.some((state) => state !== 'scheduled' && state !== 'held') && ` This applies to ${groupPhrase(consumerGroup, 'the group ')}.`,
+        states.includes('scheduled') && ' A scheduled job changes for all groups.',
+        states.includes('held') && ` ${route === 'run' ? HELD_RUN_EFFECT : HELD_CANCEL_EFFECT}`);
     return { title: `${confirm}?`, body, confirm, dismiss: 'Back', danger: route === 'cancel' };
 }
 
@@ -58,7 +61,7 @@ function changeEach(change, scope, jobs, changed) {
                     done++;
                 } catch (error) {
                     const due = isTimer(job) && error instanceof ApiError && error.answer.code === 'group_required';
-                    failures.push({ job, reason: due ? 'It is no longer scheduled. Change it in each group.' : errorText(error) });
+                    failures.push({ job, reason: due ? `It is no longer ${job.state}. Change it in each group.` : errorText(error) });
                     if (error instanceof ApiError && error.status === 0) break; // each further job would wait for the timeout
                 }
             }
@@ -103,5 +106,6 @@ export function selectionButtons(scope, jobs, changed) {
     });
 }
 
-/** @param {Scope} scope @param {string} state */
-export const stateButtons = (scope, state) => changesFor({ state }).map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));
+/** Running all held jobs would undo every limit. @param {Scope} scope @param {string} state */
+export const stateButtons = (scope, state) => changesFor({ state }).filter(({ route }) => state !== 'held' || route !== 'run')
+    .map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));

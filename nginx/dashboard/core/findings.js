@@ -4,6 +4,7 @@ import { count, DEFAULT_GROUP, duration } from './format.js';
 /** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
 
 const DOCTOR = 'Run queenctl doctor on the host.';
+export const FLOW_REMEDY = 'Replay its dead jobs, or run or cancel the held job.';
 
 /** @param {string} kind @param {string} state */
 const restart = (kind, state) => `The ${kind} ${state === 'stalled' ? 'is frozen' : 'does not run'}. Read its log and restart it; queenctl status lists the processes.`;
@@ -23,15 +24,29 @@ export function hostAdvice({ database, schema, connections, workers, keeper, flu
     return checks.filter(([applies]) => applies).map(([, tone, title, text, remedy]) => ({ tone, title, text, remedy, page: 'system' }));
 }
 
+/** Jobs that stay where they are until somebody acts. @param {{state: string}} finding */
+export const isAlarm = ({ state }) => state === 'no_worker' || state === 'flow_blocked';
+
+/** Leaves out what only follows from a missing worker.
+ * @template {{state: string, queue?: string | null, consumerGroup?: string | null}} Found @param {Found[]} findings */
+export function withoutRepeats(findings) {
+    const unpolled = findings.filter(({ state }) => state === 'no_worker');
+    return findings.filter(({ state, queue, consumerGroup }) => !unpolled.some((found) => found.queue === queue
+        && (state === 'no_consumer' || (state === 'lagging' && found.consumerGroup === consumerGroup))));
+}
+
 /** @param {Api.Finding} finding @returns {Advice} */
-export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds }) {
+export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds, flowKey }) {
     const messages = count(amount ?? 0, 'message'), age = duration(oldestSeconds);
     const subject = [queue, consumerGroup !== DEFAULT_GROUP && consumerGroup && `group ${consumerGroup}`].filter(Boolean).join(', ');
     const overdue = (/** @type {string} */ noun) => `${count(amount ?? 0, noun)} overdue, by up to ${age}. Check that a keeper runs and that firing is on.`;
-    /** @type {Record<string, [Advice['tone'], string, string, string?]>} */
+    /** @type {Record<string, [Advice['tone'], string, string, string?, Advice['query']?]>} */
     const advice = {
         pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
         push_maintenance: ['bad', 'New messages wait in the spool.', 'End maintenance', 'system'],
+        no_worker: ['bad', `${count(amount ?? 0, 'job')} ready, and no worker has asked for one in ${age}. Start or restart a worker.`, 'See its workers', 'queue', { tab: 'workers' }],
+        flow_blocked: ['bad', `A failed job blocks the key ${flowKey}${amount && amount > 1 ? `, one of ${count(amount, 'blocked key')}` : ''}. ${FLOW_REMEDY}`,
+            'Open the flow', 'flow', { key: flowKey, queue: null }],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
         jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors', 'jobs'],
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
@@ -45,9 +60,9 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         lagging: ['warn', `Up to ${age} behind, with ${messages} in late partitions.`, 'See why'],
         paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],
         group_paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the group'],
-        retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the retries'],
+        retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the retries', 'queue', { tab: null, state: 'retrying' }],
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
-    const [tone, text, remedy, page = 'queue'] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states
-    return { tone, title: state.replaceAll('_', ' '), subject, text, remedy, page, query: { queue, consumerGroup } };
+    const [tone, text, remedy, page = 'queue', more] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states
+    return { tone, title: state.replaceAll('_', ' '), subject, text, remedy, page, query: { queue, consumerGroup, ...more } };
 }

@@ -36,8 +36,8 @@ export async function getJobs(queue, query) {
 /** @param {Api.Job} job */
 export const isInPartition = ({ partition }) => partition !== 'Default';
 
-/** Such a job is scheduled for all groups. One with an offset is held by delayedProcessing. @param {Partial<Api.Job>} job */
-export const isTimer = ({ state, offset }) => state === 'scheduled' && typeof offset !== 'number';
+/** Such a job waits for all groups. One with an offset is held by delayedProcessing. @param {Partial<Api.Job>} job */
+export const isTimer = ({ state, offset }) => state === 'held' || (state === 'scheduled' && typeof offset !== 'number');
 
 /** Tells a job from others with the same id. @param {Pick<Api.Job, 'partition' | 'offset'>} job */
 export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?? undefined });

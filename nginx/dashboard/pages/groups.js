@@ -5,7 +5,7 @@ import { duration, groupName, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, buttons, countLink, heading, link, queueLink } from '../ui/parts.js';
+import { badge, buttons, countLink, heading, link, noWorkerBadge, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @type {import('../ui/table.js').Column<Api.Group>} */
@@ -22,7 +22,7 @@ export function groupListing(query, ordered = true) {
         render: (rows) => table(rows, [
             ['Group', (row) => [link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name }),
                 row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')]]],
-            ['Queue', (row) => queueLink(row.queueName)],
+            ['Queue', (row) => [queueLink(row.queueName), noWorkerBadge(row.queueName, row)]],
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],
             ...(ordered ? [PARTITIONS_BEHIND] : []),

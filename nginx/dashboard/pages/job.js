@@ -6,7 +6,7 @@ import { path } from '../core/api.js';
 import { groupName, groupPhrase, number } from '../core/format.js';
 import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
-import { jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
+import { flowLink, jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
 import { panel } from '../ui/panel.js';
 import { buttons, card, facts, heading, link, navLink, time } from '../ui/parts.js';
 import { codeBlock, payload } from '../ui/payload.js';
@@ -26,6 +26,17 @@ function payloadCard(job) {
     return card('Payload', deleted ? el('p', 'muted', 'Retention has deleted the payload.') : payload(job, 'data'));
 }
 
+/** @param {Api.JobFlow} flow */
+function flowCard(flow) {
+    const { concurrency, cooldownSeconds, after } = flow;
+    return card('Flow', facts({
+        'Key': flowLink(flow),
+        'Jobs at once': concurrency != null && number(concurrency),
+        'Cooldown': cooldownSeconds != null && `${cooldownSeconds} s`,
+        'Runs after': after && `the key's other jobs have ${after}`,
+    }, 'inline'));
+}
+
 /** The broker sends the history, result and progress of one group at a time. @param {string} queue @param {Api.Job} job */
 function groupTabs(queue, job) {
     const { groups = [], transactionId } = job;
@@ -35,15 +46,16 @@ function groupTabs(queue, job) {
 
 /** @param {string} queue @param {Api.Job} job @param {Api.Queue} found */
 function details(queue, job, { options }) {
-    const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...status })) : [job];
+    const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...(status.consumerGroup !== job.consumerGroup && { worker: undefined }), ...status })) : [job];
     return el('div', 'stack job',
         card('State', table(rows, [
             ['Group', ({ consumerGroup }) => (consumerGroup ? link(groupName(consumerGroup), 'queue', { queue, consumerGroup }) : 'No consumer yet')],
             ['State', (row) => [jobBadge(row), row.reason && el('p', 'muted', reasonText(row.reason))]],
             ['Attempts', (row) => number(row.attempts), 'figure'],
-            ['When', jobTiming],
+            ['When', (row) => jobTiming(row, queue)],
             ['', (row) => buttons(jobButtons({ queue, consumerGroup: row.consumerGroup ?? undefined }, row)), 'actions'],
         ])),
+        job.flow && flowCard(job.flow),
         groupTabs(queue, job),
         progressCard(job),
         resultCard(job),

@@ -1,15 +1,15 @@
 // The Jobs page: what fails and what runs in all job queues.
 import { get } from '../core/api.js';
-import { count, DEFAULT_GROUP, groupName, number, since } from '../core/format.js';
-import { placeOf } from '../core/jobs.js';
+import { count, number, since } from '../core/format.js';
 import { BAD_COLOR, GOOD_COLOR, timeChart } from '../ui/chart.js';
 import { show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { jobLink, progressBar } from '../ui/job_parts.js';
+import { jobCell, queueCell } from '../ui/job_parts.js';
 import { filterForm, queueFilter } from '../ui/listing.js';
 import { panel, refresh } from '../ui/panel.js';
-import { button, card, countLink, empty, formValues, heading, link, notice } from '../ui/parts.js';
-import { codeBlock, payloadPreview } from '../ui/payload.js';
+import { button, card, countLink, empty, formValues, heading, notice } from '../ui/parts.js';
+import { codeBlock } from '../ui/payload.js';
+import { runningTable } from '../ui/running_jobs.js';
 import { table } from '../ui/table.js';
 
 /** @param {string} text */
@@ -17,18 +17,6 @@ const note = (text) => el('p', 'muted footnote', text);
 
 /** @param {number} shown @param {number} total @param {string} which */
 const rest = (shown, total, which) => shown < total && note(`These are the ${number(shown)} of ${number(total)} ${which}. Choose a queue to see others.`);
-
-/** @param {{queue: string, consumerGroup: string | null}} row @param {string} [state] */
-function queueCell({ queue, consumerGroup }, state) {
-    return [link(queue, 'queue', { queue, consumerGroup, tab: 'jobs', state }),
-        consumerGroup !== DEFAULT_GROUP && el('div', 'muted', consumerGroup === null ? 'No consumer yet' : groupName(consumerGroup))];
-}
-
-/** @param {Api.JobPlace} job */
-function jobCell(job) {
-    const { queue, consumerGroup, transactionId, offset } = job;
-    return transactionId ? jobLink(transactionId, { queue, consumerGroup, ...placeOf(job) }) : el('span', 'id muted', `Offset ${offset}`);
-}
 
 /** @param {Api.JobError} error @param {'retrying' | 'dead' | 'dropped'} state @param {string} page @param {import('../core/address.js').Query} query */
 function errorCount(error, state, page, query) {
@@ -52,23 +40,11 @@ function errorCard({ errors, errorsTotal, errorsSampled }) {
         rest(errors.length, errorsTotal, 'errors that are most frequent, recent ones first'));
 }
 
-/** @param {Api.RunningJob} job */
-function progressCell(job) {
-    if (job.progressError) return 'Cannot be decrypted';
-    return job.progress === null ? null : progressBar(job.progress) || payloadPreview(job, 'progress', 'Progress');
-}
-
 /** @param {Api.JobOverview} overview */
 function runningCard({ running, runningTotal, runningSampled, sampleSize }) {
     return card('Running',
         runningSampled && notice('info', `Jobs in named partitions are a sample, from ${count(sampleSize, 'partition')} of each group. More may be running.`),
-        running.length === 0 ? empty(runningSampled ? 'No job in the sample is running.' : 'No job is running.') : table(running, [
-            ['Job', jobCell],
-            ['Queue', (row) => queueCell(row, 'running')],
-            ['Attempt', (row) => number(row.attempts), 'figure'],
-            ['Running for', (row) => since(row.startedAt), 'figure'],
-            ['Progress', progressCell],
-        ]),
+        running.length === 0 ? empty(runningSampled ? 'No job in the sample is running.' : 'No job is running.') : runningTable(running),
         rest(running.length, runningTotal, 'jobs that have run longest'));
 }
 
@@ -76,9 +52,13 @@ function runningCard({ running, runningTotal, runningSampled, sampleSize }) {
 function queueCard({ queues, queuesTotal }) {
     /** @type {(title: string) => import('../ui/table.js').Column<Api.JobOverview['queues'][number]>} */
     const figure = (title, state = title.toLowerCase()) => [title,
-        ({ queue, consumerGroup, counts }) => countLink(counts?.[state], 'queue', { queue, consumerGroup, tab: 'jobs', state }), 'figure'];
+        ({ queue, consumerGroup, counts }) => countLink(counts && (counts[state] ?? 0), 'queue', { queue, consumerGroup, tab: 'jobs', state }), 'figure'];
     return card('Job queues',
-        table(queues, [['Queue', (row) => queueCell(row)], ...['Scheduled', 'Ready', 'Running', 'Retrying', 'Dead'].map((title) => figure(title))]),
+        table(queues, [
+            ['Queue', (row) => [...queueCell(row), row.consumerGroup === null && el('div', 'muted', 'No consumer yet')]],
+            queues.some(({ counts }) => counts?.held) && figure('Held'),
+            ...['Scheduled', 'Ready', 'Running', 'Retrying', 'Dead'].map((title) => figure(title)),
+        ]),
         note('These counts are measured about once a minute. Open a queue for its current ones.'),
         rest(queues.length, queuesTotal, 'groups with the most open jobs'));
 }

@@ -5,7 +5,7 @@ import { ApiError } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
 import { getJobs, isInPartition, placeOf } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
-import { errorPreview, jobBadge, jobLink, jobTiming } from '../ui/job_parts.js';
+import { errorPreview, flowLink, jobBadge, jobLink, jobTiming, stateTabs } from '../ui/job_parts.js';
 import { exactFilter, listing } from '../ui/listing.js';
 import { buttons, choice, empty, field, formValues, link, notice } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
@@ -15,17 +15,13 @@ import { jobSelection } from './job_selection.js';
 /** @typedef {import('../actions/jobs.js').Scope & {partition?: string}} Scope */
 
 const COUNT_LIMIT = 10000;
-const STATES = { '': 'All', scheduled: 'Scheduled', ready: 'Ready', running: 'Running', retrying: 'Retrying', dead: 'Dead', cancelled: 'Cancelled', completed: 'Completed' };
+const STATES = { scheduled: 'Scheduled', ready: 'Ready', running: 'Running', retrying: 'Retrying', dead: 'Dead', cancelled: 'Cancelled', completed: 'Completed' };
 
 /** The counts are those of the whole queue, so a partition's list shows none.
- * @param {Scope} scope @param {string} current @param {Api.Jobs} page */
-function stateLinks(scope, current, { counts, atLeast = [] }) {
-    const total = Object.keys(counts).reduce((sum, state) => sum + (counts[state] ?? 0), 0);
-    /** @param {string} state */
-    const amount = (state) => number(state ? counts[state] : total) + ((state ? atLeast.includes(state) : atLeast.length > 0) ? '+' : '');
-    return el('nav', { className: 'job-states', ariaLabel: 'States' }, Object.entries(STATES).map(([state, title]) =>
-        el('a', { href: address('queue', { ...scope, tab: 'jobs', state }), ariaCurrent: state === current ? 'page' : null },
-            title, !scope.partition && counts[state] !== null && [' ', el('strong', state === 'dead' && counts.dead ? 'alarming' : '', amount(state))])));
+ * @param {Scope} scope @param {string | null} current @param {Api.Jobs} page */
+function stateLinks(scope, current, { counts, atLeast }) {
+    const titles = { '': 'All', ...((Boolean(counts.held) || current === 'held') && { held: 'Held' }), ...STATES }; // most queues have no flows
+    return stateTabs(titles, current, (state) => address('queue', { ...scope, tab: 'jobs', state }), scope.partition ? null : counts, atLeast);
 }
 
 /** @param {Scope} scope @param {string} state @param {string} cause */
@@ -65,9 +61,10 @@ function jobTable(scope, state, rows, selected, partitioned, cause) {
             job.transactionId ? jobLink(job.transactionId, { ...scope, ...placeOf(job) }) : el('span', 'id muted', 'No readable id'))],
         partitioned && ['Partition', ({ partition }) =>
             el('a', { className: 'id', title: partition, href: address('queue', { ...scope, tab: 'jobs', state, partition }) }, partition)],
+        rows.some((job) => job.flow) && ['Flow', (job) => (job.flow ? flowLink(job.flow) : '')],
         ['State', jobBadge],
         ['Attempts', (job) => number(job.attempts), 'figure'],
-        ['When', jobTiming],
+        ['When', (job) => jobTiming(job, scope.queue)],
         ['Payload', (job) => payloadPreview(job, 'data')],
         ['Last error', (job) => errorPreview(job) ?? ''],
         ['', (job) => boxes.has(job) && buttons(jobButtons(scope, job, deselect)), 'actions'],
@@ -97,7 +94,6 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '', c
         filters: filter,
         async load(filters, { limit }, after) {
             scope.partition = filters.partition;
-            /** @type {Api.Jobs | undefined} */
             const page = await getJobs(queue, { consumerGroup: scope.consumerGroup, ...filters, state, cause, limit, after, countLimit: COUNT_LIMIT }).catch(explainSpread);
             if (!page) return { rows: [] };
             scope.consumerGroup = page.consumerGroup ?? undefined;
@@ -108,9 +104,9 @@ export function jobListing({ queue, consumerGroup, state = '', partition = '', c
             if (cause) fill(nothing, 'No job has this error any more.');
             else if (scope.partition) fill(nothing, `The partition ${scope.partition} has no ${state && `${state} `}jobs.`);
             else fill(nothing, state ? `No job is ${state}.` : 'This queue has no jobs.');
-            const unread = page.consumerGroups.length === 0 && notice('info', 'No consumer has read this queue yet. Start one with queenctl work.');
+            const unread = page.consumerGroups.length === 0 && notice('info', 'No consumer has read this queue yet. Start a worker for it.');
             const total = scope.partition || cause || page.atLeast?.includes(state) ? undefined : page.counts[state] ?? undefined;
-            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, state, page), cause && causeNotice(scope, state, cause)] };
+            return { rows: page.jobs, total, nextAfter: page.nextAfter, above: [unread, stateLinks(scope, cause ? null : state, page), cause && causeNotice(scope, state, cause)] };
         },
         render: (rows) => jobTable(scope, state, rows, selected, !filter.hidden, cause),
         nothing,

@@ -17,8 +17,10 @@ import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
 import { jobListing } from './jobs.js';
+import { queueAlarms } from './queue_notices.js';
 import { queueSummary } from './queue_summary.js';
 import { pushButton } from './queues.js';
+import { workerListing } from './workers.js';
 
 /** @param {Record<string, string>} query */
 function partitionListing({ queue, ...query }) {
@@ -78,6 +80,7 @@ const LINKS = [['Browse messages', 'messages'], ['Search messages', 'search'], [
 const tabsOf = (jobs) => [
     { tab: 'jobs', title: 'Jobs', render: jobListing, hidden: !jobs },
     { tab: 'diagnosis', title: 'Diagnosis', render: (query, latest) => diagnosis(query, latest, !jobs) },
+    { tab: 'workers', title: 'Workers', render: (query) => workerListing(query), hidden: !jobs },
     { tab: 'groups', title: 'Groups', render: (query) => groupListing(query, !jobs) },
     { tab: 'leases', title: 'Leases', render: leaseListing, hidden: jobs },
     { tab: 'partitions', title: 'Partitions', render: partitionListing, hidden: jobs },
@@ -96,8 +99,10 @@ export function queuePage(query) {
         const tabs = tabsOf(jobs), [jobsTab, diagnosisTab] = tabs;
         const wanted = query.tab ?? (!jobs && query.state === 'running' && 'leases'); // a count does not know its queue's kind
         const current = tabs.find(({ tab }) => tab === wanted) ?? (jobs && !query.partition ? jobsTab : diagnosisTab);
+        content.dataset.tab = current.tab;
         fill(content, el('nav', { className: 'tabs', ariaLabel: 'Queue' }, tabs.filter((entry) => !entry.hidden || entry === current)
-            .map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))), current.render(query, latest));
+            .map(({ tab, title }) => navLink(title, address('queue', { queue, tab }), tab === current.tab))),
+        jobs && current !== diagnosisTab && queueAlarms(queue, current.tab), current.render(query, latest));
     }
 
     latest().then(({ options }) => isJobQueue(options), () => false).then(showTabs); // the summary reports a failure

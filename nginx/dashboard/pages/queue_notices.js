@@ -1,9 +1,12 @@
 // The top of a queue's diagnosis: what affects the whole queue or a whole group.
 import { removeGroup, setGroupPaused } from '../actions/group.js';
 import { editMaxSize } from '../actions/options.js';
+import { get, path } from '../core/api.js';
+import { FLOW_REMEDY, isAlarm, withoutRepeats } from '../core/findings.js';
 import { brokerText, capitalized, count, groupPhrase, localTime } from '../core/format.js';
-import { isAdmin, mayWrite } from '../core/session.js';
+import { isAdmin, mayWrite, session } from '../core/session.js';
 import { action } from '../ui/dialog.js';
+import { panel } from '../ui/panel.js';
 import { badge, link, notice } from '../ui/parts.js';
 
 /** @param {string} group */
@@ -33,24 +36,36 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 }
 
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
-function findingNotice(queue, { state, explanation, remedy, consumerGroup }, configurable) {
+function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
-    return notice('warn', [badge(state), ` ${brokerText(explanation)} ${remedy}`], [
+    return notice(isAlarm({ state }) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
+        state === 'no_worker' && (tab === 'workers' ? link('See the ready jobs', 'queue', { queue, state: 'ready' }) : link('See its workers', 'queue', { queue, tab: 'workers' })),
+        state === 'flow_held' && link('See the held jobs', 'queue', { queue, state: 'held' }),
+        state === 'flow_blocked' && flowKey && !session.caller?.confined && link('Open the flow', 'flow', { key: flowKey }),
         state.startsWith('schedules_') && link('Show', 'schedules', { queue }),
     ]);
+}
+
+/** The red findings, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
+export function queueAlarms(queue, tab) {
+    /** @type {() => Promise<Pick<Api.Why, 'findings'>>} */
+    const load = () => get(path`resources/queues/${queue}/why`, { limit: 1 }).catch(() => ({ findings: [] }));
+    const element = panel(load, ({ findings }) => findings.filter(isAlarm).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
+    element.classList.add('alarms');
+    return element;
 }
 
 /** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
 export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
     const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
-    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => state === 'no_consumer');
+    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => state === 'no_consumer' || state === 'no_worker');
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
-        ...findings.map((finding) => findingNotice(queue, finding, configurable)),
+        ...withoutRepeats(findings).map((finding) => findingNotice(queue, finding, configurable)),
         unread && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
         ...slow.map((group) => holdBackNotice(queue, group)),

@@ -8,7 +8,7 @@ import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, button, countLink, deadLetterLink, heading, queueLink } from '../ui/parts.js';
+import { badge, button, countLink, deadLetterLink, heading, noWorkerBadge, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @param {string} [queue] */
@@ -32,7 +32,7 @@ export function rowsWithFlow() {
 /** @param {(Api.QueueRow & import('../core/flow.js').Flow)[]} queues */
 export function queueTable(queues) {
     return table(queues, [
-        ['Queue', (row) => [queueLink(row.name), row.paused && [' ', badge('paused')], limitTexts(row).flatMap((text) => [' ', el('span', 'badge', text)])]],
+        ['Queue', (row) => [queueLink(row.name), noWorkerBadge(row.name, row), row.paused && [' ', badge('paused')], limitTexts(row).flatMap((text) => [' ', el('span', 'badge', text)])]],
         ['In / s', (row) => number(row.inRate), 'figure'],
         ['Out / s', (row) => number(row.outRate), 'figure'],
         ['Pending', (row) => countLink(row.messages.pending, 'queue', { queue: row.name }), 'figure'],

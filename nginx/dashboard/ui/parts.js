@@ -54,11 +54,16 @@ const TONES = {
     completed: 'good', running: 'good', processing: 'info', leased: 'info', maintenance: 'warn', retry_pause: 'warn', retries_waiting: 'warn',
     retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
     paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info', blocked: 'warn', schedules_blocked: 'warn',
-    no_consumer: 'bad',
+    no_consumer: 'bad', no_worker: 'bad', flow_blocked: 'bad', flow_held: 'info', working: 'good', stopping: 'warn', lost: 'bad',
 };
 
 /** @param {string} state */
 export const badge = (state) => el('span', `badge ${TONES[state] ?? ''}`, state.replaceAll('_', ' '));
+
+/** For a queue or group with ready jobs that nobody polls for. @param {string} queue @param {{noWorker?: boolean}} row */
+export const noWorkerBadge = (queue, { noWorker }) => noWorker && [' ', el('a', {
+    className: 'badge bad', title: 'Jobs are ready, and nobody asks for them. Start or restart a worker.', href: address('queue', { queue, tab: 'workers' }),
+}, 'no worker')];
 
 /** @param {string | null | undefined} value */
 export const time = (value) => value && el('time', { dateTime: value, title: value }, localTime(value));
