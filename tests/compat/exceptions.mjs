@@ -274,6 +274,10 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    {
+        releases: SEVENTH, file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
+        error: "[…]+ [ + '--[…]' + ] - []", corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
+    },
     ...[
         ['has no empty claim in a job queue with rateLimit', '{ acks: 1, pushes: 1, - searches: 1 }',
             'A push could not hand its job to a poll under a limit, so the job cost a search.'],
