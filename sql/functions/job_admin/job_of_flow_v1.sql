@@ -24,7 +24,8 @@ begin
     left join queen.job_groups_v1(c_queue_id) as g on true
     cross join lateral (select queen.job_group_v1(c_queue_id, g.consumer_group) as member offset 0) as m
     cross join lateral queen.job_status_v1(m.member, source, v_id, c_number, p_now) as s
-    where s.state is not null and (source <> 'log' or v_id = queen.job_partition_of_v1(c_queue_id))
+    where s.state is not null
+      and (source <> 'log' or c_queue_id = (select k.queue_id from queen.log_catalog_v1(v_id) as k))
     order by array_position(c_order, s.state), s.reason, g.id limit 1;
     if found then
         if v_shown.letter_id is not null then

@@ -89,6 +89,16 @@ describe('reports on flows', { concurrency: 3 }, () => {
         assertError(await c.queen.get(pathOf(key, { state: 'held', after: (await show(key, { limit: 1 })).nextAfter })), 400, /after must be/);
     });
 
+    it('shows a job that was released after its queue became an ordered one', async () => {
+        const queue = await jobQueue(c.queen, ['first']), key = unique();
+        const first = await take(queue, 'first');
+        await push(queue, 'a', { key, concurrency: 1 }, { delaySeconds: HOUR });
+        await c.queen.ack(ackOf(first, 'completed'));
+        await c.queen.configure(queue, { leaseScope: 'partition' });
+        await jobRoutes(c.queen, queue).run('a');
+        assert.deepEqual((await show(key)).jobs.map((job) => [job.state, job.data]), [['ready', 'a']]);
+    });
+
     it('takes any text as a key, and refuses bad input', async () => {
         const queue = await jobQueue(c.queen, []), slashes = `${unique()}/a//b/c/d/e/f/g/h/`;
         for (const key of [slashes, `${unique()} é"\\%2F?#+\n`, `${unique()}/../x`, unique().padEnd(512)]) {
