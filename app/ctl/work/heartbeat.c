@@ -53,7 +53,7 @@ static void heartbeat_write(const struct dispatch *dispatch, const char *state, 
 static bool heartbeat_begin(struct dispatch *dispatch)
 {
     for (size_t i = 0; i < dispatch->source_count; i++)
-        if (!dispatch->sources[i].asked)
+        if (!dispatch->sources[i].asked || dispatch->sources[i].group == NULL)
             return false;
     struct uuid id = uuid_v7();
     uuid_format(&id, dispatch->heartbeat.id);
