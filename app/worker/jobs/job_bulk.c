@@ -31,10 +31,15 @@ struct job_bulk {
     int64_t number;
 };
 
+static bool bulk_is_of_timers(const struct job_bulk *bulk)
+{
+    return slice_is(bulk->state, "scheduled") || slice_is(bulk->state, "held");
+}
+
 /* A timer belongs to all groups. */
 static struct slice bulk_shown_group(const struct job_bulk *bulk)
 {
-    return slice_is(bulk->state, "scheduled") ? SLICE_LITERAL("") : bulk->call.group;
+    return bulk_is_of_timers(bulk) ? SLICE_LITERAL("") : bulk->call.group;
 }
 
 static int bulk_answer(struct job_call *call, int64_t count, struct buf *body)
@@ -83,9 +88,7 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
     bulk->count += changed;
     audit_step(admin->audit, changed);
     if (changed > 0 || admin->pg.unsettled)
-        job_call_wake(&bulk->call,
-                      slice_is(bulk->action, "run") && slice_is(bulk->state, "scheduled"),
-                      pg_get_int8(r, 0, STEP_FIRED));
+        job_call_wake(&bulk->call, bulk_is_of_timers(bulk), pg_get_int8(r, 0, STEP_FIRED));
     if (pg_is_null(r, 0, STEP_ID))
         return bulk_answer(&bulk->call, bulk->count, body);
     bulk->begun = true;
@@ -126,7 +129,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
 static int bulk_resolved(struct job_call *call, struct buf *body)
 {
     const struct job_bulk *bulk = TABLE_OWNER(call, struct job_bulk, call);
-    if (call->ambiguous && !slice_is(bulk->state, "scheduled"))
+    if (call->ambiguous && !bulk_is_of_timers(bulk))
         return job_call_refuse_ambiguous(call, body);
     admin_call_next(&call->admin, &plan_statement, plan_build, plan_render);
     return 0;
@@ -142,10 +145,10 @@ static bool bulk_check(const struct job_bulk *bulk, struct err *err)
         return err_set(err, "cutoff must be the number that a dry run has answered");
     if (bulk->cutoff != INT64_MAX && (bulk->dry_run || slice_is(bulk->state, "dead")))
         return err_set(err, "cutoff cannot be used in a dry run, or with the state dead");
-    return slice_is(bulk->state, "scheduled") || slice_is(bulk->state, "retrying") ||
+    return bulk_is_of_timers(bulk) || slice_is(bulk->state, "retrying") ||
            slice_is(bulk->state, third) ||
-           err_set(err, "state must be scheduled, retrying or %s for the action %.*s", third,
-                   SLICE_ARGS(bulk->action));
+           err_set(err, "state must be scheduled, retrying or %s for the action %.*s, or held",
+                   third, SLICE_ARGS(bulk->action));
 }
 
 void jobs_handle_bulk(const struct route_call *c)

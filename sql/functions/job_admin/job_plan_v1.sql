@@ -24,6 +24,8 @@ begin
         jobs := case when p_action = 'cancel' and queen.job_delayed_cancels_v1(p_queue_id, p_group) then v_delayed.plain else 0 end;
         skipped := v_delayed.jobs - jobs;
         jobs := jobs + queen.job_scheduled_v1(p_queue_id);
+    elsif p_state = 'held' then
+        jobs := queen.job_held_v1((select q.name from queen.queues q where q.id = p_queue_id), null);
     elsif p_state = 'dead' then
         select coalesce(sum(d.letters - d.unreadable), 0), coalesce(sum(d.unreadable), 0) into jobs, skipped from queen.job_dead_v1(c_group, c_now) as d;
     else

@@ -17,7 +17,8 @@ as $$
 declare
     c_step constant int := 1000;
     c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);
-    c_source constant text := case when p_state = 'scheduled' and (p_id = c_jobs) is not true then 'timer' else 'log' end;
+    c_source constant text := case when p_state in ('scheduled', 'held') and (p_id = c_jobs) is not true
+                                   then 'timer' else 'log' end;
     c_delayed constant boolean := p_state = 'scheduled' and p_action = 'cancel' and queen.job_due_upto_v1(p_queue_id, c_jobs, now()) is not null
                                   and queen.job_delayed_cancels_v1(p_queue_id, p_group);
     v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
