@@ -382,6 +382,8 @@ create table queen.flow_jobs (
     ended_at timestamptz,             -- of a failed or cooling job
     cools_until timestamptz,          -- it takes a place until then, although it has ended
     redriven boolean,                 -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
+    replayed_for bigint,              -- log_groups.id of its last replay, which may outlast its message
+    replayed_at timestamptz,
     primary key (message_id)
 );
 create index flow_jobs_cooling on flow_jobs (key, cools_until) where cools_until is not null;

@@ -36,7 +36,7 @@ begin
             return;
         end if;
         perform queen.flow_offsets_settle_v1(k.id)
-        from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
+        from queen.queues q, queen.partitions_named_v1(q.id, 'Default') as k (id)
         where q.name = p_queue;
     end if;
     select q.id into v_queue from queen.queues q where q.name = p_queue for key share;

@@ -35,7 +35,7 @@ begin
     get diagnostics v_schedules = row_count;
     timers := timers + v_schedules;
     perform queen.flow_offsets_settle_v1(k.id)
-    from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k where q.name = p_queue;
+    from queen.queues q, queen.partitions_named_v1(q.id, 'Default') as k (id) where q.name = p_queue;
     delete from queen.queues q where q.name = p_queue
     returning q.id, queen.spread_in_effect_v1(q.spread, q.lease_scope),
               q.sqs_closed_until - clock_timestamp() between '1 s' and '9 s' into v_id, v_spread, v_unlisted;

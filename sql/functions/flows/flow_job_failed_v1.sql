@@ -3,7 +3,9 @@
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
 -- Returns:    NULL if the group subscribed too late to get it
 -- Algorithm:  a cursor keeps only eight skipped ranges, so a failed job before those stays failed.
--- Tables:     those of job_letters_at_v1, log_head_v1 and group_start_time_v1
+--             A job whose message is gone has failed. The exception is a replay in a queue without history: its row
+--             can only have gone with an ack, unless a clear or the age limit has reached it.
+-- Tables:     queues (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
 -- Locks:      none
 create or replace function queen.flow_job_failed_v1(p_job queen.flow_jobs, p_group_id bigint, p_group text,
                                                     p_committed bigint, p_cursor queen.log_consumers, p_first bigint)
@@ -13,11 +15,16 @@ as $$
 declare
     v_too_early boolean;
 begin
-    if p_job."offset" < p_first or p_cursor.skips @> p_job."offset"
+    if p_cursor.skips @> p_job."offset"
        or exists (select from queen.job_letters_at_v1(p_group, p_job.partition_id, p_job."offset", p_job."offset"))
        or (p_job.state = 'failed' and p_job."offset" < lower(p_cursor.skips)
            and (select count(*) from unnest(p_cursor.skips)) >= 8) then
         return true;
+    elsif p_job."offset" < p_first then
+        return not exists (
+            select from queen.log_queue_of_v1(p_job.partition_id) as q
+            where p_job.state = 'open' and p_job.replayed_for = p_group_id and q.job_history is not true
+              and p_job.replayed_at > greatest(q.jobs_cleared_at, now() - queen.job_age_limit_v1(q), '-infinity'));
     end if;
     select h.created_at < queen.group_start_time_v1(p_group_id) into v_too_early
     from queen.log_head_v1(p_job.partition_id, p_job."offset") as h;

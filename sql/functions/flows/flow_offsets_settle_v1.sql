@@ -11,14 +11,12 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off set enable_incremental_sort = off
 as $$
 begin
-    if queen.job_partition_is_v1(p_partition_id) then
-        perform queen.flow_jobs_settle_v1(array(
-            select f.place
-            from unnest(p_from, p_upto) as u (low, high)
-            cross join lateral (select x.ctid as place from queen.flow_jobs x
-                                where x.partition_id = p_partition_id and x."offset" between u.low and u.high
-                                order by x."offset") as f
-            limit 10000));
-    end if;
+    perform queen.flow_jobs_settle_v1(array(
+        select f.place
+        from unnest(p_from, p_upto) as u (low, high)
+        cross join lateral (select x.ctid as place from queen.flow_jobs x
+                            where x.partition_id = p_partition_id and x."offset" between u.low and u.high
+                            order by x."offset") as f
+        limit 10000));
 end
 $$;

@@ -4,7 +4,8 @@
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Algorithm:  the row has the letter's place, a segment of its own and a fresh budget. If the group has that message open
 --             already, the open row stands for the copy. So does a stored job ahead of the cursor.
--- Tables:     log_dlq (delete), log_jobs, log_failures, log_work (insert), those of dlq_retry_target_v1 and job_cursor_settle_v1
+-- Tables:     log_dlq (delete), log_jobs, log_failures, log_work (insert), flow_jobs (update),
+--             those of dlq_retry_target_v1 and job_cursor_settle_v1
 -- Locks, in order: those of log_cursors_ensure_v1, the cursors FOR UPDATE ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(p_ids uuid[], p_message_ids uuid[], p_txns bytea[],
                                                    p_counts int[], p_hashes bytea[], p_blobs bytea[])
@@ -62,7 +63,14 @@ begin
         set (due_at, leased_at, ended_at, attempts, failures, expiries, worker_id, hash, last_error, created_at, copied_at, blob, reason, progress)
             = (v_now, null, null, 0, 0, 0, null, excluded.hash, null, excluded.created_at, v_now, excluded.blob, null, null)
         where j.due_at = 'infinity'
-        returning j.partition_id
+        returning j.group_id, j.partition_id, j."offset"
+    ), noted as (
+        update queen.flow_jobs f set replayed_for = o.group_id, replayed_at = v_now
+        from opened o
+        cross join lateral (select x.ctid as place from queen.flow_jobs x
+                            where x.partition_id = o.partition_id and x."offset" = o."offset"
+                            for update skip locked) as l
+        where f.ctid = l.place
     )
     insert into queen.log_failures (partition_id, is_replay) select o.partition_id, true from opened o;
     delete from queen.log_dlq d where d.id = any (p_ids);

@@ -39,9 +39,10 @@ begin
         return;
     end if;
     perform queen.log_retention_cursors_v1(p_partition_id, v_end);
+    perform queen.flow_offsets_settle_v1(p.id, array[p.log_start], array[v_end])
+    from queen.log_partition_v1(p_partition_id) as p
+    where starts_with(queen.partition_label_v1(p.name), 'Default'); -- its queue may no longer be a job queue
     if queen.job_partition_is_v1(p_partition_id) then
-        perform queen.flow_offsets_settle_v1(p.id, array[p.log_start], array[v_end])
-        from queen.log_partition_v1(p_partition_id) as p;
         perform queen.job_records_add_v1(c.group_id, p.id, p.log_start, v_end)
         from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
         where (c.cursor).committed is not null;
