@@ -1,12 +1,12 @@
 // Each release writes data. The current build stops it, starts on its run directory and must find all the data.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Instance, run } from '../../lib/instance.mjs';
+import { Instance, run, startInstance } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
 import {
-    assertKept, DATA_BY_RELEASE, get, IDS, items, lock, post, queen, SECOND_RELEASE_UNDRAINED, SKIPPING_SCHEDULE, succeeded, UNDRAINED, useClient, WAIT,
+    assertKept, DATA_BY_RELEASE, get, IDS, items, lock, post, queen, SECOND_RELEASE_UNDRAINED, succeeded, UNDRAINED, useClient, WAIT, WRITTEN_FIRST,
 } from './upgrade_data.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
@@ -65,6 +65,27 @@ async function functionsOfNewDatabase() {
     return functionsOf('fresh');
 }
 
+// No release writes this data yet. A restart keeps its checks working until one does.
+for (const stored of DATA_BY_RELEASE.slice(RELEASES.length)) {
+    describe('a restart of the current version keeps', () => {
+        const checks = {};
+
+        before(async () => {
+            useClient(new Queen(await startInstance({ workers: 1, env: { ...SECOND_RELEASE_SETTINGS, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } })));
+            for (const [name, write] of Object.entries(stored)) checks[name] = await write();
+            await queen.instance.down();
+            await queen.instance.up();
+        }, { timeout: 600000 });
+
+        after(async () => {
+            queen?.close();
+            await queen?.instance.stop();
+        });
+
+        for (const name of Object.keys(stored)) it(name, () => checks[name]());
+    });
+}
+
 let newFunctions; // the same for every release
 
 for (const commit of RELEASES) {
@@ -80,7 +101,7 @@ for (const commit of RELEASES) {
         before(async () => {
             release = await importRelease(commit);
             useClient(new Queen(await release.startInstance({ workers: 1, env: settings })));
-            for (const name of [SKIPPING_SCHEDULE, ...Object.keys(stored)]) checks[name] ??= await stored[name]?.();
+            for (const name of [...WRITTEN_FIRST, ...Object.keys(stored)]) checks[name] ??= await stored[name]?.();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
             if (mustStop) refusals = await migrateWhileRunning();

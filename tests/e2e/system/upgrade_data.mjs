@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { ephemeral } from '../../lib/ephemeral.mjs';
 import { ageFifoKeys } from '../../lib/internals/fifo_keys.mjs';
-import { ackOf, HOUR, jobRoutes, workOff } from '../../lib/jobs.mjs';
+import { ageMessages, runSegmentExpiry } from '../../lib/internals/segments.mjs';
+import { ackOf, HOUR, jobIds, jobRoutes, workOff } from '../../lib/jobs.mjs';
 import { makeOld } from '../../lib/old_queue.mjs';
 import { Batch, query, until } from '../../lib/queen.mjs';
 import * as schedules from '../../lib/schedules.mjs';
@@ -436,8 +437,7 @@ const FIFTH_RELEASE_DATA = {
     },
 };
 
-// It is written first, because the timers above switch firing off.
-export const SKIPPING_SCHEDULE = 'a schedule that skips its ticks until its last job has ended';
+const SKIPPING_SCHEDULE = 'a schedule that skips its ticks until its last job has ended';
 
 const SIXTH_RELEASE_DATA = {
     async 'the history, result and progress of jobs'() {
@@ -537,8 +537,80 @@ const SEVENTH_RELEASE_DATA = {
     },
 };
 
-// What each release was the first to store.
-export const DATA_BY_RELEASE = [DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA, FIFTH_RELEASE_DATA, SIXTH_RELEASE_DATA, SEVENTH_RELEASE_DATA];
+const FLOWS = 'the held, open, failed and cooling jobs of flows';
+const UNIQUE_RECEIPT = 'the receipt of a job from queen.push_unique';
+
+const EIGHTH_RELEASE_DATA = {
+    async [FLOWS]() {
+        const queue = 'flowing', jobs = jobRoutes(queen, queue);
+        const add = (ids, flow) => post('/api/v1/push', { items: ids.map((id) => ({ queue, transactionId: id, payload: id, flow })) });
+        await queen.configure(queue, { profile: 'jobs', leaseTime: HOUR, encryptionEnabled: true });
+        await add(['cooling', 'cooled'], { key: 'rate', concurrency: 1, cooldownSeconds: HOUR });
+        await (await take(queue, ['cooling'])).complete();
+        await add(['dead', 'open', 'held'], { key: 'batch', concurrency: 1 });
+        await add(['last'], { key: 'batch', after: 'completed' });
+        await (await take(queue, ['dead'])).ack([['dead', 'dlq']]);
+        const open = await take(queue, ['open']);
+        return async () => {
+            assertKept(await get('/api/v1/flows/batch'), { held: 2, open: 1, failed: 1 });
+            await open.complete();
+            await (await take(queue, ['held'])).complete();
+            assertKept(succeeded(await jobs.get('last')), { state: 'held', flow: { key: 'batch', after: 'completed', waitsFor: 'failure' } });
+            succeeded(await jobs.run('dead'));
+            await (await take(queue, ['dead'])).complete();
+            assertKept((await take(queue, ['last'])).messages, [{ data: 'last' }]);
+            assertKept(await get('/api/v1/flows/rate'), { held: 1, open: 0 });
+        };
+    },
+
+    async [UNIQUE_RECEIPT]() {
+        const queue = 'receipted';
+        await queen.configure(queue, { profile: 'jobs' });
+        await queen.instance.psql(`select queen.push_unique('${queue}', 'key', '1', 't0')`);
+        await (await take(queue, ['t0'])).complete();
+        return async () => assertKept(await post('/api/v1/push', { items: [{ queue, transactionId: 't0', payload: 1, delaySeconds: HOUR }] }), [{ status: 'duplicate' }]);
+    },
+
+    async 'a queue that nobody has configured, which SQS may convert'() {
+        await queen.push('unconfigured', ['t0']);
+        return async () => {
+            await new Sqs(queen).ok('CreateQueue', { QueueName: 'unconfigured' });
+            assert.equal((await get('/api/v1/resources/queues/unconfigured')).options.leaseScope, 'message');
+        };
+    },
+
+    async 'shelved cursors'() {
+        const queue = 'shelved', partitions = jobIds(40);
+        await post('/api/v1/push', { items: partitions.flatMap((partition) => items(queue, partition).slice(0, 2)) });
+        let batch;
+        for (const partition of partitions) batch = new Batch(queen, succeeded(await queen.popPartition(queue, partition, { batch: 1, leaseSeconds: HOUR })));
+        await until(async () => {
+            await queen.nothing(queue);
+            return await queen.instance.psql(`select shelved from queen.log_consumers where partition_id = '${batch.partitionId}'`) === 't';
+        }, 'a pop shelves the cursor');
+        return async () => {
+            await queen.nothing(queue);
+            await batch.complete();
+            await take(queue, ['t1']);
+        };
+    },
+
+    async 'what an age limit has deleted unread'() {
+        const queue = 'unread';
+        await queen.configure(queue, { retentionEnabled: true, retentionSeconds: HOUR });
+        await queen.push(queue, IDS);
+        await ageMessages(queen.instance, queue, '2 days');
+        await until(async () => await runSegmentExpiry(queen.instance, queue) === 0, 'the messages are deleted');
+        return async () => assert.ok((await get(`/api/v1/resources/queues/${queue}/why`)).findings.some(({ state }) => state === 'no_consumer'));
+    },
+};
+
+// What each release was the first to store. A last entry without a release is that of the current version.
+export const DATA_BY_RELEASE = [DATA, SECOND_RELEASE_DATA, THIRD_RELEASE_DATA, FOURTH_RELEASE_DATA, FIFTH_RELEASE_DATA, SIXTH_RELEASE_DATA, SEVENTH_RELEASE_DATA,
+    EIGHTH_RELEASE_DATA];
+
+// The timers above switch firing off, and these need it.
+export const WRITTEN_FIRST = [SKIPPING_SCHEDULE, FLOWS, UNIQUE_RECEIPT];
 
 // Written during push maintenance, which keeps it out of the log.
 export const UNDRAINED = {
