@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { startInstance } from '../lib/instance.mjs';
 import { ageMessages } from '../lib/internals/segments.mjs';
+import { passTime } from '../lib/internals/workers.mjs';
 import { hastenJobs, HOUR, jobIds, wide } from '../lib/jobs.mjs';
 import { Queen, until } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
@@ -97,7 +98,7 @@ describe('dashboard links and the Jobs page', () => {
         'jobs without a worker': [async () => {
             await queen.configure('unpolled', { profile: 'jobs' });
             await queen.push('unpolled', ['a']);
-            await ageMessages(instance, 'unpolled', '1 hour');
+            await passTime(instance, 'unpolled', HOUR);
         }, ['See its workers', 'See the ready jobs']],
         'messages without a consumer': [async () => {
             await queen.push('unread', ['a']);
