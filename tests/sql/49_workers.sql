@@ -12,10 +12,10 @@ create function pg_temp.pass(p_time interval) returns void language sql as $$
     select queen.queue_metrics_rollup_v1(0) $$;
 
 select pg_temp.beat('v', '{a}'), pg_temp.beat('v', '{b,a}'), pg_temp.beat('w', '{b}') \g /dev/null
-select set_config('queen.scope', queen.tenant_default_v1() || '["a"]', true) \g /dev/null
+select set_config('queen.scope', queen.tenant_default_v1() || '["a"]', false) \g /dev/null
 select pg_temp.beat('v', '{a}', 'stopped') \g /dev/null
 select is(pg_temp.listed(), 'v working ["a"]', 'a confined caller sees only its queues, and cannot stop others');
-select set_config('queen.scope', '', true), pg_temp.pass('23 hours') \g /dev/null
+select set_config('queen.scope', '', false), pg_temp.pass('23 hours') \g /dev/null
 select is(pg_temp.listed(), 'v lost ["b", "a"]; w lost ["b"]', 'a lost worker stays');
 select is(count(*), 2::bigint, 'a stopped one goes') from queen.workers;
 select pg_temp.pass('2 hours') \g /dev/null
@@ -28,5 +28,30 @@ from generate_series(1, 5000) as n;
 select pg_temp.beat('0', '{a}') \g /dev/null
 select is(array[min(id::int), max(id::int)], '{0,4999}', 'the worker that was seen longest ago makes room')
 from queen.workers;
+
+create function pg_temp.scrape_reads() returns numeric language plpgsql as $$
+declare
+    c_read constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class
+                               where relname ~ '^(log_(consumers|work|segments|jobs)|workers)'$q$;
+    v_before numeric;
+    v_after numeric;
+begin
+    update queen.queues set created_at = now() - interval '1 hour';
+    update queen.consumer_groups_metadata set created_at = now() - interval '1 hour';
+    perform queen.queue_metrics_rollup_v1(0);
+    execute c_read into v_before;
+    perform queen.metrics_prometheus_v1();
+    execute c_read into v_after;
+    return v_after - v_before;
+end $$;
+\o /dev/null
+select pg_temp.configure('q', '{"profile": "jobs"}');
+select pg_temp.push('q', 'p' || n, '{a}') from generate_series(1, 60) as n;
+select pg_temp.pop('q', 'lease');
+select pg_temp.scrape_reads() as few \gset
+select pg_temp.push('q', 'p' || n, '{a}') from generate_series(61, 600) as n;
+\o
+select cmp_ok(pg_temp.scrape_reads(), '<=', least(:few + 10, 500.0),
+              'a scrape reads neither the backlog of a group that is at work, nor the workers of other queues');
 
 select finish();

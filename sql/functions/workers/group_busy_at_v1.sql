@@ -18,8 +18,9 @@ begin
     for v_cursor in
         select c.* from queen.log_listed_v1(p_group.queue_id, 0) as a,
                         queen.log_cursor_v1(a.partition_id, p_group.consumer_group) as c
-        where coalesce(c.released_at, c.lease_acquired_at, c.jobs_floor) is not null
     loop
+        -- As a condition of the query, this would make the loop read far ahead.
+        continue when coalesce(v_cursor.released_at, v_cursor.lease_acquired_at, v_cursor.jobs_floor) is null;
         v_at := greatest(v_at, case when v_cursor.released_at <= p_taken_by then v_cursor.released_at end,
                          case when v_cursor.lease_acquired_at <= p_taken_by then v_cursor.lease_acquired_at end,
                          (select a.ended_at

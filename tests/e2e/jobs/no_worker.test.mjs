@@ -161,6 +161,14 @@ describe('no_worker is not reported', () => {
         for (const queue of queues) await assertReported(queue);
     });
 
+    it('for a job that its flow holds', async () => {
+        const first = await subscribed(), queue = await subscribed();
+        await c.queen.pushItems([{ queue: first, payload: 1, delaySeconds: HOUR, flow: { key: queue } }, { queue, payload: 1, flow: { key: queue, after: 'ended' } }]);
+        await pass(queue);
+        assert.equal((await api(`jobs/${queue}`)).counts.held, 1);
+        await assertReported(queue);
+    });
+
     it('during pop maintenance, or in the minute after it', async () => {
         const queue = await filled(['a']);
         await pass(queue);
