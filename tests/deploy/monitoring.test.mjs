@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { hold } from '../lib/hold.mjs';
 import { checkout, freePort, run, signal } from '../lib/instance.mjs';
+import { passTime } from '../lib/internals/workers.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
 import { fired, makeDue, NEVER, put, untilSchedule } from '../lib/schedules.mjs';
 
@@ -36,6 +37,8 @@ describe('monitoring', () => {
         }));
         prometheus = spawn('prometheus', [`--config.file=${dir}/prometheus.yml`, `--storage.tsdb.path=${dir}/tsdb`, `--web.listen-address=127.0.0.1:${port}`], { stdio: 'ignore' });
         await c.queen.configure('mail', { profile: 'jobs' });
+        await c.queen.push('mail', ['a']);
+        await passTime(c.instance, 'mail', 70);
         await c.queen.push('orders', ['a', 'b', 'c']);
         await c.queen.push('odrers', ['a']);
         await (await c.queen.take('orders', ['a'], { consumerGroup: 'bill"ing', batch: 1 })).ack([['a', 'dlq']]);
