@@ -1,4 +1,5 @@
 """Counts the requests to stop a worker."""
+import os
 import signal
 import threading
 from collections.abc import Callable, Iterator
@@ -17,10 +18,14 @@ def stop_requests(event: Event | None) -> Iterator[Callable[[], int]]:
     if event or threading.current_thread() is not threading.main_thread():
         yield event.is_set if event else lambda: 0
         return
+    pid = os.getpid()
     received: list[int] = []
     previous = {int(number): signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
 
     def receive(number: int, frame: FrameType | None) -> None:
+        if os.getpid() != pid:  # A handler has forked, as multiprocessing does, and must be able to end its child.
+            signal.signal(number, previous[number] or signal.SIG_DFL)
+            return signal.raise_signal(number)
         received.append(number)
         if callable(handler := previous[number]) and handler is not signal.default_int_handler:
             handler(number, frame)
