@@ -27,10 +27,10 @@ describe('the worker of the library', { timeout: 900000 }, () => {
 
         it('completes only the jobs whose function has finished, and outlasts them all', async (t) => {
             const queue = await form.queue({ retryLimit: 0 }), worker = form.worker(t, [queue]);
-            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inPromise']
+            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inPromise', 'inStream']
                 : ['coroutine', 'future', 'exit', 'interrupt', 'exitInSubtask', 'interruptInSubtask', 'exitInThread', 'cancelledError']];
             const cases = [
-                ...['unawaitedProgress', 'circularResult', 'deepResult', 'largeResult', 'oddResult', 'afterEnd'].map((name) => [name, 'completed', /^$/]),
+                ...['unawaitedProgress', 'circularResult', 'deepResult', 'largeResult', 'oddResult', 'afterEnd', 'terminateChild'].map((name) => [name, 'completed', /^$/]),
                 ...failing.map((name) => [name, 'dead', /^.*no user/]),
                 ['generator', 'dead', /cannot be a generator/], ['nothing', 'dead', /undefined|StopIteration/], ['unreadable', 'dead', /cannot be read|Unreadable/],
             ];
@@ -149,7 +149,7 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             const queues = [await form.queue({ retryLimit: 1 }), await form.queue({ retryLimit: 1, retryMode: 'inOrder' })], missing = unique();
             const worker = form.worker(t, [...queues, missing]);
             for (const queue of queues) {
-                const ids = await add(queue, ['hold', 'fail', 1, 'permanent', 2], { partition: 'p' });
+                const ids = await add(queue, ['hold', 'fail', 'progress', 'permanent', 2], { partition: 'p' });
                 const order = () => startedIds(worker).filter((id) => ids.includes(id)).map((id) => ids.indexOf(id));
                 await worker.says(ids[0]);
                 assert.equal((await ended(missing, ...await add(missing, [1]))).state, 'completed');

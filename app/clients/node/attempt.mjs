@@ -20,7 +20,7 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
  *
  * @typedef {(payload: any, job: RunningJob) => unknown} Handler
  * @typedef {Record<string, Handler>} Handlers by queue
- * @typedef {{ queue: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown }} Delivery
+ * @typedef {{ queue: string, partition?: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown }} Delivery
  * @typedef {{ status: 'completed' | 'failed' | 'dlq' | 'retry', resultJson?: string, thrown?: unknown, delaySeconds?: number }} Outcome
  */
 

@@ -43,9 +43,9 @@ export function endpoint(broker, queues, work, secret) {
 
 /** @type {(request: import('node:http').IncomingMessage, body: Buffer) => import('./attempt.mjs').Delivery} */
 function deliveryOf(request, body) {
-    const [queue, transactionId, attempt, leaseId, consumerGroup, offset] = ['queue', 'transaction-id', 'attempt', 'lease-id', 'group', 'offset']
+    const [queue, partition, transactionId, attempt, leaseId, consumerGroup, offset] = ['queue', 'partition', 'transaction-id', 'attempt', 'lease-id', 'group', 'offset']
         .map((name) => decodeURIComponent(String(request.headers[`queen-job-${name}`])));
-    return { queue, transactionId, deliveryAttempt: Number(attempt), leaseId, consumerGroup, offset: Number(offset), data: fromJson(body.toString()) };
+    return { queue, partition, transactionId, deliveryAttempt: Number(attempt), leaseId, consumerGroup, offset: Number(offset), data: fromJson(body.toString()) };
 }
 
 /** @type {(request: import('node:http').IncomingMessage, key: Buffer) => Promise<Buffer | undefined>} */

@@ -62,10 +62,11 @@ export class Queues {
      * @param {import('./attempt.mjs').Delivery} delivery
      * @returns {Promise<boolean>}
      */
-    async isLastAttempt({ queue, transactionId, consumerGroup, offset, deliveryAttempt }) {
-        const beyondLimit = deliveryAttempt > ((await this.#lookUp(queue)).options?.retryLimit ?? Infinity);
-        if (deliveryAttempt === 1) return beyondLimit;
-        const query = new URLSearchParams({ consumerGroup, offset: String(offset) });
+    async isLastAttempt({ queue, transactionId, partition = '', consumerGroup, offset, deliveryAttempt }) {
+        const { options = {} } = await this.#lookUp(queue), beyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
+        // In a named partition, deliveryAttempt counts batches, so a retry can have 1.
+        if (!holdsJobs(options) || (deliveryAttempt === 1 && partition === 'Default')) return beyondLimit;
+        const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
         const job = await this.#broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
         return job?.retriesLeft == null ? beyondLimit : job.retriesLeft === 0;
     }

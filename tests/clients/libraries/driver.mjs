@@ -21,6 +21,7 @@ const BEHAVIOURS = {
         console.log(`${job.signal.aborted ? 'stopped' : 'released'} ${job.id}`);
     },
     unawaitedProgress: (job) => void job.progress(100),
+    progress: (job) => job.progress(50),
     circularResult: () => circular,
     deepResult: () => JSON.parse('['.repeat(600) + ']'.repeat(600)),
     largeResult: () => 'x'.repeat(70000),
@@ -32,6 +33,7 @@ const BEHAVIOURS = {
     foreignStack: () => raise(Object.assign(new Error('no user'), { stack: new Error().stack })),
     inTimer: () => never(setTimeout(BEHAVIOURS.fail)),
     inPromise: () => never(Promise.reject(new Error('no user'))),
+    inStream: () => never(fs.createReadStream('no user')),
     afterEnd: () => void setTimeout(BEHAVIOURS.fail),
     nothing: () => raise(undefined),
     unreadable: () => raise(new Proxy({}, { getPrototypeOf: BEHAVIOURS.fail })),

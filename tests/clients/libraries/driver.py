@@ -1,6 +1,7 @@
 """Like driver.mjs, for queen_jobs. With ASYNC set, the client and the handler are async, and each call has its own event loop."""
 import asyncio
 import json
+import multiprocessing
 import os
 import re
 import sys
@@ -61,7 +62,19 @@ async def in_subtask(error):
     await asyncio.gather(child())
 
 
+def terminate_child(job):
+    forks = multiprocessing.get_context("fork")
+    started = forks.Event()
+    child = forks.Process(target=lambda: started.set() or time.sleep(20))
+    child.start()
+    started.wait()
+    child.terminate()
+    child.join()
+    assert child.exitcode < 0, "the child ignored SIGTERM"
+
+
 BEHAVIOURS = {
+    "terminateChild": terminate_child,
     "fail": lambda job: throw(ValueError("no user")),
     "permanent": lambda job: throw(PermanentError("no user")),
     "postponeThenFail": lambda job: job.postpone(0) if job.attempt == 1 else throw(ValueError("no user")),
@@ -69,6 +82,7 @@ BEHAVIOURS = {
     "hang": lambda job: (asyncio if ASYNC else time).sleep(3600),
     "hold": async_hold if ASYNC else hold,
     "unawaitedProgress": lambda job: job.progress(100) and None,
+    "progress": lambda job: job.progress(50),
     "circularResult": lambda job: circular,
     "deepResult": lambda job: json.loads("[" * 600 + "]" * 600),
     "largeResult": lambda job: "x" * 70000,

@@ -15,7 +15,6 @@ Ack = dict[str, Any]
 
 
 class Message(Delivery):
-    partition: str
     partitionId: str
 
 

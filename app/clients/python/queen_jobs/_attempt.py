@@ -41,6 +41,7 @@ Handlers = Mapping[str, Handler]
 
 class Delivery(TypedDict):
     queue: str
+    partition: str
     transactionId: str
     deliveryAttempt: int
     leaseId: str

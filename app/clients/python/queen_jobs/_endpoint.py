@@ -56,7 +56,7 @@ def _delivery_of(headers: dict[str, str], body: bytes) -> Delivery:
     queue, id, attempt, lease, group, offset = (
         unquote(headers[f"queen-job-{name}"]) for name in ("queue", "transaction-id", "attempt", "lease-id", "group", "offset"))
     return Delivery(queue=queue, transactionId=id, deliveryAttempt=int(attempt), leaseId=lease, consumerGroup=group, offset=int(offset),
-                    data=json.loads(body))
+                    partition=unquote(headers.get("queen-job-partition", "Default")), data=json.loads(body))
 
 
 def _response(status: int, text: str, media_type: str = "text/plain") -> Response:

@@ -38,7 +38,7 @@ class AsyncFakeJobs(AsyncJobs):
             job.state, job.attempts = "running", job.attempts + 1
             last = job.failures >= self._broker.options[job.queue]["retryLimit"]
             delivery = Delivery(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="", offset=0,
-                                data=copy.deepcopy(job.payload))
+                                partition="Default", data=copy.deepcopy(job.payload))
             outcome = await Attempt(self._broker, delivery, handlers[job.queue], last).run()
             if job.state == "cancelled":
                 continue

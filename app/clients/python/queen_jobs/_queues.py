@@ -72,11 +72,14 @@ class Queues:
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request."""
-        limit: float = (await self._look_up(delivery["queue"])).options.get("retryLimit", math.inf)
-        if delivery["deliveryAttempt"] > 1:
+        options = (await self._look_up(delivery["queue"])).options
+        limit: float = options.get("retryLimit", math.inf)
+        partition = delivery["partition"]
+        # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
+        if _holds_jobs(options) and (delivery["deliveryAttempt"] > 1 or partition != "Default"):
             with suppress(Exception):
                 path = path_of("jobs", delivery["queue"], delivery["transactionId"])
-                query = urlencode({"consumerGroup": delivery["consumerGroup"], "offset": delivery["offset"]})
+                query = urlencode({"consumerGroup": delivery["consumerGroup"], "partition": partition, "offset": delivery["offset"]})
                 return int((await self._broker.request("GET", f"{path}?{query}", seconds=LOOKUP_SECONDS))["retriesLeft"]) == 0
         return delivery["deliveryAttempt"] > limit
 
