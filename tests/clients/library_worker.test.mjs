@@ -47,6 +47,17 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             assert.match(worker.err, /outside any job/);
         });
 
+        if (isNode) it('outlasts a progress report that arrives after the end of its job', async (t) => {
+            const queue = await form.queue(), [id] = await add(queue, ['unawaitedProgress']);
+            const QUEEN_URL = await startRelay(t, context.instance.url, async (request) => {
+                if (request.url.endsWith('/progress')) await ended(queue, id);
+            });
+            const worker = form.worker(t, [queue], {}, { QUEEN_URL });
+            await worker.says(id);
+            await stop(worker);
+            assert.deepEqual([await outcomes(queue, id), worker.err], [['completed'], '']);
+        });
+
         it('renews a lease, tells only the cancelled job of it, and drains', async (t) => {
             const queue = await form.queue(), [cancelled, kept] = await add(queue, ['hold', 'hold']);
             const worker = form.worker(t, [queue]);
