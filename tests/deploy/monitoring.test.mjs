@@ -37,8 +37,9 @@ describe('monitoring', () => {
         }));
         prometheus = spawn('prometheus', [`--config.file=${dir}/prometheus.yml`, `--storage.tsdb.path=${dir}/tsdb`, `--web.listen-address=127.0.0.1:${port}`], { stdio: 'ignore' });
         await c.queen.configure('mail', { profile: 'jobs' });
-        await c.queen.push('mail', ['a']);
-        await passTime(c.instance, 'mail', 70);
+        await c.queen.configure('sms', { profile: 'jobs' });
+        await c.queen.push('sms', ['a']);
+        await passTime(c.instance, 'sms', 70);
         await c.queen.push('orders', ['a', 'b', 'c']);
         await c.queen.push('odrers', ['a']);
         await (await c.queen.take('orders', ['a'], { consumerGroup: 'bill"ing', batch: 1 })).ack([['a', 'dlq']]);
