@@ -9,7 +9,7 @@ import { headline as headlineOf } from './headline.mjs';
 import { QUEEN } from './loads.mjs';
 import { writePages } from './page.mjs';
 import { SECTIONS } from './published.mjs';
-import { sectionOf, tableOf } from './sections.mjs';
+import { sectionOf } from './sections.mjs';
 
 const read = (/** @type {string} */ file) => fs.readFileSync(path.join(checkout, file), 'utf8');
 
