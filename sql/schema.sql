@@ -396,6 +396,15 @@ create index flow_jobs_new on flow_jobs (partition_id, "offset", due_at) where w
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
 create index flow_jobs_watch on flow_jobs (watch, due_at, message_id) where watch is not null;
 
+-- The offsets that seeks have skipped for a group, in a partition with flows. It is written under the cursor's lock.
+create table queen.flow_skips (
+    group_id bigint not null,
+    partition_id uuid not null,
+    offsets int8multirange not null,
+    primary key (group_id, partition_id),
+    foreign key (group_id) references log_groups(id) on delete cascade
+);
+
 -- A key whose held jobs the keeper must look at, from this time on.
 create table queen.flow_wakeups (
     due_at timestamptz not null,

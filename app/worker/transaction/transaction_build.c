@@ -20,7 +20,8 @@ const struct pg_statement transaction_statement = {
            " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
            " p_limit_acked_by => $48, p_errors => $49::jsonb,"
-           " p_key_digests => $50, p_key_ids => $51, p_members => $52, p_timer_flows => $53::jsonb)",
+           " p_key_digests => $50, p_key_ids => $51, p_members => $52,"
+           " p_timer_flows => $53::jsonb)",
     .param_count = 53,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */

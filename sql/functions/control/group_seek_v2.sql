@@ -12,7 +12,7 @@
 --             No subscription is recorded. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
---             log_work (insert), those of job_letters_seek_v1 and jobs_seek_v1
+--             log_work (insert), those of job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
 -- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
 --             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
 create or replace function queen.group_seek_v2(p_group text, p_queue text, p_partition text,
@@ -73,6 +73,7 @@ begin
     loop
         skipped := skipped + v_rows.skipped;
         redelivered := redelivered + v_rows.redelivered;
+        perform queen.flow_skips_note_v1(v_group.id, p_group, (v_rows.cursor).partition_id, true) where p_to_end;
         perform queen.jobs_seek_v1(v_rows.cursor, v_group.id, case when not p_to_end then v_rows.target end);
     end loop;
     v_now := clock_timestamp();
@@ -96,7 +97,8 @@ begin
     into v_back, skipped, redelivered
     from moved m, queen.group_move_v1(m.partition, m.before, m.after) as x;
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
-    perform queen.flow_offsets_settle_v1(u.id) from unnest(v_ids) as u (id) where queen.job_partition_is_v1(u.id);
+    perform queen.flow_skips_note_v1(v_group.id, p_group, u.id) from unnest(v_ids) as u (id)
+    where exists (select from queen.flow_jobs);
     update queen.log_groups g set sought_at = v_now where g.id = v_group.id;
 end
 $$;

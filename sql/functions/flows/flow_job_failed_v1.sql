@@ -2,10 +2,9 @@
 --
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
 -- Returns:    NULL if the group subscribed too late to get it
--- Algorithm:  a cursor keeps only eight skipped ranges, so a failed job before those stays failed.
---             A job whose message is gone has failed. The exception is a replay in a queue without history: its row
+-- Algorithm:  a job whose message is gone has failed. The exception is a replay in a queue without history: its row
 --             can only have gone with an ack, unless a clear or the age limit has reached it.
--- Tables:     queues (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
+-- Tables:     flow_skips, queues (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
 -- Locks:      none
 create or replace function queen.flow_job_failed_v1(p_job queen.flow_jobs, p_group_id bigint, p_group text,
                                                     p_committed bigint, p_cursor queen.log_consumers, p_first bigint)
@@ -15,10 +14,10 @@ as $$
 declare
     v_too_early boolean;
 begin
-    if p_cursor.skips @> p_job."offset"
+    if (select s.offsets @> p_job."offset" from queen.flow_skips s
+        where s.group_id = p_group_id and s.partition_id = p_job.partition_id)
        or exists (select from queen.job_letters_at_v1(p_group, p_job.partition_id, p_job."offset", p_job."offset"))
-       or (p_job.state = 'failed' and p_job."offset" < lower(p_cursor.skips)
-           and (select count(*) from unnest(p_cursor.skips)) >= 8) then
+    then
         return true;
     elsif p_job."offset" < p_first then
         return not exists (

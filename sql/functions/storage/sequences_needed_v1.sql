@@ -20,6 +20,7 @@ as $$
                  (select max(g.id) from queen.log_groups g),
                  (select max(j.group_id) from queen.log_jobs j),
                  (select max(a.group_id) from queen.job_attempts a),
+                 (select max(x.replayed_for) from (select * from queen.flow_jobs limit p_rows) as x),
                  (select max(x.cursors_epoch) from (select * from queen.log_groups limit p_rows) as x),
                  (select max(x.epoch) from (select * from queen.consumer_groups_metadata limit p_rows) as x),
                  (select max(x.cleared_before) from (select * from queen.queues limit p_rows) as x),

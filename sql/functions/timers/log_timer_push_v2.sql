@@ -3,7 +3,8 @@
 -- Returns:    its message_id if this call or an earlier try has stored it; the id of the message that it repeats;
 --             NULL if a timer for another partition, or one that was not pushed, has the key
 -- Algorithm:  the insert waits for a fire of that key, and locks a timer that stays. So the look-ups that follow it
---             find the first message either in log_timers or in push_receipts. An undelayed one is left to the caller's probe.
+--             find the first message either in log_timers or in push_receipts.
+--             An undelayed one is left to the caller's probe.
 -- Tables:     log_timers (read, insert, delete), those of push_receipt_v1, push_fired_is_held_v1 and flow_job_add_v1
 -- Locks:      the log_timers row
 create or replace function queen.log_timer_push_v2(p_push queen.timer_push)

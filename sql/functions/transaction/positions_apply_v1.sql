@@ -49,12 +49,15 @@ begin
             where c.ctid = seen.place
             returning r.queue_id, r.consumer_group, r.partition_id, c.committed < earlier.committed as back
         )
-        select g.queue_id, case when x.back then g.id else 0 end as id, array_agg(x.partition_id) as partition_ids
+        select g.queue_id, case when x.back then g.id else 0 end as id, array_agg(x.partition_id) as partition_ids,
+               min(x.consumer_group) as name
         from moved x, queen.log_group_v1(x.queue_id, x.consumer_group) as g
         where x.back or (select true from queen.log_work w where w.partition_id = x.partition_id limit 1) is null
         group by 1, 2
     loop
         perform queen.log_work_add_v1(v_back.queue_id, v_back.id, v_back.partition_ids);
+        perform queen.flow_skips_note_v1(v_back.id, v_back.name, u.id)
+        from unnest(v_back.partition_ids) as u (id) where v_back.id <> 0;
     end loop;
     if v_moves is distinct from p_positions then
         update queen.log_consumers c set position_metadata = r.metadata

@@ -96,6 +96,25 @@ describe('a job in a flow', { concurrency: 4 }, () => {
         });
     }
 
+    it('stays failed after a seek has dropped it, among many others and after a position', async () => {
+        const f = await flowKey(c.queen, { jobHistory: false });
+        const position = async (offset) => assert.ok((await c.queen.post('/api/v1/transaction',
+            { positions: [{ queue: f.queue, partition: 'Default', consumerGroup: 'g', offset }] })).json.success);
+        const dropped = {};
+        await f.push(jobIds(21));
+        for (const [i, id] of jobIds(20).entries()) {
+            const job = await f.take(id, G);
+            if (i % 2) await f.ack(job);
+            else dropped[id] = 'failed';
+        }
+        await seek(f, { toEnd: true });
+        await position(21);
+        await f.is({ ...dropped, j20: 'failed' });
+        await position(20);
+        await f.ack(await f.take('j20', G));
+        await f.is(dropped);
+    });
+
     it('blocks only the later steps of its chain, and is cancelled in a queue without a group', async () => {
         const f = await flowKey(c.queen);
         await f.push('a', { after: 'ended' });
