@@ -17,7 +17,7 @@ function readPage() {
     const main = document.querySelector('main'), texts = (selector) => [...main.querySelectorAll(selector)].map((element) => element.textContent);
     return {
         title: texts('h1')[0],
-        alerts: texts('[role=alert]'),
+        alerts: texts('[role=alert]:not(:has(.badge))'), // a red finding is no failure of the page
         items: main.querySelectorAll('tbody tr, .cursor').length + texts('.notice .badge').filter((text) => text === 'no worker' || text === 'no consumer').length,
         errors: texts('.last-error .preview, [data-title=Error] .preview').length,
         links: [...main.querySelectorAll('a')].filter((a) => a.checkVisibility()).map((a) => ({
