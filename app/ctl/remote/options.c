@@ -236,6 +236,8 @@ static bool options_unknown(uint64_t taken, const char *command, const char *typ
 /* Explains why getopt_long() returned this code, which is ':' or '?'. */
 static bool options_refuse(uint64_t taken, char **argv, int code)
 {
+    if (code == '?' && optopt == options_code(OPT_GROUP))
+        return terminal_error("--default-group takes no value");
     for (int id = 0; id < OPT_COUNT; id++)
         if (options_code(id) == optopt)
             return terminal_error("--%s %s", known[id].name,
@@ -302,10 +304,10 @@ static const struct option *options_table(const struct syntax *syntax, int argc,
     for (int i = 1; i < argc; i++) {
         if (strncmp(argv[i], "--", 2) != 0)
             continue;
-        /* It is --group without a value. An abbreviation keeps its earlier meaning. */
-        if (strcmp(argv[i], "--default-group") == 0)
-            *next++ = (struct option){argv[i] + 2, no_argument, NULL, options_code(OPT_GROUP)};
         struct slice text = {argv[i] + 2, strcspn(argv[i] + 2, "=")};
+        /* It is --group without a value. An abbreviation keeps its earlier meaning. */
+        if (slice_is(text, "default-group"))
+            *next++ = (struct option){"default-group", no_argument, NULL, options_code(OPT_GROUP)};
         uint64_t meant = options_first_meant(syntax, text);
         for (int id = 0; id < OPT_COUNT; id++)
             if (meant == UINT64_C(1) << id && options_among(taken, id))
