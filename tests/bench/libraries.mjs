@@ -1,11 +1,11 @@
 // The rates of the Node and Python workers with their defaults, beside other job libraries on the same PostgreSQL.
 //
 //   QUEEN_BENCH_LOADS='Node, empty'   only the loads whose names match this regular expression
-//   QUEEN_BENCH_SECONDS (4)           of a run
+//   QUEEN_BENCH_SECONDS (4)           of a run of empty jobs; mixed ones take three times as long
 import path from 'node:path';
 import { pythonWith } from '../clients/venv.mjs';
 import { checkout, run } from '../lib/instance.mjs';
-import { sleep } from '../lib/wait.mjs';
+import { sleep, until } from '../lib/wait.mjs';
 import { databaseOf, GRAPHILE_VERSION, graphileJobs, installJobPeers, PG_BOSS_VERSION } from './job_systems.mjs';
 import { addBacklog, JOB_LOAD, runMixed } from './jobs.mjs';
 import { packageJobs, pgBossJobs } from './library_systems.mjs';
@@ -14,7 +14,8 @@ import { RUNS } from './patterns.mjs';
 import { compared, line } from './report.mjs';
 import { isSelected } from './selection.mjs';
 
-export const LIBRARY_LOAD = { concurrency: 10, seconds: Number(process.env.QUEEN_BENCH_SECONDS || 4), jobs: 10000 };
+export const LIBRARY_LOAD = { concurrency: 10, jobs: 10000, localQueue: 100 };
+export const secondsOf = (/** @type {boolean} */ mixed) => Number(process.env.QUEEN_BENCH_SECONDS || 4) * (mixed ? 3 : 1);
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
  * @typedef {(instance: Instance, name: string, mixed: boolean) => Promise<number>} Rate jobs that start for the first time, per second */
@@ -32,13 +33,14 @@ const inNode = (open) => async (instance, name, mixed) => {
     if (started.add(n).size === LIBRARY_LOAD.jobs) finish();
     if (mixed) await runMixed(n, first);
   });
-  sleep(1000 * LIBRARY_LOAD.seconds).then(finish);
+  await until(() => began, 'the first job starts');
+  sleep(began + 1000 * secondsOf(mixed) - performance.now()).then(finish);
   return rate.finally(stop);
 };
 
 /** @type {(system: string) => Rate} */
 const inPython = (system) => async ({ url, runDir }, name, mixed) => {
-  const load = JSON.stringify({ ...JOB_LOAD, ...LIBRARY_LOAD, system, name, mixed, url, database: databaseOf(runDir) });
+  const load = JSON.stringify({ ...JOB_LOAD, ...LIBRARY_LOAD, seconds: secondsOf(mixed), system, name, mixed, url, database: databaseOf(runDir) });
   const env = { ...process.env, PYTHONPATH: path.join(checkout, 'app/clients/python') };
   return Number(await run(await pythonWith('procrastinate'), ['-B', path.join(checkout, 'tests/bench/python_workers.py'), load], { env }));
 };
@@ -48,6 +50,7 @@ const SYSTEMS = {
   Node: {
     Queen: inNode(packageJobs),
     [`graphile-worker ${GRAPHILE_VERSION}`]: inNode(graphileJobs),
+    'graphile-worker, tuned': inNode((instance, name) => graphileJobs(instance, name, { localQueue: LIBRARY_LOAD.localQueue })),
     [`pg-boss ${PG_BOSS_VERSION}`]: inNode((instance, name) => pgBossJobs(instance, name, { tuned: false })),
     'pg-boss, tuned': inNode(pgBossJobs),
   },

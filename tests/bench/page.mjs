@@ -10,7 +10,7 @@ import { EVERYDAY } from './everyday.mjs';
 import { FLOW_LOAD } from './flows.mjs';
 import { headline } from './headline.mjs';
 import { JOB_LOAD } from './jobs.mjs';
-import { LIBRARY_LOAD } from './libraries.mjs';
+import { LIBRARY_LOAD, secondsOf } from './libraries.mjs';
 import { PG_BOSS_BATCH } from './library_systems.mjs';
 import { BATCH_SECONDS, LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
@@ -161,9 +161,9 @@ ${onBothDisks(results, (disk) => disk.table('Libraries'))}
 
 - **Empty** jobs do nothing, and **mixed** ones are those [above](#waits-of-jobs). Python's handlers are plain functions.
 - All other options have their defaults, with which each slot of pg-boss fetches one job every two seconds.
-- **Tuned**, pg-boss listens for new jobs, uses its shortest intervals, and fetches ${PG_BOSS_BATCH} jobs for each slot without a pause. graphile-worker can also be tuned to fetch in batches.
+- **Tuned**, graphile-worker fetches ${LIBRARY_LOAD.localQueue} jobs ahead. pg-boss listens for new jobs and uses its shortest intervals, and each slot fetches ${PG_BOSS_BATCH} jobs, which it runs in turn.
 
-A rate counts the first attempts that start within ${LIBRARY_LOAD.seconds} s. ${fromRuns()}. ${whenAndWhere()}`;
+A rate counts the first attempts that start within ${secondsOf(false)} s, or ${secondsOf(true)} s for mixed jobs. ${fromRuns()}. ${whenAndWhere()}`;
 
 const flows = (/** @type {Results} */ results) => `## Flows
 

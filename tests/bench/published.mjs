@@ -19,7 +19,7 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   waits: onBothDisks(['waits']),
-  jobs: [run('libraries', 'Node'), run('libraries', 'Python', 0, 2), run('libraries', 'Node', SLOW_DISK_MS)],
+  jobs: [...['Node, empty', 'Node, mixed', 'Python'].map((loads, i) => run('libraries', loads, 0, i + 1)), run('libraries', 'Node, empty', SLOW_DISK_MS)],
   flows: [run('flows')],
   everyday: [run('everyday', EVERYDAY_LOADS)],
   work: [run('work', 'current')],

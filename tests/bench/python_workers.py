@@ -31,7 +31,9 @@ def handle(n):
 
 
 def measure():
-    first_started.wait(120)
+    if not first_started.wait(120):
+        print("no job has started", file=sys.stderr, flush=True)
+        os._exit(1)
     began = time.monotonic()
     all_started.wait(load["seconds"])
     print(len(started) / (time.monotonic() - began), flush=True)
@@ -55,7 +57,7 @@ def with_procrastinate():
     execute(f"create schema {load['name']}")
     options = {"options": f"-c search_path={load['name']}"}
     app = procrastinate.App(connector=procrastinate.PsycopgConnector(conninfo=load["database"], kwargs=options))
-    task = app.task(name="handle", retry=3)(handle)
+    task = app.task(name="handle", retry=procrastinate.RetryStrategy(max_attempts=3, wait=1))(handle)
     with app.open():
         app.schema_manager.apply_schema()
         task.batch_defer(*payloads)
