@@ -14,7 +14,7 @@ import { RUNS } from './patterns.mjs';
 import { compared, line } from './report.mjs';
 import { isSelected } from './selection.mjs';
 
-export const LIBRARY_LOAD = { concurrency: 10, jobs: 10000, localQueue: 100 };
+export const LIBRARY_LOAD = { concurrency: 10, jobs: 20000, localQueue: 100 };
 export const secondsOf = (/** @type {boolean} */ mixed) => Number(process.env.QUEEN_BENCH_SECONDS || 4) * (mixed ? 3 : 1);
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance

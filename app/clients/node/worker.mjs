@@ -6,11 +6,13 @@ import { backoffMs, POLL_SECONDS } from './broker.mjs';
 import { requestFailure } from './errors.mjs';
 import { Heartbeat } from './heartbeat.mjs';
 import { checkHandlers, checkOptions, checkRange, pathOf } from './input.mjs';
+import { Turns } from './turns.mjs';
 
 const ACK_REQUESTS = 2; // While this many are open, further acks gather into one.
 const RENEWALS_PER_LEASE = 6; // A renewal also finds cancelled jobs.
 const LAST_POLL_MS = 250; // A stop waits this long for an answer that may be on its way.
 const EMPTY_POLL_MS = 500; // The least time for an empty poll, which a broker in maintenance answers at once.
+const MAX_JOBS = 1000; // of one poll
 const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
 
 /**
@@ -35,6 +37,8 @@ export class Worker {
     #slots = new Set();
     /** @type {Finished[]} */
     #finished = [];
+    #turns;
+    #reserved = 0; // Open requests can add this many slots.
     #ackRequests = 0;
     #stopping = new AbortController();
     #graceIsOver = false;
@@ -52,13 +56,14 @@ export class Worker {
         checkHandlers(handlers);
         checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds');
         const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60 } = options;
-        checkRange('concurrency', concurrency, 1, 1000);
+        checkRange('concurrency', concurrency, 1, MAX_JOBS);
         checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
         checkRange('graceSeconds', graceSeconds, 0, MAX_SECONDS);
         checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
         this.#parts = parts;
         this.#handlers = { ...handlers };
         this.#options = { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds) };
+        this.#turns = new Turns(this.#options.concurrency);
         this.#heartbeat = new Heartbeat(parts.broker, () => ({ queues: this.#sources, concurrency: this.#options.concurrency,
             leases: [...this.#slots].map(({ message }) => message.leaseId), stopping: this.#stopping.signal.aborted }));
         this.#done = this.#work();
@@ -81,7 +86,7 @@ export class Worker {
         const slotFreed = () => new Promise((resolve) => { this.#wake = () => resolve(undefined); });
         for (let failures = 0; !signal.aborted;) {
             try {
-                await (this.#slots.size < this.#options.concurrency ? this.#fetch() : slotFreed());
+                await (this.#room() > 0 ? this.#fetch() : slotFreed());
                 failures = 0;
             } catch (error) {
                 if (!signal.aborted) console.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
@@ -96,6 +101,8 @@ export class Worker {
     /** @param {number} ms */
     #pause = (ms) => sleep(Math.max(ms, 0), undefined, { signal: this.#stopping.signal }).catch(() => {});
 
+    #room = () => this.#options.concurrency - this.#slots.size - this.#reserved;
+
     async #fetch() {
         const { broker, queues, groups } = this.#parts;
         for (const queue of Object.keys(this.#handlers).slice(this.#sources.length)) {
@@ -104,12 +111,16 @@ export class Worker {
             if (this.#stopping.signal.aborted) return;
         }
         this.#heartbeat.start();
-        const start = performance.now();
+        const start = performance.now(), room = this.#room();
         this.#poll = new AbortController();
-        const answer = await broker.request('POST', `pop/queues?wait=true&timeout=${POLL_SECONDS * 1000}`,
-            this.#listFor(this.#options.concurrency - this.#slots.size), { controller: this.#poll });
-        if (answer?.messages.length) this.#start(answer.messages);
-        else await this.#pause(start + EMPTY_POLL_MS - performance.now());
+        this.#reserved += room;
+        try {
+            const answer = await broker.request('POST', `pop/queues?wait=true&timeout=${POLL_SECONDS * 1000}`, this.#listFor(room), { controller: this.#poll });
+            if (answer?.messages.length) this.#start(answer.messages);
+            else await this.#pause(start + EMPTY_POLL_MS - performance.now());
+        } finally {
+            this.#reserved -= room;
+        }
     }
 
     /** @param {number} slots */
@@ -130,12 +141,14 @@ export class Worker {
     async #run(slot) {
         const { message, attempt } = slot, { timeoutSeconds } = this.#options;
         this.#slots.add(slot);
-        if (this.#stopping.signal.aborted) giveBack(slot);
+        const hasTurn = await this.#turns.take();
+        if (!hasTurn || this.#stopping.signal.aborted) giveBack(slot);
         const lastAttempt = await this.#parts.queues.isLastAttempt(message);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
         const outcome = await attempt.run(this.#handlers[message.queue], lastAttempt);
         clearTimeout(timer);
+        if (hasTurn) this.#turns.end();
         // A handler that was told to stop may have returned with its work half done.
         const ack = ackOf(message, attempt.stopped && outcome.status === 'completed' ? { status: 'retry' } : outcome);
         if (ack.error) console.warn(`The job ${message.transactionId} of ${message.queue} failed in attempt ${message.deliveryAttempt}: ${ack.error}`);
@@ -152,12 +165,15 @@ export class Worker {
 
     /** @type {(consumerGroup: string, finished: Finished[]) => Promise<void>} */
     async #ack(consumerGroup, finished) {
-        const free = this.#stopping.signal.aborted ? 0 : finished.filter(({ slot }) => slot.later.length === 0).length;
-        const request = { consumerGroup, acknowledgments: finished.map(({ ack }) => ack), next: free > 0 ? this.#listFor(free) : undefined };
+        const freed = finished.filter(({ slot }) => slot.later.length === 0).length;
+        const wanted = this.#stopping.signal.aborted ? 0 : Math.max(freed + this.#room() + this.#turns.ahead, 0);
+        const request = { consumerGroup, acknowledgments: finished.map(({ ack }) => ack), next: wanted > 0 ? this.#listFor(Math.min(wanted, MAX_JOBS)) : undefined };
         const deadline = performance.now() + this.#options.leaseSeconds * 1000;
         this.#ackRequests++;
+        this.#reserved += wanted - freed;
         const { results, next } = await sendAcks(this.#parts.broker, request, () => !this.#graceIsOver && performance.now() < deadline);
         this.#ackRequests--;
+        this.#reserved -= wanted - freed;
         finished.forEach(({ slot }, i) => {
             const { success, error, leaseReleased } = results[i];
             this.#slots.delete(slot);
