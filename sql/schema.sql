@@ -384,8 +384,10 @@ create table queen.flow_jobs (
     redriven boolean,                 -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
     replayed_for bigint,              -- log_groups.id of its last replay, which may outlast its message
     replayed_at timestamptz,
+    check_at timestamptz,             -- when its retry is due, or its cooling row can go
     primary key (message_id)
 );
+create index flow_jobs_check on flow_jobs (check_at) where check_at is not null;
 create index flow_jobs_cooling on flow_jobs (key, cools_until) where cools_until is not null;
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
@@ -403,6 +405,15 @@ create table queen.flow_skips (
     offsets int8multirange not null,
     primary key (group_id, partition_id),
     foreign key (group_id) references log_groups(id) on delete cascade
+);
+
+-- Where the keeper goes on in a list of flow_jobs that is longer than a page.
+create table queen.flow_walks (
+    watch text not null,
+    due_at timestamptz not null,
+    message_id uuid not null,
+    changes int not null,  -- that the last page has found
+    primary key (watch)
 );
 
 -- A key whose held jobs the keeper must look at, from this time on.

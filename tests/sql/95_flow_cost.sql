@@ -33,10 +33,10 @@ create temp table costs (size int, idle numeric, busy numeric);
 create function pg_temp.measure(p_size int) returns void language plpgsql as $$
 declare v_idle numeric;
 begin
-    perform set_config('queen.flow_walks', '', false);
+    delete from queen.flow_walks;
     v_idle := pg_temp.buffers('select pg_temp.round()');
     perform pg_temp.complete('busy');
-    perform set_config('queen.flow_walks', '', false);
+    delete from queen.flow_walks;
     insert into costs values (p_size, v_idle, pg_temp.buffers('select pg_temp.round()'));
 end $$;
 

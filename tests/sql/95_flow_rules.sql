@@ -60,4 +60,67 @@ select pg_temp.pop('ordered', 'w', p_auto => true);
 select queen.log_retention_cut_v1(pg_temp.pid('ordered', 'Default'), 'infinity', null, 100), pg_temp.rounds();
 \o
 select is(pg_temp.states('ordered1'), 'open', 'a flow goes on in a queue that has become ordered');
+
+\o /dev/null
+select pg_temp.job_queue('backoff');
+select pg_temp.add('backoff', 'backoff', 300, 2, '{"concurrency": 1}'), pg_temp.start('backoff');
+update queen.log_jobs set leased_at = null where partition_id = pg_temp.jobs('backoff');
+select pg_temp.rounds();
+update queen.log_jobs set due_at = now() where partition_id = pg_temp.jobs('backoff') and "offset" >= 250;
+update queen.flow_jobs set check_at = now() where queue = 'backoff' and "offset" >= 250 and check_at > now();
+select pg_temp.complete('backoff', 250), pg_temp.round();
+\o
+select is((select count(*) from queen.flow_jobs where queue = 'backoff' and state = 'held'), 250::bigint,
+          'retries that succeed free their places in one round, however many others wait');
+
+\o /dev/null
+select pg_temp.job_queue('walk'), pg_temp.add('walk', 'walk', 1, 30, '{}'), pg_temp.start('walk');
+select pg_temp.complete('walk', 29);
+select 'reset all', 'select pg_temp.round()' from generate_series(1, 60) \gexec
+\o
+select is((select count(*) from queen.flow_jobs where key = 'walk1'), 29::bigint, 'a walk outlives its session');
+
+\o /dev/null
+select pg_temp.add('walk', 'noise', 1, 300, '{"concurrency": 1}'), queen.flow_jobs_clear_v1('walk', null);
+select pg_temp.job_queue('two'), pg_temp.pop('two', 'w', p_group => 'h');
+select pg_temp.add('two', 'two', 1, 1, '{}'), pg_temp.start('two'), pg_temp.complete('two');
+insert into queen.log_dlq (partition_id, consumer_group, "offset", error) values (pg_temp.jobs('two'), 'h', 0, 'broke');
+select pg_temp.add('two', 'sought', 1, 1, '{}'), pg_temp.round(), queen.group_seek_v2('h', 'two', null, true, null);
+select pg_temp.delete_group('h', 'two', false);
+\o
+select is(pg_temp.states('two1'), null, 'a failure ends at once with its group');
+
+\o /dev/null
+select pg_temp.job_queue('late'), pg_temp.add('late', 'late', 1, 1, '{}'), pg_temp.start('late');
+update queen.log_jobs set due_at = 'infinity', reason = 'dropped', expiries = 1
+where partition_id = pg_temp.jobs('late');
+select queen.flow_offsets_settle_v1(pg_temp.jobs('late'));
+select queen.job_late_success_v1(q, g.id, pg_temp.jobs('late'), 'g', 'slow', 0, null, null)
+from queen.queues q join queen.log_groups g on g.queue_id = q.id where q.name = 'late';
+\o
+select is(pg_temp.states('late1'), null, 'and with a late success');
+
+\o /dev/null
+select queen.push_flow('q', '1', '{"key": "chain1", "after": "ended"}', 'first');
+select pg_temp.add('q', 'chain', 1, 1, '{"after": "ended"}'), pg_temp.rounds();
+select queen.outbox_delay_v2('{q}', array[queen.job_partition_name_v1()], '{0}', array[pg_temp.hash('first')], '{-1}',
+                             '{""}', gen_random_uuid(), false, null, null, null, null, null, null, null, null, 0,
+                             '{1}', array[pg_temp.hash('first')], '{x}', array(select id from queen.outbox));
+select pg_temp.rounds();
+\o
+select is(array(select timer_key::text from queen.flow_jobs where key = 'chain1' and state = 'open'), '{first}',
+          'no step overtakes an earlier one in the outbox');
+
+-- The calls of a keeper whose fire is refused.
+\o /dev/null
+select pg_temp.add('q', 'refused', 1, 1, '{"concurrency": 1}'), pg_temp.add('two', 'sound', 1, 1, '{"concurrency": 1}');
+update queen.log_timers set hash = 'x'
+where message_id = (select message_id from queen.flow_jobs where key = 'refused1');
+select $$select queen.log_timers_defer_v1('refused')
+         where pg_temp.raises('select pg_temp.round()') is not null
+           and pg_temp.raises('select queen.log_timers_fire_v2(1)') is not null$$
+from generate_series(1, 4) \gexec
+\o
+select is(array(select key::text from queen.flow_jobs where key in ('refused1', 'sound1') and "offset" >= 0),
+          '{sound1}', 'a job that cannot be stored holds up no other key');
 select * from finish();

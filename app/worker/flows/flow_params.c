@@ -1,6 +1,7 @@
 /* The checks of a flow. outbox_flow_v1 has the same rules for queen.push_flow. */
 #include "worker/flows/flow_params.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/scope.h"
@@ -117,4 +118,14 @@ void flow_write_echo(struct buf *out, const struct push_item *item)
         return;
     BUF_PUT_LITERAL(out, ",\"flow\":");
     buf_put_slice(out, item->timer->flow);
+}
+
+void flow_warn_duplicates(struct request *r, const struct push_item *items, size_t count)
+{
+    for (const struct push_item *item = items; item < items + count; item++)
+        if (item->timer != NULL && item->timer->flow.n > 0 &&
+            (item->status == PUSH_DUPLICATE || item->leader != NULL)) {
+            request_warn(r, "a duplicate joins no flow: the job keeps that of its first push");
+            return;
+        }
 }

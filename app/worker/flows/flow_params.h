@@ -14,4 +14,7 @@ MUST_CHECK int flow_parse(struct request *r, struct json_value flow, const struc
 /* Appends the member `flow` with a comma before it, if the item has one. */
 void flow_write_echo(struct buf *out, const struct push_item *item);
 
+/* Adds a warning if any item with a flow has the status PUSH_DUPLICATE, or repeats another item. */
+void flow_warn_duplicates(struct request *r, const struct push_item *items, size_t count);
+
 #endif

@@ -61,6 +61,8 @@ static void push_answer_results(const struct push_call *push, bool counts_only)
         push_write_counts(&body, push->count, push->tally);
     else
         push_write_items(&body, push);
+    if (push->tally[PUSH_DUPLICATE] > 0)
+        flow_warn_duplicates(push->r, push->items, push->count);
     bool failed = push->tally[PUSH_FAILED] > 0, only_keys_taken = push->failure[0] == '\0';
     int status = push->maintenance && failed && !only_keys_taken ? 500 : 201;
     if (failed)

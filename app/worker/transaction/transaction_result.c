@@ -419,6 +419,7 @@ static void note_delays(const struct transaction *t, struct json_iter *it)
             postpones.type == JSON_TRUE)
             push_postponed_add(&postponed, &t->timers.list[i]);
     push_postponed_warn(&postponed, t->r);
+    flow_warn_duplicates(t->r, t->pushes, t->push_count);
 }
 
 static void note_positions(const struct transaction *t)

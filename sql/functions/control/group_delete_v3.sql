@@ -10,7 +10,8 @@
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup deletes the others.
 --             No push waits. Dead letters stay.
 -- Tables:     queues (update), log_catalog (read), consumer_groups_metadata, log_walks (delete), log_groups (update, delete),
---             log_work (insert), those of log_cursors_drop_v1 and log_cleanup_begin_v2
+--             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
+--             log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by id; its
 --             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v3(p_group text, p_queue text, p_metadata boolean, p_counts boolean,
@@ -70,6 +71,7 @@ begin
 
         perform queen.queue_size_forget_v1(v_group.queue_id); -- what only this group had consumed may be pending again
         delete from queen.log_walks w where w.queue_id = v_group.queue_id and w.group_id = v_group.id;
+        delete from queen.flow_skips s where s.group_id = v_group.id;
         if p_metadata or v_subscription.queue_id is null then
             delete from queen.consumer_groups_metadata m where m.queue_id = v_group.queue_id and m.consumer_group = p_group;
             subscriptions := subscriptions + found::int;
@@ -85,6 +87,8 @@ begin
         else
             perform queen.log_work_add_v1(v_group.queue_id, 0, v_ids);
         end if;
+        perform queen.flow_offsets_settle_v1(k.id)
+        from queen.partitions_named_v1(v_group.queue_id, 'Default') as k (id);
     end loop;
 end
 $$;

@@ -2,11 +2,12 @@
 --
 -- Parameters: p_places  of rows in flow_jobs; those that are still timers are passed over
 -- Returns:    progress  new, running, retry, failed or completed; completed_at  by the history, or else p_now
+--             retry_at  when a retry is due. From then on it counts as running.
 -- Algorithm:  in a queue without a group, a job waits unless it has a cancelled row of group 0.
 -- Tables:     flow_jobs, queues, log_jobs, job_attempts, those of log_cursors_v1 and flow_job_failed_v1 (read)
 -- Locks:      none
 create or replace function queen.flow_jobs_progress_v1(p_places tid[], p_now timestamptz)
-returns table (place tid, job queen.flow_jobs, progress text, completed_at timestamptz)
+returns table (place tid, job queen.flow_jobs, progress text, completed_at timestamptz, retry_at timestamptz)
 language sql stable
 as $$
     select u.place, u.job, ('{new,running,retry,failed,completed}'::text[])[
@@ -15,7 +16,7 @@ as $$
                          then coalesce((select 4 from queen.job_row_v1(0, p.id, (u.job)."offset")), 1)
                     when s.stage = 5 and (u.job).redriven then 4
                     else coalesce(s.stage, 4) end],
-           s.completed_at
+           s.completed_at, case when s.stage = 3 then s.due_at end
     from (select t.*, k.*
           from (select f.partition_id as id, array_agg(f.ctid) as places, array_agg(f) as jobs
                 from queen.flow_jobs f where f.ctid = any (p_places) and (f.watch is not null) is true
@@ -32,7 +33,7 @@ as $$
     cross join lateral (
         select min(case queen.job_state_v1(j, p_now)
                    when 'running' then case when j.leased_at > p_now - interval '1 second' then 1 else 2 end
-                   when 'ready' then 3
+                   when 'ready' then 2
                    when 'retrying' then 3
                    when 'cancelled' then 4
                    when 'completed' then 5
@@ -40,7 +41,8 @@ as $$
                              when a.outcome = 'completed' then 5
                              else 5 - queen.flow_job_failed_v1(u.job, p.groups[i], p.names[i], p.committed[i],
                                                                p.cursors[i], p.first)::int end end) as stage,
-               max(case when a.outcome = 'completed' then a.ended_at else p_now end) as completed_at
+               max(case when a.outcome = 'completed' then a.ended_at else p_now end) as completed_at,
+               min(j.due_at) as due_at
         from generate_series(1, cardinality(p.groups)) as i
         left join lateral queen.job_row_v1(p.groups[i], p.id, (u.job)."offset") as j
                on j."offset" >= p.first or j.blob is not null

@@ -17,13 +17,15 @@ begin
         return p_places;
     end if;
     with judged as materialized (
-        select p.place, (p.job).key, (p.job).state, (p.job).watch as was, e.*,
+        select p.place, (p.job).key, (p.job).state, (p.job).watch as was, (p.job).check_at as checked, e.*,
+               case when p.progress = 'completed' then e.cools_until else p.retry_at end as check_at,
                case when p.progress = 'completed' then case when e.cools_until > c_now then 'cooling' end
                     when p.progress = 'failed' and (p.job).state = 'failed'
                          then case when queen.flow_failure_is_kept_v1(p.job, c_now) then 'failed' end
                     when p.progress in ('new', 'failed') then p.progress
-                    when p.progress = 'running' and (p.job).watch in ('place', 'final') then (p.job).watch
-                    else queen.flow_watch_v1(p.job, p.progress, c_now) end as watch -- NULL = delete it
+                    when p.progress = 'retry' then 'rest'
+                    when (p.job).watch in ('place', 'final') then (p.job).watch
+                    else queen.flow_watch_v1(p.job, c_now) end as watch -- NULL = delete it
         from queen.flow_jobs_progress_v1(p_places, c_now) as p
         left join lateral (
             select t.ended_at, t.ended_at + make_interval(secs => nullif((p.job).cooldown_seconds, 0)) as cools_until
@@ -32,14 +34,15 @@ begin
     ), changed as materialized (
         select j.*, case when j.ended_at is null then 'open' else j.watch end as new_state
         from judged j
-        where case when j.watch is distinct from j.was
+        where case when (j.watch, j.check_at) is distinct from (j.was, j.checked)
                    then j.place = (select x.ctid from queen.flow_jobs x where x.ctid = j.place
                                    for update skip locked) end
     ), deleted as (
         delete from queen.flow_jobs f where f.ctid = any (array(select c.place from changed c where c.watch is null))
     ), updated as (
         update queen.flow_jobs f
-        set state = c.new_state, watch = c.watch, ended_at = c.ended_at, cools_until = c.cools_until
+        set state = c.new_state, watch = c.watch, ended_at = c.ended_at, cools_until = c.cools_until,
+            check_at = c.check_at
         from changed c where f.ctid = c.place and c.watch is not null
     ), woken as (
         insert into queen.flow_wakeups (due_at, key)

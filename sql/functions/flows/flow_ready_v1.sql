@@ -26,7 +26,8 @@ as $$
         select h.message_id, h.queue, h.timer_key,
                (select p_now + interval '50 ms' from queen.outbox b
                 where b.flow is not null and (b.flow ->> 'key') collate "C" = queen.name_plain_v1(h.key)
-                  and not b.flow ? 'after' and queen.name_tenant_v1(b.queue) = queen.name_tenant_v1(h.key) limit 1)
+                  and (not b.flow ? 'after' or b.deliver_at <= h.due_at)
+                  and queen.name_tenant_v1(b.queue) = queen.name_tenant_v1(h.key) limit 1)
         where case when h.kind = 2 and o.jobs = 0
                    then not exists (select from queen.flow_rows_v1(p_key, 'held', 0, 0, 1))
                         and not queen.flow_is_blocked_v1(row(h.*)) end) as r;

@@ -1,9 +1,8 @@
--- flow_watch_v1: the list of an open job that is past its first second (README.md).
+-- flow_watch_v1: the list of a running job that is past its first second (README.md).
 --
--- Parameters: p_progress  running or retry
 -- Tables:     flow_jobs (read)
 -- Locks:      none
-create or replace function queen.flow_watch_v1(p_job queen.flow_jobs, p_progress text, p_now timestamptz)
+create or replace function queen.flow_watch_v1(p_job queen.flow_jobs, p_now timestamptz)
 returns text
 language plpgsql stable
 as $$
@@ -16,8 +15,6 @@ begin
             return 'final';
         end if;
     end if;
-    return case when p_progress = 'retry' then 'retry'
-                when v_next.kind = 1 and v_next.due_at <= p_now then 'place'
-                else 'rest' end;
+    return case when v_next.kind = 1 and v_next.due_at <= p_now then 'place' else 'rest' end;
 end
 $$;

@@ -4,7 +4,7 @@
 -- Algorithm:  some consumers ack every job after their handler, also one that it has nacked. So the job must have had a lease that
 --             counts for maxDeliveries as expired, and the ack must not come from the lease whose nack has ended it.
 --             A dead letter that is being replayed or purged is left to that call.
--- Tables:     log_dlq, log_jobs (delete), those of job_hash_at_v1 and job_attempt_add_v1
+-- Tables:     log_dlq, log_jobs (delete), those of job_hash_at_v1, job_attempt_add_v1 and flow_offsets_settle_v1
 -- Locks:      the dead letters FOR UPDATE SKIP LOCKED; the caller holds the job's row, if it has one
 create or replace function queen.job_late_success_v1(p_queue queen.queues, p_group_id bigint, p_partition_id uuid, p_group text, p_worker text,
                                                      p_offset bigint, p_hash bytea, p_result bytea)
@@ -41,5 +41,6 @@ begin
     into v_job.group_id, v_job.partition_id, v_job."offset", v_job.leased_at, v_job.created_at, v_job.copied_at
     from (select) as one left join (select * from queen.job_attempts_v1(p_group_id, p_partition_id, p_offset) limit 1) as a on true;
     perform queen.job_attempt_add_v1(p_queue, v_job, 'completed', null, p_result);
+    perform queen.flow_offsets_settle_v1(p_partition_id, array[p_offset], array[p_offset]);
 end
 $$;

@@ -21,6 +21,7 @@ begin
     changed := false;
     if p_source = 'log' then
         changed := queen.job_run_v1(c_group, p_id, array[p_number], c_at) > 0;
+        perform queen.flow_offsets_settle_v1(p_id, array[p_number], array[p_number]);
     elsif p_source = 'timer' then
         select t.* into v_timer from queen.job_timer_v1(p_queue_id, p_id, p_number) as k
         cross join lateral (select x.ctid as place, x.message_id, x.in_flow from queen.log_timers x

@@ -7,7 +7,7 @@
 --             wait_ms  until the first timer is due
 --             dropped  in its queue, a duplicate may have been meant to postpone a delayed message
 -- Algorithm:  queen.push cannot see every timer that will have its key, and its caller has committed by now.
---             So a message whose key is taken gets another one.
+--             So a message whose key is taken gets another one. A held job keeps its time, which is its turn.
 -- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, log_timer_push_v2, log_push_multi_v1,
 --             push_repeats_settle_v1 and job_keys_merge_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
@@ -62,7 +62,9 @@ begin
         foreach v_key in array array[v.transaction_id,
                                      'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
                                      v.message_id::text] loop
-            exit when queen.log_timer_push_v2((v.queue, v_key, v.partition, greatest(v.deliver_at, now()),
+            exit when queen.log_timer_push_v2((v.queue, v_key, v.partition,
+                                               case when queen.flow_kind_v1(v.flow) > 0 then v.deliver_at
+                                                    else greatest(v.deliver_at, now()) end,
                                                convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
                                                false, v.undelayed, v.flow)) is not null;
         end loop;

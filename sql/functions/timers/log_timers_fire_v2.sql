@@ -18,7 +18,8 @@
 --             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
 --             A fire of all queues begins with flows_step_v1, and next_us includes the next such step. A fire of one
---             timer leaves it out, because the keeper is then looking for what fails.
+--             timer ends with it, because the keeper is then looking for what fails: the release of a job that cannot
+--             be stored must commit, so that its timer can be put off. A step that fails must put off no timer.
 -- Tables:     log_timers (delete), flow_jobs (update), queues, system_state (read), those of flows_step_v1,
 --             log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: those of flows_step_v1, log_timers rows (never waiting), those of log_timers_store_v1,
@@ -119,6 +120,13 @@ begin
         v_prompt := v_next;
     elsif v_next <= v_now + p_pace_ms * interval '1 ms' then
         v_prompt := queen.timers_prompt_at_v1(v_next, v_now + p_pace_ms * interval '1 ms', p_limit);
+    end if;
+    if p_queue is null and p_limit = 1 then
+        begin
+            v_flows_at := least(v_flows_at, queen.flows_step_v1(p_pace_ms > 0));
+        exception when others then
+            null; -- the next full fire reports it
+        end;
     end if;
     if v_flows_at <= v_now then
         v_prompt := v_flows_at;

@@ -30,6 +30,7 @@ begin
     perform queen.retry_tallies_void_v1(v_job.group_id);
     if p_at is null then
         update queen.log_jobs j set due_at = 'infinity', ended_at = clock_timestamp() where j.ctid = v_place;
+        perform queen.flow_offsets_settle_v1(v_job.partition_id, array[v_job."offset"], array[v_job."offset"]);
         return 'cancelled';
     end if;
     update queen.log_jobs j
@@ -37,6 +38,7 @@ begin
         created_at = coalesce(j.created_at, (select h.created_at from queen.log_head_v1(j.partition_id, j."offset") as h), now())
     where j.ctid = v_place;
     perform queen.job_cursor_settle_v1(v_job.partition_id, v_group, v_job.group_id, p_at);
+    perform queen.flow_offsets_settle_v1(v_job.partition_id, array[v_job."offset"], array[v_job."offset"]);
     return 'rescheduled';
 end
 $$;

@@ -79,6 +79,7 @@ describe('a key', { concurrency: 4 }, () => {
         await f.ack(running);
         await f.ack(await f.take('b'));
         await repeat();
+        assert.match((await c.queen.post('/api/v1/push', { items: [f.item('p')] })).headers['queen-warning'], /a duplicate joins no flow/);
         assert.equal((await transact({ type: 'push', ...f.item('a') })).json.reason, 'duplicate');
         await f.is({});
     });
