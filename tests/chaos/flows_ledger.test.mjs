@@ -1,6 +1,5 @@
 // Flows lose no job and no place through failures, cancels, kills, a frozen keeper and a crash of the database.
 // One of the two hosts is behind a transaction pooler. QUEEN_LEDGER_SEED (1) varies the jobs' fates and the order of the faults.
-import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { signal, startInstance } from '../lib/instance.mjs';

@@ -114,14 +114,16 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
 describe('the model of a job queue', () => {
     const counts = {};
 
-    (IS_QUICK ? SETTINGS.slice(0, 1) : SETTINGS).forEach(([name, env], index) => it(`agrees with the server: ${name}`, async () => {
-        const seeds = seedsOf(index);
-        while (seeds.length > 0) {
-            await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
-                count(counts, await runJobWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), JOB_STEPS));
-            });
-        }
-    }));
+    for (const withFlows of [false, true]) {
+        (IS_QUICK ? SETTINGS.slice(0, 1) : SETTINGS).forEach(([name, env], index) => it(`agrees with the server${withFlows ? ' on flows' : ''}: ${name}`, async () => {
+            const seeds = seedsOf(index);
+            while (seeds.length > 0) {
+                await withTwoHosts({ ...COMMON_SETTINGS, ...env }, async (hosts) => {
+                    count(counts, await runJobWalks(hosts, seeds.splice(0, WALKS_PER_DATABASE), JOB_STEPS, withFlows));
+                });
+            }
+        }));
+    }
 
     itMetEveryCase(counts, REQUIRED_JOB_CASES);
 });

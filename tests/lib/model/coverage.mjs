@@ -1,6 +1,6 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
 import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
-import { JOB_WEIGHTS } from './jobs/walk.mjs';
+import { FLOW_KEY_WEIGHTS, JOB_WEIGHTS } from './jobs/walk.mjs';
 import { KINDS } from './lists/queues.mjs';
 import { LIST_WEIGHTS } from './lists/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
@@ -47,7 +47,12 @@ const CASES = {
 };
 
 const JOB_CASES = {
-    step: Object.keys(JOB_WEIGHTS),
+    step: Object.keys({ ...JOB_WEIGHTS, ...FLOW_KEY_WEIGHTS }),
+    'flow added': ['by a push', 'in a transaction', 'from SQL'],
+    'flow held': ['by its limit', 'by a cooldown', 'by other jobs', 'by a failure'],
+    'flow released': ['with only a key', 'into a place', 'after completed', 'after ended'].flatMap((how) => [how, `${how}, later`]),
+    'flow job': ['completed', 'dead', 'cancelled', 'skipped', 'cleared', 'too old', 'open after a failure', 'forgotten'],
+    'held job': ['run', 'cancel'],
     'job delivered': ['again', 'as a replay', 'cut by a limit'],
     'retry delivered': ['again', 'as a replay'],
     'stepped aside': ['nacked', 'unnamed', 'after failures in order'],

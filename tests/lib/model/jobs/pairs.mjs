@@ -31,6 +31,9 @@ const FEATURES = Object.entries({
     'late ack': /^step: lateAck/,
     schedule: /^step: tick/,
     'waiting poll': /^step: wakePoll/,
+    'flow limit': /^flow released: into a place, later/,
+    'flow cooldown': /^flow held: by a cooldown/,
+    'flow after': /^flow released: after .*later|^flow held: by a failure/,
 });
 
 /** @param {string[]} names */

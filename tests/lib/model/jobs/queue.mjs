@@ -1,6 +1,7 @@
 // The model of a queue with jobs: the job partition, the ordered Default beside it, and a named partition.
 import { Unspecified } from '../ack.mjs';
 import { QueueModel } from '../queue.mjs';
+import { FlowKeys } from './flow_keys.mjs';
 import { JobCursor } from './job_cursor.mjs';
 import { Ledger } from './ledger.mjs';
 import { RetryCursor } from './retry_cursor.mjs';
@@ -11,6 +12,7 @@ export class JobQueueModel extends QueueModel {
     ticked = null; // that of the schedule
     firstJob = 0; // the first offset of the job partition
     ledger = new Ledger(this);
+    keys = new FlowKeys(this);
 
     constructor(groups, options) {
         super(['Default', 'Default', 'named'], groups, options);
@@ -62,8 +64,8 @@ export class JobQueueModel extends QueueModel {
         this.scheduled = null;
     }
 
-    /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. */
-    seek(cursors, targetOf) {
+    /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. outcome: of the jobs of flows that it passes. */
+    seek(cursors, targetOf, outcome = 'skipped') {
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
@@ -76,6 +78,7 @@ export class JobQueueModel extends QueueModel {
             Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
             cursor.overtaken = 0;
         }
+        this.keys.observe(outcome);
     }
 
     /* The dead letters that a move to `next` will deliver again become rewound, and those that it skips count again. */
@@ -107,7 +110,7 @@ export class JobQueueModel extends QueueModel {
     position(cursor, next, named) {
         const { rows } = cursor, row = cursor instanceof JobCursor ? rows.all.get(next - 1) : undefined;
         if (!row?.leased || !((named && row.lease === named) || rows.stateOf(row) === 'running')) {
-            this.seek([cursor], () => next);
+            this.seek([cursor], () => next, 'completed');
             this.saw(`position: seek ${row?.leased ? 'after an expired' : 'without a'} lease`);
             return;
         }
@@ -125,6 +128,8 @@ export class JobQueueModel extends QueueModel {
             rows.dropped.clear();
         }
         for (const entry of cursors.flatMap(({ rows }) => rows.history)) entry.cleared = true;
+        if (logs.includes(this.jobs)) this.keys.drop(this.keys.held);
+        this.keys.observe('cleared');
         this.seek(cursors, null);
     }
 
@@ -138,12 +143,13 @@ export class JobQueueModel extends QueueModel {
             cursor.rows.dropped.clear();
             Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
         }
-        flow.spent = [];
+        Object.assign(flow, { spent: [], isRemoved: true });
     }
 
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
     replay(letters) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
+        for (const letter of letters) this.keys.checkReplay(letter);
         for (const { cursor: { rows }, message: { offset } } of letters) {
             rows.renamed.add(offset);
             if ((rows.all.get(offset)?.dueAt ?? Infinity) === Infinity) rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
@@ -153,13 +159,15 @@ export class JobQueueModel extends QueueModel {
 
     /* The dead job keeps its id. */
     runDead({ cursor, message: { offset } }) {
+        this.keys.checkReplay({ cursor, message: { offset } });
         cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }
 
     pass(seconds) {
         this.now += seconds;
-        for (const log of this.logs) {
+        // Twice, because an age limit may delete the open job that held back completedRetentionSeconds.
+        for (const log of [...this.logs, ...this.logs]) {
             const { start } = log, cursors = this.cursorsOn(log);
             log.applyRetention(Math.min(...cursors.flatMap(({ next, rows }) => [next, rows.firstOpen])));
             for (const cursor of cursors) {
@@ -168,5 +176,6 @@ export class JobQueueModel extends QueueModel {
             }
         }
         this.settleLetters();
+        this.keys.observe('too old');
     }
 }

@@ -3,6 +3,7 @@ import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
 import { GROUPS } from '../tenant.mjs';
+import { followReleases } from './releases.mjs';
 import { listLetters, pop } from './steps_consume.mjs';
 
 const letterText = ({ cursor, body }) => `${cursor.group}/${cursor.log.name} ${body}`;
@@ -47,8 +48,12 @@ export async function clear(t) {
 /* The group's next pop registers it again. Acks of its former leases would find no cursor. */
 export async function removeGroup(t) {
     const flow = t.random.pick(t.model.flows);
+    if (t.model.keys.dependsOnHistory) throw new Unspecified('a flow job whose completion in one group may have no record');
     t.expect(`remove ${flow.group}`, (await t.request('DELETE', groupPath(t, flow.group))).status, 200);
     t.model.removeGroup(flow);
+    await followReleases(t);
+    flow.isRemoved = false;
+    t.model.keys.observe('unseen');
     await pop(t, flow.group, null);
 }
 

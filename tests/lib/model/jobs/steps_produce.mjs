@@ -3,6 +3,7 @@ import { outboxIsEmpty } from '../../internals/outbox.mjs';
 import { until } from '../../wait.mjs';
 import { HOUR } from '../options.mjs';
 import { pushItem } from '../steps_deliver.mjs';
+import { followReleases } from './releases.mjs';
 
 /** @typedef {import('../tenant.mjs').Tenant} Tenant */
 /** @typedef {{log: import('../log.mjs').Log, id: string, body: string}} Message */
@@ -58,11 +59,13 @@ export async function pushDelayed(t) {
 const awaitTimer = (t, id) => until(async () => (await t.call('GET', `/timers/${t.queue}`)).rows.every((/** @type {{txn: string}} */ row) => row.txn !== id),
     'the delayed push is stored');
 
-/** @param {Tenant} t */
+/** Follows what the keepers store after hours have passed. @param {Tenant} t */
 export async function awaitDelayed(t) {
-    if (!t.model.scheduled) return;
-    await awaitTimer(t, t.model.scheduled.id);
-    t.model.fire();
+    const { model } = t;
+    if (model.scheduled) await awaitTimer(t, model.scheduled.id);
+    if (model.scheduled?.log === model.named) model.fire();
+    await followReleases(t, model.scheduled);
+    model.scheduled = null;
 }
 
 /** Resolves when the broker has stored or merged the push. @param {Tenant} t @param {Message} message @param {string} [key] */

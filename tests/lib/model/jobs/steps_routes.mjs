@@ -95,5 +95,7 @@ export async function countJobs(t) {
     const { counts } = await t.call('GET', jobsPath(t) + query({ consumerGroup: group, limit: 0 }));
     const depth = await t.call('GET', `/resources/queues/${t.queue}/depth${query({ group })}`);
     t.expect(`open, pending, running and scheduled for ${group}`, [counts.ready + counts.running + counts.retrying, depth.pending, counts.running, counts.scheduled],
-        [pending - delayed, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)), delayed + (model.scheduled ? 1 : 0)]);
+        [pending - delayed, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)),
+            delayed + (model.scheduled ? 1 : 0) + model.keys.delayed.length]);
+    t.expect('held jobs, in the counts and the depth', [counts.held ?? 0, depth.held ?? 0], [model.keys.held.length, model.keys.held.length]);
 }

@@ -6,6 +6,7 @@ import { resume } from '../steps_flow.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { jobOfId, mayBeHidden, OPEN_STATES, stateOf } from './states.mjs';
 import { completeAll, isJobId, liveDeliveries, pop } from './steps_consume.mjs';
+import { pushToNewKey } from './steps_flows.mjs';
 import { configure, settleLetters } from './steps_operate.mjs';
 import { push, pushFromSql, someMessage } from './steps_produce.mjs';
 import { countJobs, run } from './steps_routes.mjs';
@@ -46,9 +47,10 @@ function makeWay(t, cursor) {
     const { hold } = cursor.flow, running = liveDeliveries(t).find((delivery) => delivery.cursor === cursor && delivery.messages.length === 1);
     t.model.saw(`poll waits for: ${hold ?? 'a job'}`);
     if (hold?.endsWith('paused')) return resume(t);
-    if (hold === 'max_concurrency' && running) return completeAll(t, [running]);
+    const mayRelease = t.model.keys.inState('open').some(({ offset }) => offset === running?.messages[0].offset); // which would race with the poll
+    if (hold === 'max_concurrency' && running && !mayRelease) return completeAll(t, [running]);
     if (hold) return configure(t, { maxConcurrency: null, rateLimit: null });
-    const ways = [() => pushFromSql(t), () => run(t)];
+    const ways = [() => pushFromSql(t), () => run(t), ...t.walk.withFlows ? [() => pushToNewKey(t)] : []];
     return t.random.pick(t.model.options.delayedProcessing ? [ways[1]] : [...ways, () => push(t, [someMessage(t)]), () => push(t, [someMessage(t)])])();
 }
 

@@ -8,7 +8,9 @@ import { GROUPS, Tenant } from '../tenant.mjs';
 import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
 import { pairsMet } from './pairs.mjs';
 import { JobQueueModel } from './queue.mjs';
+import { awaitKey, followReleases } from './releases.mjs';
 import * as consume from './steps_consume.mjs';
+import * as flows from './steps_flows.mjs';
 import * as history from './steps_history.mjs';
 import * as operate from './steps_operate.mjs';
 import * as produce from './steps_produce.mjs';
@@ -22,7 +24,8 @@ export const JOB_WEIGHTS = {
     cancel: 7, run: 10, actOnRetries: 1, actOnScheduled: 5, countJobs: 8, reportProgress: 6, showHistory: 12, showRecord: 6,
     reuseId: 10, pushFromSql: 2, runDead: 4, pauseQueue: 1, pauseGroup: 2, resume: 20, wakePoll: 14, lookUp: 30, listStates: 8,
 };
-const STEPS = { ...consume, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, pauseGroup, pauseQueue, resume };
+export const FLOW_KEY_WEIGHTS = { pushFlow: 45, repeatFlow: 6, addWithAck: 12, advanceFlow: 30, actOnHeld: 8, moveHeld: 3, listHeld: 8, showFlow: 8 };
+const STEPS = { ...consume, ...flows, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, pauseGroup, pauseQueue, resume };
 const REMOVING_STEPS = ['cancel', 'actOnRetries', 'seek', 'position', 'clear'];
 const STEPS_IN_ROUND = 30;
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
@@ -50,9 +53,10 @@ class JobWalk {
     host = 0;
     failure = null;
     rounds = []; // the cases of each
+    shownKeys = new Map(); // the jobs of each flow, when they were last compared
 
-    constructor(hosts, seed) {
-        Object.assign(this, { hosts, seed, random: random(seed) });
+    constructor(hosts, seed, withFlows) {
+        Object.assign(this, { hosts, seed, withFlows, random: random(seed) });
         const [name, headers] = this.random.pick(Object.entries(TENANT_HEADERS));
         this.t = new Tenant(this, name, headers, new JobQueueModel(GROUPS, someJobOptions(this.random, seed)));
     }
@@ -68,13 +72,14 @@ class JobWalk {
     }
 
     async round() {
-        const names = stepNames(JOB_WEIGHTS);
+        const names = stepNames({ ...JOB_WEIGHTS, ...this.withFlows && FLOW_KEY_WEIGHTS });
         for (let i = 0; i < STEPS_IN_ROUND; i++) {
             this.steps++;
             if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
             const name = this.random.pick(names);
             await takeStep(this.t, name, STEPS);
             if (REMOVING_STEPS.includes(name)) this.t.model.ledger.forgive();
+            await followReleases(this.t);
             this.checkLedger();
         }
     }
@@ -86,6 +91,7 @@ class JobWalk {
 
     /* Under maxDeliveries no batch expires: the other model knows what follows. */
     async endRound(hours) {
+        await followReleases(this.t);
         if (this.t.model.options.maxDeliveries === 0) return;
         for (const batch of consume.liveDeliveries(this.t).filter(({ isBatch }) => isBatch)) await consume.extend(this.t, batch, hours + 0.5);
     }
@@ -102,16 +108,23 @@ class JobWalk {
     async drain() {
         const { t } = this;
         await liftEverything(t);
-        for (const group of GROUPS) {
-            do await consume.completeAll(t, consume.liveDeliveries(t));
-            while (await consume.pop(t, group, null));
-        }
+        do {
+            for (const group of GROUPS) {
+                do {
+                    await consume.completeAll(t, consume.liveDeliveries(t));
+                    await followReleases(t);
+                } while (await consume.pop(t, group, null));
+            }
+            await followReleases(t);
+        } while (t.model.cursors.some(({ isClaimable }) => isClaimable));
         await operate.inspect(t);
     }
 
     async finish() {
         await this.drain();
-        this.t.expect('accepted pushes that have not run', this.t.model.ledger.debts.map(({ id }) => id), []);
+        const { t } = this, { model } = t;
+        t.expect('accepted pushes that have not run', model.ledger.debts.filter(({ cursor, offset }) => !model.isDelayed(cursor.log, offset)).map(({ id }) => id), []);
+        for (const key of this.shownKeys.keys()) await awaitKey(t, key);
     }
 
     get seen() {
@@ -120,8 +133,8 @@ class JobWalk {
 }
 
 /* Returns each walk's first failure, and the cases that occurred. */
-export async function runJobWalks(hosts, seeds, steps) {
-    const walks = seeds.map((seed) => new JobWalk(hosts, seed));
+export async function runJobWalks(hosts, seeds, steps, withFlows = false) {
+    const walks = seeds.map((seed) => new JobWalk(hosts, seed, withFlows));
     const all = (action) => together(walks, action);
     async function pass(hours) {
         await all((walk) => walk.endRound(hours));
