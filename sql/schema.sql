@@ -385,6 +385,7 @@ create table queen.flow_jobs (
     replayed_for bigint,              -- log_groups.id of its last replay, which may outlast its message
     replayed_at timestamptz,
     check_at timestamptz,             -- when its retry is due, or its cooling row can go
+    unfinished_in bigint[],           -- once it has failed in a group: the groups that have not completed it
     primary key (message_id)
 );
 create index flow_jobs_check on flow_jobs (check_at) where check_at is not null;

@@ -41,7 +41,7 @@ select is(array(select key from queen.flow_jobs union select key from queen.flow
 create function pg_temp.replay(p_queue text) returns void language plpgsql as $$
 declare c_id constant uuid := gen_random_uuid();
 begin
-    perform pg_temp.job_queue(p_queue, '{"jobHistory": false}');
+    perform pg_temp.job_queue(p_queue, '{"jobHistory": false}'), pg_temp.pop(p_queue, 'w', p_group => 'h');
     perform pg_temp.add(p_queue, p_queue, 1, 1, '{}'), pg_temp.start(p_queue), pg_temp.complete(p_queue);
     insert into queen.log_dlq (id, partition_id, consumer_group, "offset", payload, error)
     values (c_id, pg_temp.jobs(p_queue), 'g', 0, 'x', 'broke');
@@ -51,7 +51,7 @@ end $$;
 select pg_temp.replay('acked'), pg_temp.replay('cleared') \g /dev/null
 select is(pg_temp.states('acked1'), 'open', 'a replay opens a job whose message is gone');
 select pg_temp.complete('acked'), queen.queue_clear_v2('cleared', '', '', 50), pg_temp.rounds() \g /dev/null
-select is(pg_temp.states('acked1'), null, 'its completion counts without history');
+select is(pg_temp.states('acked1'), null, 'its completion counts without history, as does that of another group');
 select is(pg_temp.states('cleared1'), 'failed', 'but a clear fails it');
 
 \o /dev/null

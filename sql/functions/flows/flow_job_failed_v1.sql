@@ -1,7 +1,7 @@
 -- flow_job_failed_v1: whether a job has failed in a group that has passed it, and has no row or completion of it.
 --
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
--- Returns:    NULL if the group subscribed too late to get it
+-- Returns:    NULL if the group subscribed too late to get it, or had completed it before its message went
 -- Algorithm:  a job whose message is gone has failed. The exception is a replay in a queue without history: its row
 --             can only have gone with an ack, unless a clear or the age limit has reached it.
 -- Tables:     flow_skips, queues (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
@@ -19,6 +19,8 @@ begin
        or exists (select from queen.job_letters_at_v1(p_group, p_job.partition_id, p_job."offset", p_job."offset"))
     then
         return true;
+    elsif p_job."offset" < p_first and p_group_id <> all (p_job.unfinished_in) then
+        return null;
     elsif p_job."offset" < p_first then
         return not exists (
             select from queen.log_queue_of_v1(p_job.partition_id) as q

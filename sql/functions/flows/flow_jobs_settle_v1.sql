@@ -18,6 +18,7 @@ begin
     end if;
     with judged as materialized (
         select p.place, (p.job).key, (p.job).state, (p.job).watch as was, (p.job).check_at as checked, e.*,
+               p.unfinished_in, (p.job).unfinished_in as noted,
                case when p.progress = 'completed' then e.cools_until else p.retry_at end as check_at,
                case when p.progress = 'completed' then case when e.cools_until > c_now then 'cooling' end
                     when p.progress = 'failed' and (p.job).state = 'failed'
@@ -34,7 +35,7 @@ begin
     ), changed as materialized (
         select j.*, case when j.ended_at is null then 'open' else j.watch end as new_state
         from judged j
-        where case when (j.watch, j.check_at) is distinct from (j.was, j.checked)
+        where case when (j.watch, j.check_at, j.unfinished_in) is distinct from (j.was, j.checked, j.noted)
                    then j.place = (select x.ctid from queen.flow_jobs x where x.ctid = j.place
                                    for update skip locked) end
     ), deleted as (
@@ -42,7 +43,7 @@ begin
     ), updated as (
         update queen.flow_jobs f
         set state = c.new_state, watch = c.watch, ended_at = c.ended_at, cools_until = c.cools_until,
-            check_at = c.check_at
+            check_at = c.check_at, unfinished_in = c.unfinished_in
         from changed c where f.ctid = c.place and c.watch is not null
     ), woken as (
         insert into queen.flow_wakeups (due_at, key)

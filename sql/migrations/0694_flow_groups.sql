@@ -1,0 +1,2 @@
+-- schema.sql describes this.
+alter table queen.flow_jobs add column unfinished_in bigint[];
