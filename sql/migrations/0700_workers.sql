@@ -32,3 +32,19 @@ create table queen.list_polls (
     served jsonb[] not null,
     primary key (queue_id, consumer_group)
 );
+
+-- A broker's role that was set up without queenctl grant has no default privileges, and its running hosts write here.
+do $$
+declare
+    v_role regrole;
+begin
+    for v_role in
+        select distinct a.grantee from pg_class c, aclexplode(c.relacl) as a
+        where c.oid = 'queen.log_segments'::regclass and a.privilege_type = 'INSERT'
+          and a.grantee not in (0, c.relowner)
+    loop
+        execute format('grant select, insert, update, delete'
+                       ' on queen.list_polls, queen.worker_queues, queen.workers to %s', v_role);
+    end loop;
+end
+$$;
