@@ -1,5 +1,4 @@
 // The model of flows: which jobs of each key are held, open and failed, and which must be released now.
-import { Unspecified } from '../ack.mjs';
 import { OPEN_STATES, stateOf } from './states.mjs';
 
 const inOrder = (a, b) => a.dueAt - b.dueAt || a.pushed - b.pushed;
@@ -37,14 +36,6 @@ export class FlowKeys {
     get dependsOnHistory() {
         return [...this.inState('open'), ...this.inState('failed')]
             .some(({ log, offset, flow, outcomes }) => (offset < log?.start || flow.cooldownSeconds) && [...outcomes.values()].includes('completed'));
-    }
-
-    /* The server wrongly keeps a replayed job failed once another group's completion has neither a message nor a record. */
-    checkReplay({ cursor: { log }, message: { offset } }) {
-        const { ageLimit, options } = this.queue, mayBeDeleted = offset < log.start || ageLimit < Infinity || options.retentionEnabled;
-        if (mayBeDeleted && [...this.inState('open'), ...this.inState('failed')].some((member) => member.log === log && member.offset === offset)) {
-            throw new Unspecified("a replay of a flow job that may outlast the other group's record");
-        }
     }
 
     waitsFor(member) {

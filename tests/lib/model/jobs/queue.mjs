@@ -149,7 +149,6 @@ export class JobQueueModel extends QueueModel {
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
     replay(letters) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
-        for (const letter of letters) this.keys.checkReplay(letter);
         for (const { cursor: { rows }, message: { offset } } of letters) {
             rows.renamed.add(offset);
             if ((rows.all.get(offset)?.dueAt ?? Infinity) === Infinity) rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
@@ -159,7 +158,6 @@ export class JobQueueModel extends QueueModel {
 
     /* The dead job keeps its id. */
     runDead({ cursor, message: { offset } }) {
-        this.keys.checkReplay({ cursor, message: { offset } });
         cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }
