@@ -77,7 +77,7 @@ static const struct remote {
     {"jobs",
      "move",
      command_jobs_move,
-     {0, OPTIONS_ANY_NUMBER, JOB | JOBS, 0, {OPT(DELAY) | OPT(AT)}}},
+     {0, OPTIONS_ANY_NUMBER, JOBS | OPT(PARTITION) | OPT(OFFSET), 0, {OPT(DELAY) | OPT(AT)}}},
     {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0, {OPT(PARTITION)}}},
     /* Any other word is a queue. */
     {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},
