@@ -92,6 +92,14 @@ describe('the calls of the library', { timeout: 900000 }, () => {
             await assert.rejects(call('createQueue', [locked]), /did not become a job queue/);
         });
 
+        it('name the default group in plain words', async (t) => {
+            const queue = await form.queue();
+            for (const options of [{}, { consumerGroup: 'a-stray' }]) await context.queen.pop(queue, options);
+            const worker = form.worker(t, [queue]);
+            await worker.says('is used');
+            assert.match(worker.err, /the oldest, the default group, is used/);
+        });
+
         it('keep to the oldest group beside stray ones', async (t) => {
             const { call } = form.client(t), queue = await form.queue();
             for (const consumerGroup of ['workers', 'a-stray', '__QUEUE_MODE__']) await context.queen.pop(queue, { consumerGroup });

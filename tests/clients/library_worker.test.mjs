@@ -27,7 +27,7 @@ describe('the worker of the library', { timeout: 900000 }, () => {
 
         it('completes only the jobs whose function has finished, and outlasts them all', async (t) => {
             const queue = await form.queue({ retryLimit: 0 }), worker = form.worker(t, [queue]);
-            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inPromise', 'inStream']
+            const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inMicrotask', 'inPromise', 'inStream']
                 : ['coroutine', 'future', 'exit', 'interrupt', 'exitInSubtask', 'interruptInSubtask', 'exitInThread', 'cancelledError']];
             const cases = [
                 ...['unawaitedProgress', 'circularResult', 'deepResult', 'largeResult', 'oddResult', 'afterEnd', 'terminateChild'].map((name) => [name, 'completed', /^$/]),
@@ -79,7 +79,13 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             for (const id of ids) assert.equal((await outcomes(queue, id))[0], 'postponed');
         });
 
-        if (!isNode) it('exits although a thread of an async handler hangs', async (t) => {
+        if (form.name === 'async Python') it('uses the default executor of the application', async (t) => {
+            const queue = await form.queue(), [id] = await add(queue, ['ownExecutor']);
+            form.worker(t, [queue]);
+            assert.equal((await ended(queue, id)).result, 'own_0');
+        });
+
+        if (form.name === 'Python') it('exits although a thread of an async handler hangs', async (t) => {
             const queue = await form.queue(), [id] = await add(queue, ['hangInThread']), worker = form.worker(t, [queue], { graceSeconds: 0 });
             await worker.says('in a thread');
             worker.child.kill();

@@ -25,7 +25,8 @@ export class Groups {
         const groups = await this.#broker.request('GET', `consumer-groups?queue=${encodeURIComponent(queue)}`);
         const [oldest] = groups.sort((a, b) => (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'));
         if (groups.length > 1) {
-            console.warn(`Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${oldest.name}, is used unless you set the option group`);
+            const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;
+            console.warn(`Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`);
         }
         return oldest?.name ?? DEFAULT_GROUP;
     }

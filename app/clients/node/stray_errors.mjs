@@ -5,6 +5,21 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 const owners = new AsyncLocalStorage();
 let watching = false;
 
+/** Node forgets a microtask's context before it reports its error, so a handler's is thrown again in a tick. */
+function watchMicrotasks() {
+    const enqueue = globalThis.queueMicrotask;
+    globalThis.queueMicrotask = (callback) => {
+        if (!owners.getStore() || typeof callback !== 'function') return enqueue(callback);
+        return enqueue(() => {
+            try {
+                callback();
+            } catch (error) {
+                process.nextTick(() => { throw error; });
+            }
+        });
+    };
+}
+
 /**
  * Calls onError for an error of `call` that would end the process. The application's other errors still end it.
  * @type {<Result>(onError: (error: unknown) => void, call: () => Result) => Result}
@@ -12,6 +27,7 @@ let watching = false;
 export function catchingStrays(onError, call) {
     if (!watching) {
         watching = true;
+        watchMicrotasks();
         process.on('uncaughtExceptionMonitor', () => {
             const owner = owners.getStore();
             if (owner && process.listenerCount('uncaughtException') === 0) process.once('uncaughtException', owner);

@@ -32,6 +32,7 @@ const BEHAVIOURS = {
     aggregate: () => raise(new AggregateError([new Error('no user')])),
     foreignStack: () => raise(Object.assign(new Error('no user'), { stack: new Error().stack })),
     inTimer: () => never(setTimeout(BEHAVIOURS.fail)),
+    inMicrotask: () => never(queueMicrotask(BEHAVIOURS.fail)),
     inPromise: () => never(Promise.reject(new Error('no user'))),
     inStream: () => never(fs.createReadStream('no user')),
     afterEnd: () => void setTimeout(BEHAVIOURS.fail),

@@ -5,6 +5,7 @@ import multiprocessing
 import os
 import re
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
@@ -62,6 +63,11 @@ async def in_subtask(error):
     await asyncio.gather(child())
 
 
+async def own_executor(job):
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1, "own"))
+    return await asyncio.to_thread(lambda: threading.current_thread().name)
+
+
 def terminate_child(job):
     forks = multiprocessing.get_context("fork")
     started = forks.Event()
@@ -75,6 +81,7 @@ def terminate_child(job):
 
 BEHAVIOURS = {
     "terminateChild": terminate_child,
+    "ownExecutor": own_executor,
     "fail": lambda job: throw(ValueError("no user")),
     "permanent": lambda job: throw(PermanentError("no user")),
     "postponeThenFail": lambda job: job.postpone(0) if job.attempt == 1 else throw(ValueError("no user")),

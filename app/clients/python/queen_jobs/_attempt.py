@@ -110,7 +110,7 @@ class Attempt:
     async def _await(self, result: Any) -> Outcome:
         self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
         try:
-            guard_current_task()
+            guard_current_task(owns_loop=self._broker.blocks)
             while _is_pending(result):
                 self._raise_if_stopped()
                 result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)

@@ -22,7 +22,7 @@ class Groups:
         oldest: str = min(groups, key=lambda group: group["subscriptionCreatedAt"] or "never")["name"] if groups else DEFAULT_GROUP
         if len(groups) > 1:
             log.warning("Queen warns: the queue %s has %d consumer groups; the oldest, %s, is used unless you set the option group",
-                        queue, len(groups), oldest)
+                        queue, len(groups), "the default group" if oldest == DEFAULT_GROUP else oldest)
         return oldest
 
     async def within(self, queue: str, call: Callable[[str | None], Awaitable[Any]]) -> Any:

@@ -13,13 +13,14 @@ _job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", d
 _guarded: WeakSet[asyncio.AbstractEventLoop] = WeakSet()
 
 
-def guard_current_task() -> None:
-    """Also guards the tasks that it starts, which inherit its context."""
+def guard_current_task(*, owns_loop: bool) -> None:
+    """Also guards the tasks that it starts, which inherit its context. An application's loop keeps its executor."""
     _job_threads.set(asyncio.Semaphore(THREADS_PER_JOB))
     if (loop := asyncio.get_running_loop()) not in _guarded:
         _guarded.add(loop)
         _contain_exits(loop)
-        _use_daemon_threads(loop)
+        if owns_loop:
+            _use_daemon_threads(loop)
 
 
 def _contain_exits(loop: asyncio.AbstractEventLoop) -> None:
@@ -44,7 +45,7 @@ def _contain_exits(loop: asyncio.AbstractEventLoop) -> None:
 
 
 def _use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
-    """An exit waits for the threads of the default executor, which asyncio.to_thread uses. That executor is the application's to set."""
+    """An exit waits for the threads of the default executor, which asyncio.to_thread uses."""
     original = loop.run_in_executor
 
     async def limited(threads: asyncio.Semaphore, call: Callable[[], object]) -> object:
