@@ -3027,7 +3027,7 @@ paths:
                 pid: {type: integer, minimum: 0, maximum: 2147483647}
                 state: {type: string, enum: [working, stopping, stopped], description: 'The default is working. After stopped, heartbeats with this id are ignored for five minutes.'}
                 concurrency: {type: integer, minimum: 1, maximum: 2147483647}
-                running: {type: integer, minimum: 0, maximum: 2147483647, description: 'A worker that runs a job counts as busy, so its queues are not reported as no_worker. The default is the number of leases.'}
+                running: {type: integer, minimum: 0, maximum: 2147483647, description: 'A worker that has reached its concurrency counts as busy, so its queues are not reported as no_worker. The default is the number of leases.'}
                 queues:
                   type: array
                   minItems: 1

@@ -69,6 +69,7 @@ create index queues_encrypted on queues (id) where encryption_enabled;
 create index queues_limited on queues (id) where max_size > 0;
 create index queues_listed on queues ((octet_length(name) > 512), name collate "C");
 create index queues_namespace on queues (namespace);
+create index queues_redriving on queues (id) where (sqs -> 'attributes') ? 'RedrivePolicy';
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
@@ -983,7 +984,7 @@ create table queen.workers (
     state text not null,  -- working, stopping or stopped
     started_at timestamptz not null,
     seen_at timestamptz not null,
-    busy_at timestamptz,  -- its last heartbeat with a running job, before it began to stop
+    busy_at timestamptz,  -- its last heartbeat without a free slot, before it began to stop
     primary key (key)
 );
 create index workers_tenant on workers (tenant);

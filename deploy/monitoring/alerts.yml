@@ -85,8 +85,9 @@ groups:
           runbook_url: docs/troubleshooting.md#queenconsumerlagging
 
       - alert: QueenNoWorker
-        # The broker has already waited for a minute.
+        # The broker has already waited for a minute. After an outage, workers need a few seconds to return.
         expr: max by (job, tenant, queue, group) (queen_jobs_no_worker_seconds) > 0
+        for: 15s
         labels: {severity: critical}
         annotations:
           summary: "Jobs are ready in {{ $labels.queue }}, but no worker polls for them."

@@ -48,3 +48,5 @@ begin
     end loop;
 end
 $$;
+
+create index queues_redriving on queen.queues (id) where sqs -> 'attributes' ? 'RedrivePolicy';

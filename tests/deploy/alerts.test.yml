@@ -380,9 +380,9 @@ tests:
       - series: queen_jobs_no_worker_seconds{instance="b", job="queen", queue="mail", group="g"}
         values: _ 60 120 stale
     alert_rule_test:
-      - {alertname: QueenNoWorker, eval_time: 0m, exp_alerts: []}
+      - {alertname: QueenNoWorker, eval_time: 1m, exp_alerts: []}
       - alertname: QueenNoWorker
-        eval_time: 1m
+        eval_time: 2m
         exp_alerts:
           - exp_labels: {job: queen, queue: mail, group: g, severity: critical}
             exp_annotations:

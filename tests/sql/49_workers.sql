@@ -54,4 +54,11 @@ select pg_temp.push('q', 'p' || n, '{a}') from generate_series(61, 600) as n;
 select cmp_ok(pg_temp.scrape_reads(), '<=', least(:few + 10, 500.0),
               'a scrape reads neither the backlog of a group that is at work, nor the workers of other queues');
 
+select pg_temp.configure('long', '{"leaseTime": 7200}'), pg_temp.beat('long', '{long}') \g /dev/null
+update queen.workers set seen_at = now() - interval '1 hour' where id = 'long';
+select pg_temp.pass('10 minutes') \g /dev/null
+select is(array[count(*), count(*) filter (where id in ('0', 'long'))], '{101,2}',
+          'only the newest lost workers stay, and those whose leases may be live')
+from queen.workers;
+
 select finish();

@@ -155,7 +155,14 @@ as $$
         union all
         select 'queen_jobs_no_worker_seconds', '{' || j.labels || '}', w.seconds
         from jobs j
-        cross join lateral (select coalesce((j.value ->> 'noWorker')::bigint, (
+        -- A measured alarm spares the scrape a read of the backlog, until a consumer gives a sign.
+        cross join lateral (select coalesce(case
+            when j.value ->> 'noWorker' is null then null
+            when j.value ->> 'group' is null
+                 and exists (select from queen.job_groups_v1((j.value ->> 'queue')::uuid)) then null
+            when queen.group_polled_at_v1(queen.job_group_v1((j.value ->> 'queue')::uuid, j.value ->> 'group'),
+                                          now() - interval '1 minute', now()) > now() - interval '1 minute' then null
+            else (j.value ->> 'noWorker')::bigint end, (
             select queen.seconds_since_v1(n.since)
             from queen.queues q, queen.why_no_worker_v1(q, j.value ->> 'group') as n
             where q.id = (j.value ->> 'queue')::uuid and n.consumer_group is not distinct from j.value ->> 'group'))

@@ -17,6 +17,7 @@ declare
     v_opened_at timestamptz := greatest(p_queue.created_at, p_queue.reopened_at);
     v_resting_at timestamptz; -- when the first message of a resting partition became ready
     v_group queen.log_groups;
+    v_room record;
 begin
     if p_queue.paused or v_opened_at > c_late or not queen.queue_has_jobs_v1(p_queue) then
         return;
@@ -35,9 +36,17 @@ begin
     loop
         v_group := queen.job_group_v1(p_queue.id, consumer_group);
         since := greatest(v_opened_at, v_group.sought_at, queen.group_polled_at_v1(v_group, c_late, c_now));
-        continue when since > c_late or (queen.group_room_v1(p_queue, consumer_group, c_late)).reason is not null;
+        continue when since > c_late;
+        exit when queen.sqs_is_redrive_target_v1(p_queue.name);
+        v_room := queen.group_room_v1(p_queue, consumer_group, c_late);
+        continue when v_room.reason <> 'max_concurrency' or v_room.limited_until is not null;
+        if v_room.reason = 'max_concurrency' then
+            since := greatest(since, (select max(w.seen_at) from queen.workers_of_v1(p_queue.id, consumer_group) as w));
+            continue when since > c_late;
+        end if;
         since := greatest(since, least(
             c_now,
+            case when v_room.reason = 'max_concurrency' then queen.job_ready_since_v1(p_queue.id, consumer_group) end,
             (select u.ready_at from queen.queue_unread_v1(p_queue) as u where v_group.id = 0),
             (select v_resting_at from queen.groups_idle_v1(p_queue.id) as i
              where i.consumer_group = v_group.consumer_group and i.pending > 0),

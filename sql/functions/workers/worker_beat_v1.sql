@@ -22,7 +22,7 @@ begin
     insert into queen.workers as w (key, tenant, id, kind, host, pid, concurrency, running, leases, state, started_at,
                                     seen_at, busy_at)
     values (c_key, c_tenant, p_id, p_kind, p_host, p_pid, p_concurrency, p_running, p_leases, p_state, c_now,
-            c_now, case when p_state = 'working' and p_running > 0 then c_now end)
+            c_now, case when p_state = 'working' and p_running >= p_concurrency then c_now end)
     on conflict (key) do update
     set kind = p_kind, host = p_host, pid = p_pid, concurrency = p_concurrency, running = p_running, leases = p_leases,
         state = p_state, seen_at = c_now, busy_at = coalesce(excluded.busy_at, w.busy_at)

@@ -1,6 +1,7 @@
 // Ready jobs that nobody polls for are reported after a minute. Those of a busy or restricted consumer are not.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
 import { LIST_POLLS, NamedTimers, SCRAPE } from '../../lib/internals/named_timers.mjs';
 import { hasListPoll, passTime } from '../../lib/internals/workers.mjs';
 import { ackOf, HOUR, jobQueue, jobRoutes } from '../../lib/jobs.mjs';
@@ -20,7 +21,7 @@ const take = async (queue, id) => (await c.queen.take(queue, [id], G)).messages[
 const measure = () => until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.system.systemUpdated, 'a measurement');
 const scrape = async (queue) => (await c.queen.get('/metrics/prometheus')).text.split('\n')
     .filter((line) => line.startsWith(`queen_jobs_no_worker_seconds{queue="${queue}"`));
-const beat = (queues, more) => c.queen.post(`/api/v1/workers/${queues[0]}`,
+const beat = (queues, more, host = c) => host.queen.post(`/api/v1/workers/${queues[0]}`,
     { kind: 'test', host: 'h', queues: queues.map((queue) => ({ queue, consumerGroup: 'g' })), ...more });
 
 async function subscribed(options) {
@@ -49,10 +50,14 @@ describe('no_worker is reported', () => {
         await measure();
         assert.ok(Number((await scrape(queue))[0].split(' ')[1]) >= 70);
         assert.equal((await api(`resources/jobs?queue=${queue}`)).queues[0].noWorker, true);
-        await take(queue, 'a');
+        await c.queen.ack(ackOf(await take(queue, 'a'), 'completed'));
         await assertReported(queue);
+        assert.deepEqual(await scrape(queue), []);
+        await pass(queue);
         await measure();
-        await until(async () => (await scrape(queue)).length === 0, 'no metric');
+        assert.equal((await scrape(queue)).length, 1);
+        await take(queue, 'b');
+        assert.deepEqual(await scrape(queue), []);
     });
 
     it('for the group that has left, also by queenctl, whatever is pushed and cancelled', async () => {
@@ -90,14 +95,44 @@ describe('no_worker is reported', () => {
         await assertReported(queue, ['g', 1]);
     });
 
-    it('for a worker that is idle or stopping, but not for one that is busy with another queue', async () => {
+    it('for a killed worker that holds every place of maxConcurrency, but not while it lives', async () => {
+        const queue = await filled(['a', 'b'], { maxConcurrency: 1 }), { leaseId } = await take(queue, 'a');
+        for (const state of ['working', 'stopping']) {
+            await pass(queue);
+            await beat([queue], { leases: [leaseId], concurrency: 10, state });
+            await assertReported(queue);
+        }
+        await pass(queue);
+        await assertReported(queue, ['g', 1]);
+    });
+
+    it('for a worker that has a free slot or is stopping, but not for one that is busy with another queue', async () => {
         const first = await subscribed(), queue = await subscribed();
         await c.queen.push(queue, ['a']);
         await pass(queue);
-        for (const body of [{ running: 0 }, { running: 1, state: 'stopping' }]) await beat([first, queue], body);
+        for (const body of [{ running: 0 }, { running: 1, concurrency: 2 }, { running: 1, state: 'stopping' }]) await beat([first, queue], body);
         await assertReported(queue, ['g', 1]);
         await beat([first, queue], { running: 1 });
         await assertReported(queue);
+    });
+});
+
+describe('no_worker on two hosts', () => {
+    const far = useFarHost(c, { workers: 1, env: timers.env });
+
+    it('counts the polls and heartbeats that the other host received', async () => {
+        const queues = [await subscribed(), await subscribed()], [first, queue] = queues;
+        for (const name of queues) await c.queen.push(name, ['a']);
+        await pass(queues);
+        await assertReported(queue, ['g', 1]);
+        const { json } = await far.queen.post('/api/v1/pop/queues?consumerGroup=g&batch=1', { queues: queues.map((queue) => ({ queue })) });
+        await until(() => hasListPoll(c.instance, queue), 'the poll is recorded');
+        await pass(queues);
+        await assertReported(queue);
+        await beat(queues, { leases: [json.messages[0].leaseId] }, far);
+        await assertReported(queue);
+        await pass(first);
+        await assertReported(queue, ['g', 1]);
     });
 });
 
@@ -159,6 +194,17 @@ describe('no_worker is not reported', () => {
         await jobRoutes(c.queen, other).cancel('a');
         await pass(queues);
         for (const queue of queues) await assertReported(queue);
+    });
+
+    it('for the dead-letter queue of an SQS queue', async () => {
+        const queue = await filled(['a']), namesake = queue.slice(0, -1);
+        await c.queen.configure(namesake, { profile: 'jobs' });
+        await c.queen.push(namesake, ['a']);
+        const RedrivePolicy = JSON.stringify({ deadLetterTargetArn: `arn:aws:sqs:us-east-1:000000000000:${queue}`, maxReceiveCount: 3 });
+        await filled([], { sqs: { attributes: { RedrivePolicy } } });
+        await pass([queue, namesake]);
+        await assertReported(queue);
+        await assertReported(namesake, [null, 1]);
     });
 
     it('for a job that its flow holds', async () => {
