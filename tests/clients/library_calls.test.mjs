@@ -94,6 +94,7 @@ describe('the calls of the library', { timeout: 900000 }, () => {
 
         it('name the default group in plain words', async (t) => {
             const queue = await form.queue();
+            await context.queen.push(queue, ['a']);
             for (const options of [{}, { consumerGroup: 'a-stray' }]) await context.queen.pop(queue, options);
             const worker = form.worker(t, [queue]);
             await worker.says('is used');

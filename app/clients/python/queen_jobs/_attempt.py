@@ -11,7 +11,7 @@ from typing import Any, Literal, NoReturn, TypedDict
 from ._broker import Broker, complete
 from ._errors import JobCancelled, JobPostponed, PermanentError, has_status, log
 from ._input import check_range, path_of, to_json
-from ._loop_guard import guard_current_task
+from ._loop_guard import guard_current_task, run_in_own_loop
 from ._threads import in_thread
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
@@ -85,7 +85,7 @@ class Attempt:
         if isinstance(begun, Outcome):
             return begun
         rest = self._await(begun)
-        return in_thread(lambda: asyncio.run(rest)).result() if blocks else await asyncio.create_task(rest)
+        return in_thread(lambda: run_in_own_loop(rest)).result() if blocks else await asyncio.create_task(rest)
 
     def stop(self, reason: str) -> None:
         """Tells the handler to stop. Any thread may call it."""
@@ -110,7 +110,7 @@ class Attempt:
     async def _await(self, result: Any) -> Outcome:
         self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
         try:
-            guard_current_task(owns_loop=self._broker.blocks)
+            guard_current_task()
             while _is_pending(result):
                 self._raise_if_stopped()
                 result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)

@@ -1,5 +1,4 @@
 """The two forms of the client."""
-import asyncio
 import inspect
 import os
 from collections.abc import Callable, Coroutine
@@ -9,6 +8,7 @@ from ._attempt import Handler, Handlers
 from ._broker import Broker, complete
 from ._calls import Calls
 from ._endpoint import Endpoint, Headers, Response, endpoint
+from ._loop_guard import run_in_own_loop
 from ._stopping import Event, stop_requests
 from ._worker import Worker
 
@@ -62,7 +62,7 @@ class Jobs:
         worker = Worker(self._calls._broker, self._calls._groups.given, handlers,
                         concurrency, timeout_seconds, grace_seconds, lease_seconds)
         with stop_requests(stop) as requests:
-            asyncio.run(worker.work(requests))
+            run_in_own_loop(worker.work(requests))
 
     def handler(self, work: Handler, secret: str | None = None) -> Callable[[Headers, bytes], Response]:
         """For `queenctl work --post`: turns a function into one that takes a request's headers and body, and returns the response.

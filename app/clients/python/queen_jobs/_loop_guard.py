@@ -5,7 +5,7 @@ from contextvars import ContextVar
 from typing import Any
 from weakref import WeakSet
 
-from ._threads import in_thread
+from ._threads import T, in_thread
 
 THREADS_PER_JOB = 32  # The most that asyncio's default executor has.
 
@@ -13,14 +13,21 @@ _job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", d
 _guarded: WeakSet[asyncio.AbstractEventLoop] = WeakSet()
 
 
-def guard_current_task(*, owns_loop: bool) -> None:
-    """Also guards the tasks that it starts, which inherit its context. An application's loop keeps its executor."""
+def guard_current_task() -> None:
+    """Also guards the tasks that it starts, which inherit its context."""
     _job_threads.set(asyncio.Semaphore(THREADS_PER_JOB))
     if (loop := asyncio.get_running_loop()) not in _guarded:
         _guarded.add(loop)
         _contain_exits(loop)
-        if owns_loop:
-            _use_daemon_threads(loop)
+
+
+def run_in_own_loop(call: Coroutine[Any, Any, T]) -> T:
+    """Like asyncio.run. Only such a loop gets daemon threads, because an application's loop must keep its executor."""
+    async def main() -> T:
+        _use_daemon_threads(asyncio.get_running_loop())
+        return await call
+
+    return asyncio.run(main())
 
 
 def _contain_exits(loop: asyncio.AbstractEventLoop) -> None:
