@@ -1,6 +1,7 @@
 // The Node worker fetches ahead while its jobs are quick.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Heartbeat } from '../../app/clients/node/heartbeat.mjs';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { unique, useQueen } from '../lib/queen.mjs';
 import { until } from '../lib/wait.mjs';
@@ -37,4 +38,12 @@ describe('a Node worker with two slots', () => {
     it('fetches nothing ahead after a few quick jobs', async (t) => {
         assert.deepEqual((await blockedAfter(t, 30)).filter(({ attempt }) => attempt > 1), []);
     });
+});
+
+it('a heartbeat names the leases of jobs fetched ahead, but does not count them as running', async () => {
+    const sent = [], leases = ['a', 'b', 'c'];
+    const heartbeat = new Heartbeat({ request: (_method, _path, body) => sent.push(body) }, () => ({ concurrency: 2, leases }));
+    heartbeat.start();
+    await heartbeat.stop();
+    assert.deepEqual([sent[0].running, sent[0].leases], [2, leases]);
 });

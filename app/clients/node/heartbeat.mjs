@@ -46,7 +46,7 @@ export class Heartbeat {
     #body() {
         const { queues, concurrency, leases, stopping } = this.#describe();
         return { kind: 'node', host: hostname() || 'unknown', pid: process.pid, state: stopping ? 'stopping' : 'working',
-            queues, concurrency, running: leases.length, leases: [...new Set(leases)] };
+            queues, concurrency, running: Math.min(leases.length, concurrency), leases: [...new Set(leases)] };
     }
 
     #check() {
