@@ -70,3 +70,4 @@ const server = app.listen(Number(process.env.PORT ?? 8080), '127.0.0.1', (error)
 await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
 await Promise.all([worker.stop(), once(server.close(), 'close')]);
 await database.end();
+process.exit(); // Ends any handler that has outlasted its timeout or the grace time.

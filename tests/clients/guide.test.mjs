@@ -141,6 +141,18 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
             assert.match((await work(worker, 'albums', 1, () => runApp(app))).join(), /^Published without \[ ?'b.txt' ?\]$/);
         },
         'Write a unit test': ({ test }) => finish(context, command('signup', test + callTest)[1], { program, env: { QUEEN_URL: 'none' } }),
+        async Deploy({ worker }, round) {
+            if (round === 2) return assert.deepEqual(await work(worker, 'mail', 1), [ADA]);
+            // The first worker's handler outlasts the grace time, so the second gets its job.
+            const stubborn = start(...command('worker', worker.replace('25', '0').replace(/console\.log\(.*\)/, 'new Promise(() => setInterval(() => {}, 1000, $&))')
+                .replace(/print\(.*\)/, '$&; import time; time.sleep(3600)')));
+            workers.push(stubborn);
+            await push('mail', 'ada@example.com');
+            await until(() => stubborn.out.includes(ADA), () => stubborn.err, PATIENCE_MS);
+            stubborn.child.kill('SIGTERM');
+            await until(() => stubborn.code === 0, 'the worker exits');
+            await quiet(context.instance, postgres);
+        },
     };
 
     it('has a test for each task', () => assert.deepEqual(Object.keys(programs), Object.keys(TASKS)));

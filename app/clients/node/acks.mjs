@@ -1,6 +1,6 @@
 // Tells the broker the outcomes of jobs.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { warnNotStored } from './attempt.mjs';
+import { notStored } from './attempt.mjs';
 import { backoffMs } from './broker.mjs';
 import { errorText, hasStatus, requestFailure } from './errors.mjs';
 
@@ -23,10 +23,11 @@ export function ackOf({ transactionId, partitionId, leaseId }, { status, resultJ
  * Never rejects.
  * @param {import('./broker.mjs').Broker} broker
  * @param {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} request
+ * @param {Message[]} messages one for each ack
  * @param {() => boolean} mayRepeat
  * @returns {Promise<AckAnswer>}
  */
-export async function sendAcks(broker, { consumerGroup, acknowledgments, next }, mayRepeat) {
+export async function sendAcks(broker, { consumerGroup, acknowledgments, next }, messages, mayRepeat) {
     for (let failures = 0; ; failures++) {
         try {
             // A repeat asks for no jobs: those of each lost answer have to wait for the end of their lease.
@@ -36,9 +37,10 @@ export async function sendAcks(broker, { consumerGroup, acknowledgments, next },
             if (hasStatus(error, 400, 413) && acknowledgments.some(({ result }) => result !== undefined)) {
                 // A result is too large or too deep. Single acks find it.
                 const alone = acknowledgments.length === 1, results = [];
-                if (alone) warnNotStored('result', error);
-                for (const ack of acknowledgments) {
-                    results.push(...(await sendAcks(broker, { consumerGroup, acknowledgments: [alone ? { ...ack, result: undefined } : ack] }, mayRepeat)).results);
+                if (alone) console.warn(notStored('result', messages[0], error));
+                for (const [i, ack] of acknowledgments.entries()) {
+                    const single = { consumerGroup, acknowledgments: [alone ? { ...ack, result: undefined } : ack] };
+                    results.push(...(await sendAcks(broker, single, [messages[i]], mayRepeat)).results);
                 }
                 return { results };
             }

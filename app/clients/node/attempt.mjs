@@ -49,15 +49,19 @@ export class Attempt {
         this.#delivery = delivery;
     }
 
-    /** Never rejects. @type {(work: Handler, lastAttempt: boolean) => Promise<Outcome>} */
-    run(work, lastAttempt) {
+    get lostLease() {
+        return this.#controller.signal.reason?.message === LEASE_LOST;
+    }
+
+    /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
+    run(work, lastAttempt, onBadResult = console.warn) {
         const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
         catchingStrays(this.#onStray, async () => {
             try {
                 signal.throwIfAborted();
                 const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone });
                 if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
-                this.#end({ status: 'completed', resultJson: resultJson(result) });
+                this.#end({ status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) });
             } catch (thrown) {
                 this.#end(failureOf(thrown));
             }
@@ -108,7 +112,7 @@ export class Attempt {
             await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, { leaseId, consumerGroup, offset, progress });
         } catch (error) {
             if (hasStatus(error, 409)) this.stop(LEASE_LOST);
-            else warnNotStored('progress', error);
+            else console.warn(notStored('progress', this.#delivery, error));
         }
     }
 }
@@ -116,14 +120,20 @@ export class Attempt {
 /** @type {(thrown: unknown) => Outcome} */
 const failureOf = (thrown) => ({ status: types.isNativeError(thrown) && thrown instanceof PermanentError ? 'dlq' : 'failed', thrown });
 
-/** Neither loss fails the job, whose work would then be repeated. @type {(what: 'progress' | 'result', error: unknown) => undefined} */
-export const warnNotStored = (what, error) => void console.warn(`The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
+/** @type {(job: Delivery, text: string) => string} */
+const about = ({ transactionId, queue }, text) => `${text} (job ${transactionId} of ${queue})`;
 
-/** @type {(result: unknown) => string | undefined} */
-function resultJson(result) {
+/** Neither loss fails the job, whose work would then be repeated. @type {(what: 'progress' | 'result', job: Delivery, error: unknown) => string} */
+export const notStored = (what, job, error) => about(job, `The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
+
+/** @type {(job: Delivery, result: unknown, report: (loss: string) => void) => string | undefined} */
+function resultJson(job, result, report) {
+    let json, warning;
     try {
-        return toJson(result);
+        json = toJson(result, (loss) => { warning = about(job, `Queen warns: ${loss}`); });
     } catch (error) {
-        return warnNotStored('result', error);
+        warning = notStored('result', job, error);
     }
+    if (warning) report(warning);
+    return json;
 }

@@ -29,7 +29,8 @@ export class FakeJobs extends Jobs {
     }
 
     /**
-     * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow. It throws what a handler throws.
+     * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
+     * It throws what a handler throws, and for a result that is not JSON.
      * @param {import('./attempt.mjs').Handlers} handlers
      */
     async run(handlers) {
@@ -43,7 +44,7 @@ export class FakeJobs extends Jobs {
             Object.assign(job, { state: 'running', attempts: job.attempts + 1 });
             const { queue } = job, last = job.failures >= this.#memory.optionsOf(queue).retryLimit, data = JSON.parse(JSON.stringify(job.payload));
             const attempt = new Attempt(broker, { queue, transactionId: job.id, deliveryAttempt: job.attempts, leaseId: '', consumerGroup: '', offset: 0, data });
-            const { status, resultJson, thrown, delaySeconds } = await attempt.run(handlers[queue], last);
+            const { status, resultJson, thrown, delaySeconds } = await attempt.run(handlers[queue], last, (loss) => { throw new TypeError(loss); });
             if (job.state === 'cancelled') continue;
             if (status === 'completed') Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
             else if (status === 'retry') Object.assign(job, { state: 'retrying', delaySeconds });

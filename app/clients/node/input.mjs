@@ -46,6 +46,14 @@ export function pathOf(route, ...names) {
     return [route, ...names.map(encodeURIComponent)].join('/');
 }
 
+/** A number or an object with a text of its own can stand for an id. @type {(id: unknown, reaction: 'throw' | 'warn') => void} */
+export function checkId(id, reaction) {
+    if (typeof id === 'string' || !String(id).startsWith('[object ')) return;
+    const text = `id must be a string, not ${id}; await add, or take the id field of what addMany or addOrFind returns`;
+    if (reaction === 'throw') throw new TypeError(text);
+    console.warn(`Queen warns: ${text}`);
+}
+
 /** JSON turns NaN and an invalid Date into null, which means now. @type {(when: When) => { delaySeconds?: number, deliverAt?: string }} */
 function timeOf({ delaySeconds, runAt }) {
     if (!Number.isFinite(Number(delaySeconds ?? 0))) throw new RangeError('delaySeconds must be a finite number');

@@ -4,7 +4,7 @@ import { Broker, POLL_SECONDS } from './broker.mjs';
 import { endpoint } from './endpoint.mjs';
 import { hasStatus, isNotFound } from './errors.mjs';
 import { Groups } from './groups.mjs';
-import { checkOptions, itemOf, pathOf, requiredTimeOf } from './input.mjs';
+import { checkId, checkOptions, itemOf, pathOf, requiredTimeOf } from './input.mjs';
 import { toJson } from './json.mjs';
 import { Queues } from './queues.mjs';
 import { Worker } from './worker.mjs';
@@ -22,7 +22,7 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @typedef {object} Job The main fields; openapi.yaml has all.
  * @property {'scheduled' | 'held' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
  * @property {string} queue
- * @property {string} transactionId the id
+ * @property {string} transactionId the job's id, which add returned. The `id` from get and wait is that of its message.
  * @property {string | null} consumerGroup
  * @property {unknown} data the payload; null once retention has deleted it
  * @property {string | null} lastError
@@ -37,7 +37,7 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @property {number} held jobs that wait for the key
  * @property {number} open jobs that are ready, running or retrying
  * @property {number} failed jobs that are dead or cancelled
- * @property {Job[]} jobs one page
+ * @property {(Job & { id: string, payload: unknown })[]} jobs one page; each `id` is what add returned
  * @property {string | null} nextAfter the `after` of the next page
  */
 
@@ -156,6 +156,7 @@ export class Jobs {
      * @returns {Promise<boolean>} false if it is in another state, or unknown
      */
     async move(queue, id, when) {
+        checkId(id, 'throw');
         return this.#change(queue, id, 'move', requiredTimeOf(when), ['ready', 'running', 'completed', 'dead', 'cancelled']);
     }
 
@@ -182,7 +183,10 @@ export class Jobs {
     }
 
     /** @type {(queue: string, id: string) => Promise<Job | null>} */
-    get = (queue, id) => this.#read(queue, id, {});
+    get = (queue, id) => {
+        checkId(id, 'warn');
+        return this.#read(queue, id, {});
+    };
 
     /**
      * Counts and lists the unfinished and failed jobs of a flow.
@@ -193,7 +197,8 @@ export class Jobs {
     async flow(key, options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
         const query = Object.entries(options).filter(([, value]) => value != null).map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
-        return this.#broker.request('GET', `${pathOf('flows', key)}?${query.join('&')}`);
+        const status = await this.#broker.request('GET', `${pathOf('flows', key)}?${query.join('&')}`);
+        return { ...status, jobs: status.jobs.map((/** @type {Job} */ job) => ({ ...job, id: job.transactionId, payload: job.data })) };
     }
 
     /**
@@ -204,6 +209,7 @@ export class Jobs {
      * @returns {Promise<Job | null>} null if the job has not appeared
      */
     async wait(queue, id, seconds = 30) {
+        checkId(id, 'warn');
         const deadline = performance.now() + seconds * 1000;
         if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');
         for (let group = {};;) {
@@ -222,6 +228,7 @@ export class Jobs {
      * @returns {Promise<boolean>} false if it is completed, dead or unknown
      */
     cancel(queue, id) {
+        checkId(id, 'warn');
         return this.#change(queue, id, 'cancel', { running: true }, ['completed', 'dead']);
     }
 
@@ -231,7 +238,8 @@ export class Jobs {
      * @param {string} id
      * @returns {Promise<boolean>} false if it is running, completed, cancelled or unknown
      */
-    retry(queue, id) {
+    async retry(queue, id) {
+        checkId(id, 'throw');
         return this.#change(queue, id, 'run', {}, ['running', 'completed', 'cancelled']);
     }
 
@@ -245,8 +253,9 @@ export class Jobs {
         return endpoint(this.#broker, this.#queues, work, secret);
     }
 
-    /** @type {(queue: string, items: { flow?: object }[]) => Promise<Added[]>} */
+    /** @type {(queue: string, items: { transactionId: string, flow?: object }[]) => Promise<Added[]>} */
     async #push(queue, items) {
+        if (items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')) throw new TypeError('id must be a string');
         /** @type {{ status: string, transaction_id: string, error?: string, flow?: object }[]} */
         const results = await this.#broker.request('POST', 'push', { items });
         const failure = results.find(({ status }) => status === 'failed');

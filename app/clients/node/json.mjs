@@ -7,18 +7,21 @@ function lossOf(value) {
     return Number.isFinite(value) ? 'is a number beyond 2^53, which JavaScript rounds; send it as a string' : `is ${value}, which JSON turns into null`;
 }
 
-/** @returns {(key: string, value: unknown) => unknown} a replacer or reviver that warns of the first loss */
-function watcher() {
+/** @param {string} loss */
+const warn = (loss) => console.warn(`Queen warns: ${loss}`);
+
+/** @returns {(key: string, value: unknown) => unknown} a replacer or reviver that reports the first loss */
+function watcher(report = warn) {
     /** @type {string | undefined} */
     let loss;
     return (key, value) => {
-        if (!loss && (loss = lossOf(value))) console.warn(`Queen warns: ${key ? `the field "${key}"` : 'a value'} of a job ${loss}`);
+        if (!loss && (loss = lossOf(value))) report(`${key ? `the field "${key}"` : 'a value'} of a job ${loss}`);
         return value;
     };
 }
 
-/** @type {(value: unknown) => string | undefined} */
-export const toJson = (value) => JSON.stringify(value, watcher());
+/** @type {(value: unknown, report?: typeof warn) => string | undefined} */
+export const toJson = (value, report) => JSON.stringify(value, watcher(report));
 
 /** A reviver is slow, so only a text with a long number gets one. @type {(text: string) => any} */
 export const fromJson = (text) => JSON.parse(text, /\d{16}/.test(text) ? watcher() : undefined);

@@ -143,14 +143,14 @@ export class Worker {
         this.#slots.add(slot);
         const hasTurn = await this.#turns.take();
         if (!hasTurn || this.#stopping.signal.aborted) giveBack(slot);
-        const lastAttempt = await this.#parts.queues.isLastAttempt(message);
+        const lastAttempt = !attempt.stopped && await this.#parts.queues.isLastAttempt(message);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
         const outcome = await attempt.run(this.#handlers[message.queue], lastAttempt);
         clearTimeout(timer);
         if (hasTurn) this.#turns.end();
-        // A handler that was told to stop may have returned with its work half done.
-        const ack = ackOf(message, attempt.stopped && outcome.status === 'completed' ? { status: 'retry' } : outcome);
+        // A handler that was told to stop has neither failed nor finished its work.
+        const ack = ackOf(message, attempt.lostLease ? { status: 'retry' } : outcome);
         if (ack.error) console.warn(`The job ${message.transactionId} of ${message.queue} failed in attempt ${message.deliveryAttempt}: ${ack.error}`);
         if (this.#finished.push({ slot, ack }) === 1) setImmediate(() => this.#flush());
     }
@@ -171,7 +171,8 @@ export class Worker {
         const deadline = performance.now() + this.#options.leaseSeconds * 1000;
         this.#ackRequests++;
         this.#reserved += wanted - freed;
-        const { results, next } = await sendAcks(this.#parts.broker, request, () => !this.#graceIsOver && performance.now() < deadline);
+        const { results, next } = await sendAcks(this.#parts.broker, request, finished.map(({ slot }) => slot.message),
+            () => !this.#graceIsOver && performance.now() < deadline);
         this.#ackRequests--;
         this.#reserved -= wanted - freed;
         finished.forEach(({ slot }, i) => {

@@ -22,6 +22,9 @@ const BEHAVIOURS = {
     },
     unawaitedProgress: (job) => void job.progress(100),
     progress: (job) => job.progress(50),
+    async endlessProgress(job) {
+        for (;;) await sleep(50, await job.progress(50));
+    },
     circularResult: () => circular,
     deepResult: () => JSON.parse('['.repeat(600) + ']'.repeat(600)),
     largeResult: () => 'x'.repeat(70000),

@@ -1,6 +1,7 @@
 """Adds and runs background jobs with the Queen broker."""
 from ._attempt import Handlers, RunningJob
-from ._calls import Added, Cursor, FlowStatus, Job, NewJob
+from ._calls import Added, FlowStatus, Job, NewJob
+from ._database import Cursor
 from ._endpoint import Headers, Response
 from ._errors import JobCancelled, PermanentError, QueenError
 from ._fake import AsyncFakeJobs, FakeJobs

@@ -4,7 +4,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from ._attempt import Delivery, Outcome
+from ._attempt import Delivery, Outcome, not_stored
 from ._broker import Broker, backoff_seconds
 from ._errors import error_text, has_status, log
 from ._input import present
@@ -27,7 +27,8 @@ def ack_of(message: Message, outcome: Outcome) -> Ack:
     return ack
 
 
-async def send_acks(broker: Broker, group: str, acks: list[Ack], next: object, may_repeat: Callable[[], bool]) -> dict[str, Any]:
+async def send_acks(broker: Broker, group: str, acks: list[Ack], messages: list[Message], next: object,
+                    may_repeat: Callable[[], bool]) -> dict[str, Any]:
     """Returns `results` and perhaps `next`, and never raises."""
     failures = 0
     while True:
@@ -38,9 +39,10 @@ async def send_acks(broker: Broker, group: str, acks: list[Ack], next: object, m
             if has_status(error, 400, 413) and any("result" in ack for ack in acks):
                 # A result is too large or too deep. Single acks find it.
                 if len(acks) == 1:
-                    log.warning("The result of a job was not stored: %s", error)
+                    log.warning(not_stored("result", messages[0], error))
                     del acks[0]["result"]
-                return {"results": [(await send_acks(broker, group, [ack], None, may_repeat))["results"][0] for ack in acks]}
+                return {"results": [(await send_acks(broker, group, [ack], [message], None, may_repeat))["results"][0]
+                                    for ack, message in zip(acks, messages)]}
             if not may_repeat():
                 return {"results": [{"success": False, "error": str(error)}] * len(acks)}
             if failures == 0:

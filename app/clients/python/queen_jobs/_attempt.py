@@ -66,7 +66,8 @@ class _Reported:
 
 
 class Attempt:
-    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool) -> None:
+    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, strict: bool = False) -> None:
+        self._strict = strict  # Whether a result that is not JSON fails the job.
         self._broker = broker
         self._delivery = delivery
         self._work = work
@@ -101,7 +102,7 @@ class Attempt:
         try:
             self._raise_if_stopped()
             result = self._work(self._delivery["data"], *([self._job] if _takes_job(self._work) else []))
-            return result if _is_pending(result) else self._end(_success_of(result))
+            return result if _is_pending(result) else self._end(self._success_of(result))
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():
                 raise  # The user's Ctrl-C.
@@ -114,9 +115,20 @@ class Attempt:
             while _is_pending(result):
                 self._raise_if_stopped()
                 result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
-            return self._end(_success_of(result))
+            return self._end(self._success_of(result))
         except BaseException as error:
             return self._end(_failure_of(error))
+
+    def _success_of(self, result: object) -> Outcome:
+        if inspect.isgenerator(result) or inspect.isasyncgen(result):
+            raise TypeError("a handler cannot be a generator, because its body would not run")
+        try:
+            return Outcome("completed", None if result is None else to_json(result))
+        except Exception as error:
+            if self._strict:
+                raise TypeError(not_stored("result", self._delivery, error)) from error
+            log.warning(not_stored("result", self._delivery, error))  # The work is done, so it must not run again.
+            return Outcome("completed")
 
     def _end(self, outcome: Outcome) -> Outcome:
         self._ended = True
@@ -151,7 +163,7 @@ class Attempt:
             if has_status(error, 409):
                 self.stop(LEASE_LOST)
             else:
-                log.warning("The progress of a job was not stored: %s", error)  # A lost report must not fail the job.
+                log.warning(not_stored("progress", job, error))  # A lost report must not fail the job.
 
 
 def _takes_job(work: Handler) -> bool:
@@ -171,14 +183,8 @@ def _is_pending(result: object) -> bool:
     return inspect.isawaitable(result) or isinstance(result, Future)
 
 
-def _success_of(result: object) -> Outcome:
-    if inspect.isgenerator(result) or inspect.isasyncgen(result):
-        raise TypeError("a handler cannot be a generator, because its body would not run")
-    try:
-        return Outcome("completed", None if result is None else to_json(result))
-    except Exception as error:
-        log.warning("The result of a job was not stored: %s", error)  # The work is done, so it must not run again.
-        return Outcome("completed")
+def not_stored(what: str, job: Delivery, error: Exception) -> str:
+    return f"The {what} of a job was not stored: {error} (job {job['transactionId']} of {job['queue']})"
 
 
 def _failure_of(error: BaseException) -> Outcome:

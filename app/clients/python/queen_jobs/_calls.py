@@ -4,10 +4,11 @@ import math
 import time
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, Protocol, TypedDict
+from typing import Any, Literal, NamedTuple, TypedDict
 from urllib.parse import urlencode
 
 from ._broker import POLL_SECONDS, Broker
+from ._database import Connection, Cursor, execute
 from ._errors import QueenError, is_not_found
 from ._groups import Groups
 from ._input import Flow, camel_case, item_of, path_of, present, time_of, to_json
@@ -16,16 +17,12 @@ from ._queues import Queues
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
 
 
-class Cursor(Protocol):
-    def execute(self, query: Any, values: Any, /) -> object: ...
-
-
 class Job(TypedDict, total=False):
     """The main fields; openapi.yaml has all."""
 
     state: Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
     queue: str
-    transactionId: str  # The id.
+    transactionId: str  # The job's id, which `add` returned. The `id` from `get` and `wait` is that of its message.
     data: Any  # The payload; None once retention has deleted it.
     consumerGroup: str | None
     lastError: str | None
@@ -36,12 +33,17 @@ class Job(TypedDict, total=False):
     flow: dict[str, Any]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
 
 
+class FlowJob(Job):
+    id: str  # What `add` returned.
+    payload: Any
+
+
 class FlowStatus(TypedDict):
     key: str
     held: int  # Jobs that wait for the key.
     open: int  # Jobs that are ready, running or retrying.
     failed: int  # Jobs that are dead or cancelled.
-    jobs: list[Job]  # One page.
+    jobs: list[FlowJob]  # One page.
     nextAfter: str | None  # The `after` of the next page.
 
 
@@ -91,11 +93,12 @@ class Calls:
             raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
         return await self._push(queue, [item_of(queue, **job) for job in jobs]) if jobs else []
 
-    async def add_in_transaction(self, cursor: Cursor, queue: str, payload: object, *, id: str | None = None,
+    async def add_in_transaction(self, cursor: Cursor | Connection, queue: str, payload: object, *, id: str | None = None,
                                  delay_seconds: float | None = None, run_at: datetime | None = None,
                                  unique_key: str | None = None, flow: Flow | None = None) -> str:
-        """Adds the job when the transaction commits. Takes a psycopg cursor or connection to Queen's database.
+        """Adds the job when the transaction commits. It must be in Queen's database.
 
+        Takes a cursor or connection of psycopg or Django, or a Session or Connection of SQLAlchemy.
         Returns the id, which finds no job if another one with the key was waiting.
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
@@ -120,7 +123,7 @@ class Calls:
     async def schedule(self, queue: str, key: str, payload: object, *, cron: str | None = None, timezone: str | None = None,
                        every_seconds: int | None = None, overlap: Literal["allow", "skip"] | None = None) -> None:
         """Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start."""
-        options = present(cron=cron, timezone=timezone, everySeconds=every_seconds, overlap=overlap)
+        options = camel_case(present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap))
         await self._broker.request("PUT", path_of("schedules", queue, key), {"payload": payload, **options})
         await self._queues.check(queue)
 
@@ -136,6 +139,8 @@ class Calls:
         """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
         query = urlencode(present(state=state, limit=limit, after=after))
         status: FlowStatus = await self._broker.request("GET", f"{path_of('flows', key)}?{query}")
+        for job in status["jobs"]:
+            job["id"], job["payload"] = job["transactionId"], job.get("data")
         return status
 
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
@@ -175,13 +180,13 @@ class Calls:
         await self._queues.check(queue)
         return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
 
-    async def _insert(self, cursor: Cursor, item: dict[str, Any]) -> None:
+    async def _insert(self, cursor: Cursor | Connection, item: dict[str, Any]) -> None:
         function = "push_unique" if "uniqueKey" in item else "push"  # The second argument is the key, or else a null partition.
         call, values = f"{function}(%s::text, %s::text, %s::text", (item.get("uniqueKey"), to_json(item["payload"]))
         if "flow" in item:
             call, values = "push_flow(%s::text, %s::text, %s::jsonb", (values[1], to_json(item["flow"]))
-        result = cursor.execute(f"select queen.{call}, %s::text, %s::float8, %s::timestamptz)",
-                                (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")))
+        result = execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
+                         (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")))
         if not inspect.isawaitable(result):
             return
         if self._broker.blocks:

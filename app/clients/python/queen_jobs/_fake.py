@@ -5,7 +5,7 @@ from typing import Any
 
 from ._attempt import Attempt, Delivery, Handlers
 from ._broker import complete
-from ._calls import Calls, Cursor, Job
+from ._calls import Calls, Job
 from ._errors import error_text
 from ._fake_broker import WAITING, AddedJob, FakeBroker
 from ._input import check_handlers
@@ -39,7 +39,7 @@ class AsyncFakeJobs(AsyncJobs):
             last = job.failures >= self._broker.options[job.queue]["retryLimit"]
             delivery = Delivery(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="", offset=0,
                                 partition="Default", data=copy.deepcopy(job.payload))
-            outcome = await Attempt(self._broker, delivery, handlers[job.queue], last).run()
+            outcome = await Attempt(self._broker, delivery, handlers[job.queue], last, strict=True).run()
             if job.state == "cancelled":
                 continue
             if outcome.error is not None:
@@ -59,7 +59,7 @@ class AsyncFakeJobs(AsyncJobs):
     async def work(self, handlers: Handlers, **options: object) -> None:
         raise RuntimeError("FakeJobs has no worker; call run(handlers)")
 
-    async def _insert(self, cursor: Cursor, item: dict[str, Any]) -> None:
+    async def _insert(self, cursor: object, item: dict[str, Any]) -> None:
         await self._push(item["queue"], [item])
 
 
@@ -83,7 +83,7 @@ class FakeJobs(Jobs):
     def run(self, handlers: Handlers) -> None:
         """Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
 
-        It raises what a handler raises.
+        It raises what a handler raises, and for a result that is not JSON.
         """
         complete(self._calls.run(handlers))
 

@@ -4,7 +4,7 @@ import math
 import re
 import uuid
 from collections.abc import Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict
 from urllib.parse import quote
 
@@ -25,6 +25,9 @@ def present(**fields: object) -> dict[str, Any]:
 
 
 def camel_case(options: Mapping[str, object]) -> dict[str, object]:
+    for name, value in options.items():
+        if isinstance(value, timedelta):
+            raise TypeError(f"{name} must be a number, not a timedelta")
     return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
             for name, value in options.items()}
 
@@ -41,10 +44,11 @@ def check_handlers(handlers: Mapping[str, object]) -> None:
 
 
 def path_of(route: str, *names: str) -> str:
+    for name in names:
+        if not isinstance(name, str):
+            raise TypeError(f"a queue, an id or a key must be a string, not {name!r:.100}")
     if set(names) & {"", ".", ".."}:
         raise ValueError('a queue, an id or a key cannot be empty, "." or ".."')
-    if not all(isinstance(name, str) for name in names):
-        raise TypeError("a queue, an id or a key must be a string")
     return "/".join([route, *(quote(name, safe="") for name in names)])
 
 
@@ -54,7 +58,7 @@ def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: b
     if run_at is None:
         if required and delay_seconds is None:
             raise TypeError("delay_seconds or run_at is required")
-        return present(delaySeconds=delay_seconds)
+        return camel_case(present(delay_seconds=delay_seconds))
     if delay_seconds is not None:
         raise TypeError("give delay_seconds or run_at, not both")
     if not isinstance(run_at, datetime) or run_at.utcoffset() is None:

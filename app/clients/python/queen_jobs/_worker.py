@@ -162,7 +162,8 @@ class Worker:
             finished = self._finished.pop(group)
             free = 0 if self._stopping else sum(not slot.later for slot, _ in finished)
             deadline = time.monotonic() + self._lease_seconds
-            answer = await send_acks(self._broker, group, [ack for _, ack in finished], self._list_for(free) if free else None,
+            answer = await send_acks(self._broker, group, [ack for _, ack in finished], [slot.message for slot, _ in finished],
+                                     self._list_for(free) if free else None,
                                      lambda: not self._grace_is_over and time.monotonic() < deadline)
         for (slot, ack), result in zip(finished, answer["results"]):
             self._slots.remove(slot)
