@@ -75,7 +75,7 @@ describe('an installed Queen', () => {
         const complete = async (...words) => (await run('bash', ['-c',
             'source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _queenctl "$1" "${@: -1}" "${@: -2:1}"; echo -n "${COMPREPLY[@]}"',
             `${prefix}/share/bash-completion/completions/queenctl`, `${prefix}/bin/queenctl`, ...words])).split(' ');
-        assert.deepEqual(await complete('w'), ['why', 'work']);
+        assert.deepEqual(await complete('w'), ['workers', 'why', 'work']);
         assert.deepEqual(await complete('dlq', 're'), ['reasons', 'replay']);
         assert.deepEqual(await complete('tenant', 'i'), ['id']);
         assert.deepEqual(await complete('token', '--role', 'o'), ['operator']);

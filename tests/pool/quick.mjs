@@ -10,7 +10,7 @@ const SLOW = ['ctl/', 'docs/', 'system/', 'ack/failing_work', 'ack/floods', 'ack
     'messages/dlq_copies', 'pop/caught_up', 'pop/consuming_limits', 'pop/fresh_options', 'pop/labels', 'pop/lists', 'push/binary', 'push/push_failures',
     'sqs/audit', 'sqs/encryption', 'sqs/fifo_sends', 'sqs/receive_failures', 'sqs/redrive', 'sqs/roles', 'sqs/tenant',
     'core/request_memory', 'jobs/from_sql', 'pop/pooled_polls', 'pop/undecryptable', 'push/long_delays', 'sqs/fifo_groups', 'sqs/queue_waits',
-    'core/auth.', 'jobs/flow_features', 'jobs/no_worker', 'jobs/routes', 'messages/dlq_replay', 'status/parked_replicas', 'transaction/transaction_locks'];
+    'core/auth.', 'jobs/flow_features', 'jobs/no_worker', 'messages/dlq_replay', 'status/parked_replicas', 'transaction/transaction_locks'];
 
 export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the tests of deployment, upgrades, queenctl, the manual and the benchmark, '
     + 'the HTTP tests that kill, freeze, wait for a deadline or take long, and all but one crash test and one browser test; '

@@ -4,8 +4,7 @@
 
 #include "base/named_timer.h"
 #include "pg/periodic.h"
-#include "wire/json_write.h"
-#include "worker/pop/pop.h"
+#include "worker/pop/pop_served_render.h"
 
 enum {
     INTERVAL_MS = 15000,
@@ -29,33 +28,6 @@ struct pop_served {
 };
 
 PG_STATEMENT(add_statement, "list_polls_add", "select queen.list_polls_add_v1($1::jsonb)", PG_TEXT);
-
-static void served_write_pair(struct buf *json, struct slice queue, struct slice group)
-{
-    buf_putc(json, '[');
-    json_write_string(json, queue);
-    buf_putc(json, ',');
-    json_write_string(json, group);
-    buf_putc(json, ']');
-}
-
-static void served_write_call(struct buf *json, const struct pop_call *call)
-{
-    if (call->kind == POP_OF_LABELS) {
-        BUF_PUT_LITERAL(json, "{\"namespace\":");
-        json_write_string(json, call->namespace);
-        BUF_PUT_LITERAL(json, ",\"task\":");
-        json_write_string(json, call->task);
-        BUF_PUT_LITERAL(json, ",\"scope\":");
-        json_write_string(json, call->scope);
-        return;
-    }
-    BUF_PUT_LITERAL(json, "{\"entries\":[");
-    for (size_t i = 0; i < call->count; i++) {
-        served_write_pair(json, call->entries[i].queue, call->entries[i].group);
-        buf_putc(json, i + 1 < call->count ? ',' : ']');
-    }
-}
 
 static uint64_t served_hash(const struct pop_call *call)
 {
@@ -82,7 +54,7 @@ void pop_served_note(const struct pop_call *call, struct slice queue)
     struct served_list *list =
         node != NULL ? TABLE_OWNER(node, struct served_list, node) : mem_zalloc(sizeof *list);
     if (node == NULL) {
-        served_write_call(&list->json, call);
+        pop_served_render_call(&list->json, call);
         table_insert(&s->table, &list->node, hash);
         list->next = s->lists;
         s->lists = list;
@@ -102,7 +74,7 @@ static void served_collect(struct pop_served *s)
         s->lists = list->next;
         buf_put_slice(&s->unsent, buf_slice(&list->json));
         BUF_PUT_LITERAL(&s->unsent, ",\"served\":");
-        served_write_pair(&s->unsent, buf_slice(&list->queue), buf_slice(&list->group));
+        pop_served_render_pair(&s->unsent, buf_slice(&list->queue), buf_slice(&list->group));
         buf_printf(&s->unsent, "}%c", s->lists != NULL ? ',' : ']');
         table_remove(&s->table, &list->node);
         buf_free(&list->json);

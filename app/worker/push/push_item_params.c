@@ -5,7 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/core/payload.h"
-#include "worker/flows/flow_params.h"
+#include "worker/push/flow_params.h"
 #include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
 

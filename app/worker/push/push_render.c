@@ -6,7 +6,7 @@
 #include "worker/admission/admission.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
-#include "worker/flows/flow_params.h"
+#include "worker/push/flow_params.h"
 
 static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
 {

@@ -5,7 +5,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
-#include "worker/flows/flow_params.h"
+#include "worker/push/flow_params.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_delay.h"
 #include "worker/wait/wake.h"

@@ -1,4 +1,4 @@
--- outbox_flow_v1: checks the flow of queen.push_flow. app/worker/flows/flow_params.c has the same rules.
+-- outbox_flow_v1: checks the flow of queen.push_flow. app/worker/push/flow_params.c has the same rules.
 --
 -- Returns:    the flow without its null fields
 -- Raises:     SQLSTATE 22023, with the field and its limit

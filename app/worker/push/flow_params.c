@@ -1,5 +1,5 @@
 /* The checks of a flow. outbox_flow_v1 has the same rules for queen.push_flow. */
-#include "worker/flows/flow_params.h"
+#include "worker/push/flow_params.h"
 
 #include "fcgi/request_input.h"
 #include "wire/json_field.h"
