@@ -10,7 +10,7 @@
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 
-enum { JOB_MAX_FIELDS = 6, JOB_ERROR_BYTES = 8192 };
+enum { JOB_ERROR_BYTES = 8192 };
 
 PG_STATEMENT(queue_statement, "job_queue",
              "select id, consumer_group, obstacle, groups, named, spread"
@@ -64,7 +64,8 @@ bool job_call_init(struct job_call *call, const struct route_call *c,
 {
     struct err err;
     struct json_value group;
-    struct json_field all[JOB_MAX_FIELDS] = {{"consumerGroup", &group}};
+    struct json_field *all = arena_alloc(request_arena(c->r), (count + 1) * sizeof *all);
+    all[0] = (struct json_field){"consumerGroup", &group};
     for (size_t i = 0; i < count; i++)
         all[i + 1] = fields[i];
     for (size_t i = 0; i <= count; i++)
