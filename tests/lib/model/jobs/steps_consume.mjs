@@ -5,6 +5,7 @@ import { FALLBACK_POLL_MS, HOUR } from '../options.mjs';
 import { popTarget, pushItem, queuePath, receive } from '../steps_deliver.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { JobCursor } from './job_cursor.mjs';
+import { followReleases } from './releases.mjs';
 import { someMessage } from './steps_produce.mjs';
 
 const STATUSES = ['completed', 'completed', 'completed', 'failed', 'failed', 'failed', 'failed', 'retry', 'dlq'];
@@ -48,6 +49,8 @@ export async function pop(t, group = t.random.pick(GROUPS), partition = t.random
     const target = popTarget(path, group, { subscriptionMode: 'all', batch: size, partitions: size, autopilot: autopilot || undefined, autoAck, ...(wake && POLL) });
     const [received] = await Promise.all([receive(t, target), wake?.()]);
     await followFilings(t, cursors);
+    // A filing frees a place in its flow, and the pop's next statement can already find the job that takes it.
+    if (model.keys.inState('held').some(({ id }) => received.some(({ transactionId }) => transactionId === id))) await followReleases(t);
     const claimable = cursors.filter((cursor) => cursor.isClaimable);
     t.expect(`${target} with ${claimable.map(({ name }) => name)} claimable`, received.length > 0, claimable.length > 0);
     if (cursors[0].flow.hold && cursors.some(({ hasWork }) => hasWork)) model.saw(`pop held: ${cursors[0].flow.hold}`);
