@@ -582,8 +582,9 @@ const EIGHTH_RELEASE_DATA = {
     async 'shelved cursors'() {
         const queue = 'shelved', partitions = jobIds(40);
         await post('/api/v1/push', { items: partitions.flatMap((partition) => items(queue, partition).slice(0, 2)) });
-        let batch;
-        for (const partition of partitions) batch = new Batch(queen, succeeded(await queen.popPartition(queue, partition, { batch: 1, leaseSeconds: HOUR })));
+        const leases = [];
+        for (const partition of partitions) leases.push(succeeded(await queen.popPartition(queue, partition, { batch: 1, leaseSeconds: HOUR })));
+        const batch = new Batch(queen, leases[0]); // The youngest leases can miss the shelving, and are then too few for another.
         await until(async () => {
             await queen.nothing(queue);
             return await queen.instance.psql(`select shelved from queen.log_consumers where partition_id = '${batch.partitionId}'`) === 't';
