@@ -94,7 +94,9 @@ bool job_find_init(struct job_find *find, const struct route_call *c, const stru
 {
     static const int64_t absent = INT64_MIN, largest = INT64_C(1) << 47;
     struct json_value partition, offset;
-    struct json_field fields[4] = {{"partition", &partition}, {"offset", &offset}};
+    struct json_field *fields = arena_alloc(request_arena(c->r), (2 + count) * sizeof *fields);
+    fields[0] = (struct json_field){"partition", &partition};
+    fields[1] = (struct json_field){"offset", &offset};
     for (size_t i = 0; i < count; i++)
         fields[2 + i] = own[i];
     find->call.resolved = find_start;
