@@ -32,6 +32,7 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             const cases = [
                 ...['unawaitedProgress', 'circularResult', 'deepResult', 'largeResult', 'oddResult', 'afterEnd', 'terminateChild'].map((name) => [name, 'completed', /^$/]),
                 ...failing.map((name) => [name, 'dead', /^.*no user/]),
+                ...(isNode ? ['exit', 'importedExit', 'exitInTimer'] : []).map((name) => [name, 'dead', /called process\.exit/]),
                 ['generator', 'dead', /cannot be a generator/], ['nothing', 'dead', /undefined|StopIteration/], ['unreadable', 'dead', /cannot be read|Unreadable/],
             ];
             const [plain, ...ids] = await add(queue, [7, ...cases.map(([name]) => name)]);
@@ -45,6 +46,12 @@ describe('the worker of the library', { timeout: 900000 }, () => {
             worker.child.kill('SIGUSR2');
             assert.equal((await worker.ended).code, 1);
             assert.match(worker.err, /outside any job/);
+        });
+
+        if (isNode) it("lets the application's listener for uncaught errors end the process", async (t) => {
+            const queue = await form.queue(), worker = form.worker(t, [queue], {}, { CRASH_STATUS: '42' });
+            await add(queue, ['inTimer']);
+            assert.equal((await worker.ended).code, 42, worker.err);
         });
 
         if (isNode) it('outlasts a progress report that arrives after the end of its job', async (t) => {

@@ -56,7 +56,7 @@ export class Attempt {
     /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
     run(work, lastAttempt, onBadResult = console.warn) {
         const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
-        catchingStrays(this.#onStray, async () => {
+        catchingStrays(this.#owner, async () => {
             try {
                 signal.throwIfAborted();
                 const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone });
@@ -74,7 +74,7 @@ export class Attempt {
         if (this.#ended) return;
         this.stopped = true;
         if (outcome) this.#end(outcome);
-        catchingStrays(this.#onStray, () => this.#controller.abort(new Error(reason)));
+        catchingStrays(this.#owner, () => this.#controller.abort(new Error(reason)));
     }
 
     /** @param {Outcome} outcome */
@@ -88,6 +88,8 @@ export class Attempt {
         if (this.#ended) console.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`);
         this.stop('the job has failed', failureOf(thrown));
     };
+
+    #owner = { onError: this.#onStray, isRunning: () => !this.#ended };
 
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {

@@ -1,6 +1,7 @@
 // Exposes queen-jobs to the tests. With arguments it is a worker; without, it makes one call for each line of its input.
 import { once } from 'node:events';
 import fs from 'node:fs';
+import { exit } from 'node:process';
 import readline from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FakeJobs, Jobs, PermanentError } from 'queen-jobs';
@@ -36,6 +37,9 @@ const BEHAVIOURS = {
     foreignStack: () => raise(Object.assign(new Error('no user'), { stack: new Error().stack })),
     inTimer: () => never(setTimeout(BEHAVIOURS.fail)),
     inMicrotask: () => never(queueMicrotask(BEHAVIOURS.fail)),
+    exit: () => process.exit(),
+    importedExit: () => exit(3),
+    exitInTimer: () => never(setTimeout(process.exit)),
     inPromise: () => never(Promise.reject(new Error('no user'))),
     inStream: () => never(fs.createReadStream('no user')),
     afterEnd: () => void setTimeout(BEHAVIOURS.fail),
@@ -54,6 +58,7 @@ if (process.argv[2]) {
     const [queues, options] = JSON.parse(process.argv[2]);
     const worker = new Jobs().work(handlersOf(queues), options);
     process.on('SIGUSR2', () => raise(new Error('outside any job')));
+    if (process.env.CRASH_STATUS) process.on('uncaughtException', () => process.exit(Number(process.env.CRASH_STATUS)));
     await once(process, 'SIGTERM');
     await worker.stop();
 } else {
