@@ -53,7 +53,7 @@ describe('the selection of tests', () => {
 
     it('keeps in test the unit, SQL and HTTP tests, the model, one crash test and one browser test', () => {
         const routes = ['push/push', 'pop/pop', 'ack/ack_status', 'transaction/transaction', 'jobs/routes', 'kv/kv'].map((name) => `tests/e2e/${name}.test.mjs`);
-        assert.deepEqual(missing([...unit, ...filesIn('tests/sql', '.sql'), ...routes, 'tests/e2e/system/queue_model.test.mjs'], quick), []);
+        assert.deepEqual(missing([...unit, ...missing(filesIn('tests/sql', '.sql'), plans), ...routes, 'tests/e2e/system/queue_model.test.mjs'], quick), []);
         assert.deepEqual(['chaos', 'dashboard', 'deploy'].map((folder) => quick.filter((name) => name.startsWith(`tests/${folder}/`)).length), [1, 1, 0]);
     });
 

@@ -19,6 +19,7 @@ import { useScratch } from './scratch.mjs';
  * @property {Job} [needs] a job that must have passed; the pool adds it
  * @property {'shared' | 'sqs' | 'own'} [instance] which kind of instance it uses; 'sqs' is a shared one with that endpoint
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
+ * @property {boolean} [readsPlans] whether it is an SQL test of plans or row counts
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
  * @property {boolean} [killsOrWaits] it kills, freezes or waits for a deadline, which keeps it out of make test
  * @property {boolean} [installs] it downloads or builds what it tests

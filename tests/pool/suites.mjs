@@ -65,7 +65,7 @@ function unitJobs(suite, directory, ...variables) {
 function sqlJobs(suite) {
     const script = 'tests/sql/run.sh';
     if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: script, suite, command: [script] }];
-    return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true }));
+    return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true, readsPlans: mentions(name, READS_PLANS) }));
 }
 
 /** @type {() => Job[]} */
@@ -94,7 +94,7 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || mentions(job.name, READS_PLANS)),
+    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || job.readsPlans),
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.
