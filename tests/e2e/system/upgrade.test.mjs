@@ -5,9 +5,9 @@ import { Instance, run, startInstance } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
-import {
-    assertKept, DATA_BY_RELEASE, get, IDS, items, lock, post, queen, SECOND_RELEASE_UNDRAINED, succeeded, UNDRAINED, useClient, WAIT, WRITTEN_FIRST,
-} from './upgrade_data.mjs';
+import { assertKept, get, IDS, items, lock, post, queen, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
+import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
+import { SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
 const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
 const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
