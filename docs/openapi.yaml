@@ -3012,7 +3012,7 @@ paths:
       tags: [Jobs]
       x-access: read-write
       parameters:
-        - {name: workerId, in: path, required: true, description: 'Up to 64 bytes. Choose a new one at each start, such as a UUID.', schema: {type: string, minLength: 1, maxLength: 64}}
+        - {name: workerId, in: path, required: true, description: 'Up to 64 bytes. Choose a new one at each start, such as a UUID.', schema: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}}
       requestBody:
         required: true
         content:
@@ -3022,8 +3022,8 @@ paths:
               additionalProperties: false
               required: [kind, host, queues]
               properties:
-                kind: {type: string, minLength: 1, maxLength: 64}
-                host: {type: string, minLength: 1, maxLength: 255}
+                kind: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}
+                host: {type: string, minLength: 1, maxLength: 255, pattern: '^[^\x00-\x1f]*$'}
                 pid: {type: integer, minimum: 0, maximum: 2147483647}
                 state: {type: string, enum: [working, stopping, stopped], description: 'The default is working. After stopped, heartbeats with this id are ignored for five minutes.'}
                 concurrency: {type: integer, minimum: 1, maximum: 2147483647}
@@ -3039,7 +3039,7 @@ paths:
                     properties:
                       queue: {$ref: '#/components/schemas/Name'}
                       consumerGroup: {$ref: '#/components/schemas/Name'}
-                leases: {type: array, maxItems: 2000, items: {type: string, minLength: 1, maxLength: 64}, description: The lease ids of its jobs.}
+                leases: {type: array, maxItems: 2000, items: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}, description: The lease ids of its jobs.}
       responses:
         '200':
           description: OK
@@ -5870,11 +5870,11 @@ components:
     DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}
     Delay:
       type: object
-      description: An item has a delay or a time, not both. Its transactionId must then be a timer's key, and its payload fit a timer.
+      description: An item has a delay or a time, not both. With either or a flow, its transactionId must be a timer's key, and its payload fit a timer.
       additionalProperties: true
-      not: {required: [delaySeconds, deliverAt]}
+      not: {anyOf: [{required: [delaySeconds, deliverAt]}, {required: [flow, uniqueKey]}, {required: [flow, partition]}]}
       anyOf:
-        - {not: {anyOf: [{required: [delaySeconds]}, {required: [deliverAt]}]}}
+        - {not: {anyOf: [{required: [delaySeconds]}, {required: [deliverAt]}, {required: [flow]}]}}
         - {properties: {transactionId: {$ref: '#/components/schemas/NameOrEmpty'}}, additionalProperties: true}
     PushItem:
       type: object

@@ -36,8 +36,10 @@ const BEYOND_SCHEMA = [
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter', 'after must be the nextAfter',
     // NUL at any depth of an unknown queue option
     'unsupported Unicode escape sequence',
-    // The bytes of all query parameters together
-    'uri_too_long',
+    // The bytes of all query parameters together, and of a short name, whose maxLength counts characters
+    'uri_too_long', 'must have 1 to 64 bytes',
+    // The options of the queue
+    'flow needs a job queue',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
