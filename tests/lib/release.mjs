@@ -11,7 +11,7 @@ export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d'
 export const ROLLING_RELEASE = RELEASES.at(-1);
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
-export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|released_broker)\.test\.mjs$|\/upgrade_data\//;
+export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker)\.test\.mjs$|\/upgrade_data\//;
 
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 

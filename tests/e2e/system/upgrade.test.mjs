@@ -5,12 +5,9 @@ import { Instance, run, startInstance } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
-import { assertKept, get, IDS, items, lock, post, queen, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
+import { assertKept, get, IDS, items, lock, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
-
-const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
-const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
 
 const url = (database, user = 'queen') => `host=${queen.instance.runDir}/postgres user=${user} dbname=${database}`;
 
@@ -63,27 +60,6 @@ async function functionsOfNewDatabase() {
     await queen.instance.psql('create database fresh');
     assert.equal((await queenctl(url('fresh'), ['migrate'])).code, 0);
     return functionsOf('fresh');
-}
-
-// No release writes this data yet. A restart keeps its checks working until one does.
-for (const stored of DATA_BY_RELEASE.slice(RELEASES.length)) {
-    describe('a restart of the current version keeps', () => {
-        const checks = {};
-
-        before(async () => {
-            useClient(new Queen(await startInstance({ workers: 1, env: { ...SECOND_RELEASE_SETTINGS, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } })));
-            for (const [name, write] of Object.entries(stored)) checks[name] = await write();
-            await queen.instance.down();
-            await queen.instance.up();
-        }, { timeout: 600000 });
-
-        after(async () => {
-            queen?.close();
-            await queen?.instance.stop();
-        });
-
-        for (const name of Object.keys(stored)) it(name, () => checks[name]());
-    });
 }
 
 let newFunctions; // the same for every release

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { query } from '../../../lib/queen.mjs';
 
+export const SETTINGS = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8' };
+export const SECOND_RELEASE_SETTINGS = { ...SETTINGS, QUEEN_SQS: 'true', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
 export const TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
 export const ATTRIBUTES = { headers: { kind: 'a "b" é' }, traceId: '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90' };
 export const WAIT = { waitMs: 20000 };
