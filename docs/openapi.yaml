@@ -6291,6 +6291,8 @@ components:
     JobMove:
       type: object
       additionalProperties: false
+      if: {type: object}
+      then: {oneOf: [{required: [delaySeconds]}, {required: [deliverAt]}]}
       properties:
         delaySeconds: {type: number}
         deliverAt: {$ref: '#/components/schemas/Time'}

@@ -62,7 +62,7 @@ const PAYLOAD = Buffer.from('{"a":1}').toString('base64');
 
 /* The values that exist for a populated caller, by the name of the field or parameter. */
 function stored(w, operation) {
-    const transactionId = { deadLetterMessage: ['next'], deleteDeadLetter: ['dead'], retryMessage: ['dead'], cancelJob: [w.mark] }[operation.operationId];
+    const transactionId = { deadLetterMessage: ['next'], deleteDeadLetter: ['dead'], retryMessage: ['dead'], cancelJob: [w.mark], moveJob: [w.mark] }[operation.operationId];
     // Each new group receives the messages again.
     const groups = operation.operationId.startsWith('pop') ? Array.from({ length: 200 }, (_, i) => `g${i}`) : ['g'];
     return Object.fromEntries([
