@@ -38,10 +38,10 @@ select queen.tenant_delete_step_v2(:'tenant') from generate_series(1, 4) \g /dev
 select is(array(select key from queen.flow_jobs union select key from queen.flow_wakeups order by 1)::text,
           '{aged1,done1,sql1}', 'and is deleted with it');
 
-create function pg_temp.replay(p_queue text) returns void language plpgsql as $$
+create function pg_temp.replay(p_queue text, p_options jsonb default '{"jobHistory": false}') returns void language plpgsql as $$
 declare c_id constant uuid := gen_random_uuid();
 begin
-    perform pg_temp.job_queue(p_queue, '{"jobHistory": false}'), pg_temp.pop(p_queue, 'w', p_group => 'h');
+    perform pg_temp.job_queue(p_queue, p_options), pg_temp.pop(p_queue, 'w', p_group => 'h');
     perform pg_temp.add(p_queue, p_queue, 1, 1, '{}'), pg_temp.start(p_queue), pg_temp.complete(p_queue);
     insert into queen.log_dlq (id, partition_id, consumer_group, "offset", payload, error)
     values (c_id, pg_temp.jobs(p_queue), 'g', 0, 'x', 'broke');
@@ -53,6 +53,16 @@ select is(pg_temp.states('acked1'), 'open', 'a replay opens a job whose message 
 select pg_temp.complete('acked'), queen.queue_clear_v2('cleared', '', '', 50), pg_temp.rounds() \g /dev/null
 select is(pg_temp.states('acked1'), null, 'its completion counts without history, as does that of another group');
 select is(pg_temp.states('cleared1'), 'failed', 'but a clear fails it');
+
+\o /dev/null
+select pg_temp.replay('auto', '{}'), pg_temp.replay('died', '{}');
+select pg_temp.pop('auto', 'w', p_auto => true), pg_temp.pop('died', 'w');
+select queen.job_attempt_add_v1(q, j, 'failed') from queen.queues q, queen.log_jobs j
+where q.name = 'died' and j.partition_id = pg_temp.jobs('died');
+select pg_temp.complete('died'), pg_temp.rounds();
+\o
+select is(pg_temp.states('auto1'), null, 'autoAck completes a replay, although it writes no history');
+select is(pg_temp.states('died1'), 'failed', 'a replay whose history ends in a failure has failed, also without a dead letter');
 
 \o /dev/null
 select pg_temp.add('ordered', 'ordered', 1, 2, '{"after": "completed"}'), pg_temp.rounds();

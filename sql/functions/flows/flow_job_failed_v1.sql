@@ -2,9 +2,9 @@
 --
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
 -- Returns:    NULL if the group subscribed too late to get it, or had completed it before its message went
--- Algorithm:  a job whose message is gone has failed. The exception is a replay in a queue without history: its row
---             can only have gone with an ack, unless a clear or the age limit has reached it.
--- Tables:     flow_skips, queues (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
+-- Algorithm:  a job whose message is gone has failed. The exception is a replay without a failure in its history:
+--             its row can only have gone with an ack, unless a clear or the age limit has reached it.
+-- Tables:     flow_skips, queues, job_attempts (read), those of job_letters_at_v1, log_head_v1 and group_start_time_v1
 -- Locks:      none
 create or replace function queen.flow_job_failed_v1(p_job queen.flow_jobs, p_group_id bigint, p_group text,
                                                     p_committed bigint, p_cursor queen.log_consumers, p_first bigint)
@@ -24,7 +24,9 @@ begin
     elsif p_job."offset" < p_first then
         return not exists (
             select from queen.log_queue_of_v1(p_job.partition_id) as q
-            where p_job.state = 'open' and p_job.replayed_for = p_group_id and q.job_history is not true
+            where p_job.state = 'open' and p_job.replayed_for = p_group_id
+              and not exists (select from queen.job_entries_v1(p_group_id, p_job.partition_id, p_job."offset") as a
+                              where a.ended_at > p_job.replayed_at and a.outcome <> 'completed')
               and p_job.replayed_at > greatest(q.jobs_cleared_at, now() - queen.job_age_limit_v1(q), '-infinity'));
     end if;
     select h.created_at < queen.group_start_time_v1(p_group_id) into v_too_early
