@@ -1,7 +1,7 @@
 // Each release writes data. The current build stops it, starts on its run directory and must find all the data.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Instance, run, startInstance } from '../../lib/instance.mjs';
+import { Instance, run } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
