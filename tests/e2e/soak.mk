@@ -5,4 +5,4 @@ SOAK_TESTS := $(if $(SHORT),tests/e2e/transaction/transaction_failures.test.mjs 
 soak: all test-tools
 	QUEEN_TEST_SOAK=1 $(POOL) $(SOAK_TESTS)
 	$(CONTAINED) QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$(if $(SHORT),100,$$(date +%s))} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-$(if $(SHORT),3,120)} \
-	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-$(if $(SHORT),200,1000)} node --test --test-reporter=spec tests/e2e/system/queue_model.test.mjs
+	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-$(if $(SHORT),200,1000)} node --test --test-reporter=spec tests/e2e/system/*_model.test.mjs

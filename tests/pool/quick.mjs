@@ -11,7 +11,7 @@ const SLOW = ['clients/', 'ctl/', 'docs/', 'sqs/', 'streams/', 'system/', 'ack/f
     'pop/pooled_polls', 'pop/undecryptable', 'push/binary', 'push/long_delays', 'push/push_failures', 'schedules/blocked', 'status/parked_replicas',
     'transaction/transaction_locks'];
 
-export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the SQL tests of plans and row counts, '
+export const LEFT_OUT = 'left out: the linters, the sanitized unit tests, the SQL tests of plans and row counts, the job model, '
     + 'the tests of deployment, upgrades, queenctl, clients, SQS, streams, the manual and the benchmark, '
     + 'the HTTP tests that kill, freeze, wait for a deadline or take long, and all but one crash test and one browser test; '
     + 'make test-slow runs these, and make test-all runs everything';

@@ -2,7 +2,7 @@
 import path from 'node:path';
 
 /** Files that are mainly about crashes, freezes and races. One that is mainly about an interface is not listed, even if it also kills a process. */
-const CRASH_TESTS = ['failures', 'frozen_host', 'frozen_primary', 'next_faults', 'patience', 'piggyback', 'queue_model', 'ready_board', 'slow_link', 'spool_order',
+const CRASH_TESTS = ['failures', 'frozen_host', 'frozen_primary', 'job_model', 'next_faults', 'patience', 'piggyback', 'queue_model', 'ready_board', 'slow_link', 'spool_order',
     'stall', 'standby', 'stuck', 'transaction_failures', 'work_faults'];
 const SEEKS_RARE_FAILURES = /_model|_ledger|_failures|_races|concurrency|(rolling|busy)_upgrade|^tests\/(chaos|failover)\//;
 const SANITIZER_REPORT = /ERROR: \w+Sanitizer|: runtime error: /;

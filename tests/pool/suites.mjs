@@ -31,7 +31,7 @@ const mentions = (file, pattern) => pattern.test(fs.readFileSync(file, 'utf8'));
 /** @type {(folder: string) => string[]} */
 const testsIn = (folder) => filesIn(folder, '.test.mjs');
 /** @type {(file: string) => boolean} */
-const startsInstances = (file) => mentions(file, /startInstance|useFarHost/);
+const startsInstances = (file) => mentions(file, /startInstance|useFarHost|withTwoHosts/);
 
 /**
  * @param {string[]} files
@@ -99,7 +99,7 @@ export const SUITES = {
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.
     'soak': (suite) => [
-        ...nodeJobs(['tests/e2e', 'tests/deploy', 'tests/chaos'].flatMap(testsIn).filter((file) => mentions(file, /lib\/soak\.mjs/)), suite),
+        ...nodeJobs(['tests/e2e', 'tests/deploy', 'tests/chaos'].flatMap(testsIn).filter((file) => mentions(file, /lib\/(soak|model\/runs)\.mjs/)), suite),
         ...['unit', 'unit-sanitize', 'test-sql'].flatMap((name) => SUITES[name](suite)),
     ],
 };

@@ -11,7 +11,7 @@ const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|process\.kill\(|killAll\(|\.(crash|freez
 function instanceKind(source) {
     if (/useQueen\(\)|shared: true/.test(source)) return 'shared';
     if (source.includes('useSqs()')) return 'sqs';
-    return /useQueen|useSqs|startInstance/.test(source) ? 'own' : undefined;
+    return /useQueen|useSqs|startInstance|withTwoHosts/.test(source) ? 'own' : undefined;
 }
 
 /**
