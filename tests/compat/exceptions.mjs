@@ -33,6 +33,11 @@ const WRONG_RESULTS = [
         error: "[…]+ 'exit code 1: http://127.0.0.1:…' - 'exit code 1: http://user:[…]", corrects: "A job's command inherited the password in QUEENCTL_URL.",
     },
     {
+        releases: SEVENTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
+        error: 'seed 12, […] position __QUEUE_MODE__/jobs 7 under […] -> ["@8 m15 b15 #1 "] the model expects ["@7 m13 b13 #1 "]',
+        corrects: 'A position directly after the running job of another lease rewound the group.',
+    },
+    {
         releases: SIXTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
         error: 'seed […] dead letters -> […] the model expects […]', corrects: 'A job that had succeeded after a seek back, or by a late ack, kept its dead letter.',
     },
