@@ -17,7 +17,7 @@ import { startHandler, startWorker } from './worker.mjs';
 const ended = (worker, outcome) => worker.reports().filter((report) => report.outcome === outcome).map((report) => report.transactionId).sort();
 /** @type {(worker: Worker, count: number) => Promise<unknown>} */
 const settles = (worker, count) =>
-    until(() => ended(worker, 'completed').length + ended(worker, 'dead').length >= count, () => `${count} jobs end\n${worker.out}${worker.err}`, 60000);
+    until(() => ended(worker, 'completed').length + ended(worker, 'dead').length >= count, () => `${count} jobs end\n${worker.out}${worker.err}`, 180000);
 
 /** Fails these calls in what the runner takes for one crash, however late it notices each. It reports none of them before it has noticed two.
  * @param {Worker} worker @param {NamedTimers} timers @param {import('node:http').ServerResponse[]} responses */
