@@ -1,14 +1,14 @@
-// sql/ holds what this release and the one that may run beside it use, and sql/schema.sql shows today's tables.
+// sql/ holds what this release and those that may run beside it use, and sql/schema.sql shows today's tables.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
-import { ROLLING_RELEASE, skipWithout } from '../lib/release.mjs';
+import { RUNNING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
 import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
 import { callsInSql, namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
 
-const skip = skipWithout(ROLLING_RELEASE, 'the search for unused SQL functions');
+const skip = skipWithout(RUNNING_RELEASES[0], 'the search for unused SQL functions');
 
 describe('the schema', () => {
     let catalog, functions, called;
@@ -20,7 +20,7 @@ describe('the schema', () => {
                 exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid = p.oid) as attached
             from pg_proc p where pronamespace = 'queen'::regnamespace`);
         if (skip) return;
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ROLLING_RELEASE, '--', 'app/*.[ch]']);
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES, '--', 'app/*.[ch]']);
         called = [...namedInC(readAll('app', /\.[ch]$/)), ...namedInC(released)];
     });
     after(() => catalog?.close());
@@ -52,14 +52,14 @@ describe('the schema', () => {
         assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
     });
 
-    it('accepts the calls of its functions, and of those of the last release, which may be running during an upgrade', { skip }, async () => {
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ROLLING_RELEASE, '--', 'sql/functions/*.sql']);
+    it('accepts the calls of its functions, and of those of the releases that may be running during an upgrade', { skip }, async () => {
+        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES, '--', 'sql/functions/*.sql']);
         const calls = [released, ...functions.map((f) => f.body)].flatMap(callsInSql);
         assert.ok(calls.length > functions.length);
         assert.deepEqual(calls.filter(({ name, count }) => functions.some((f) => f.name === name && (count < f.least || count > f.most))), []);
     });
 
-    it(`has every function that this build or ${ROLLING_RELEASE} calls`, { skip }, () => {
+    it(`has every function that this build or ${RUNNING_RELEASES.join(' or ')} calls`, { skip }, () => {
         const defined = new Set(functions.map((f) => f.name));
         const wanted = new Set([...called, ...functions.flatMap((f) => namedInSql(f.body))]);
         assert.deepEqual([...wanted].filter((name) => /_v\d+$/.test(name) && !defined.has(name)), []);

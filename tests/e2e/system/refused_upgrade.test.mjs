@@ -4,19 +4,19 @@ import { after, before, describe, it } from 'node:test';
 import { checkout, Instance, run } from '../../lib/instance.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 
-const RELEASE = RELEASES.at(-2);
+const [RELEASE, SUCCESSOR] = RELEASES.slice(-RUNNING_RELEASES.length - 1);
 const REFUSAL = /hosts of a release before [\d.]+ are connected.*Nothing was changed.*stop Queen and start it again/;
 
-describe(`a host of ${RELEASE} beside one of ${ROLLING_RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a refused upgrade') }, () => {
+describe(`a host of ${RELEASE} beside one of ${SUCCESSOR}`, { skip: skipWithout(RELEASE, 'the test of a refused upgrade') }, () => {
     let old, previous;
     const url = (user = 'queen') => `host=${previous.runDir}/postgres user=${user} dbname=queen`;
     const start = async (commit, env) => (await importRelease(commit)).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '', ...env } });
     const functions = () => previous.psql('select count(*), max(applied_at) from queen.schema_functions');
 
     before(async () => {
-        previous = await start(ROLLING_RELEASE);
+        previous = await start(SUCCESSOR);
         old = new Queen(await start(RELEASE, { QUEEN_DATABASE_URL: url() }));
     }, { timeout: 600000 });
 

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { Instance, run } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, ROLLING_RELEASE, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import { assertKept, get, IDS, items, lock, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
@@ -71,7 +71,7 @@ for (const commit of RELEASES) {
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
         const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
         const checks = {};
-        const mustStop = commit !== ROLLING_RELEASE;
+        const mustStop = !RUNNING_RELEASES.includes(commit);
         let release, refusals;
 
         before(async () => {
