@@ -37,6 +37,28 @@ select pg_temp.make('limited', '{"maxConcurrency": 2}') \g /dev/null
 select is(pg_temp.burst('limited', '{a,b,c}', '{1,1,1}'), '1:a/0 2:b/0', 'a limit holds');
 select is(pg_temp.burst('limited', '{d,e}', '{1,1}'), null, 'and counts these jobs');
 
+select pg_temp.make('paced') \g /dev/null
+select pg_temp.configure('paced', '{"profile": "jobs", "rateLimit": {"messages": 5, "perSeconds": 3600}}') \g /dev/null
+select is(pg_temp.burst('paced', '{a,b,c}', '{1,2}'), '1:a/0 2:b,c/1000', 'jobs within a rate limit are dealt');
+select is(pg_temp.burst('paced', '{d,e,f,g}', '{1,5}'), '1:d/0 2:e/0', 'the next push deals only what the rate leaves');
+select is(pg_temp.burst('paced', '{h,i}', '{1,1}'), null, 'and then none');
+
+-- No call has the number of its segment, and no two calls have the same group, lease or lease length.
+select pg_temp.make('left'), pg_temp.make('right'), pg_temp.pop('right', 'w', p_group => 'h', p_auto => true),
+       pg_temp.push('events', 'p', '{first}'), pg_temp.pop('events', 'w', p_group => 'e', p_auto => true) \g /dev/null
+select is(string_agg(concat_ws(':', l.call, l.queue, l.lease_seconds, pg_temp.served(l.blob, l.start_idx, l.take)), ' '
+                     order by l.call),
+          '1:right:100:b 2:events:200:c,d 3:left:300:a', 'each call of a push to several queues gets its own segment')
+from queen.log_push_lease_v1(
+    array[pg_temp.pid('left', '__QUEEN_JOBS__'), pg_temp.pid('right', '__QUEEN_JOBS__'), pg_temp.pid('events', 'p')],
+    '{1,1,2}', array[pg_temp.hash('a'), pg_temp.hash('b'), pg_temp.hash('c') || pg_temp.hash('d')], '{a,b,"c,d"}',
+    null, null, null, null, null, p_groups => '{h,e,g}', p_budgets => '{1,2,1}', p_lease_seconds => '{100,200,300}',
+    p_workers => '{x,y,z}', p_jobs => '{1,1,1}', p_segments => '{2,3,1}', p_spare => '{0,0,0}') as l;
+select is(array[(select worker_id from queen.log_jobs where partition_id = pg_temp.pid('right', '__QUEEN_JOBS__')),
+                (select worker_id from queen.log_cursor_v1(pg_temp.pid('events', 'p'), 'e')),
+                (select worker_id from queen.log_jobs where partition_id = pg_temp.pid('left', '__QUEEN_JOBS__'))],
+          '{x,y,z}', 'under its own lease');
+
 select pg_temp.make('other') \g /dev/null
 select is(pg_temp.burst('other', '{a,b}', '{1,1}', p_bytes => 1), null, 'a large answer is left to a claim');
 select is(pg_temp.burst('other', '{c,d}', '{1,1}', p_group => 'streams.s'), null, 'so is a group that reads in order');
