@@ -9,6 +9,7 @@ import { after, describe, it } from 'node:test';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
 import { until } from '../lib/wait.mjs';
+import { QUICK_FILES } from '../pool/quick.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));
@@ -31,7 +32,7 @@ const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).
 describe('the selection of tests', () => {
     delete process.env.QUEEN_TEST_DATABASE_URL;
     Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
-    const [quick, slow, all, unit, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'unit', 'lint', 'test-extended', 'bench-guards', 'test-plans']
+    const [quick, slow, all, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'lint', 'test-extended', 'bench-guards', 'test-plans']
         .map((suite) => SUITES[suite](suite).map(({ name }) => name));
     const missing = (names, from) => names.filter((name) => !from.includes(name));
 
@@ -51,10 +52,8 @@ describe('the selection of tests', () => {
         assert.deepEqual(missing(['01_push', '10_plans', '72_flat', '92_waiting_timers'].map((name) => `tests/sql/${name}.sql`), plans), ['tests/sql/01_push.sql']);
     });
 
-    it('keeps in test the unit, SQL and HTTP tests, the model, one crash test and one browser test', () => {
-        const routes = ['push/push', 'pop/pop', 'ack/ack_status', 'transaction/transaction', 'jobs/routes', 'kv/kv'].map((name) => `tests/e2e/${name}.test.mjs`);
-        assert.deepEqual(missing([...unit, ...missing(filesIn('tests/sql', '.sql'), plans), ...routes, 'tests/e2e/system/queue_model.test.mjs'], quick), []);
-        assert.deepEqual(['chaos', 'dashboard', 'deploy'].map((folder) => quick.filter((name) => name.startsWith(`tests/${folder}/`)).length), [1, 1, 0]);
+    it('runs in test exactly the listed files', () => {
+        assert.deepEqual(SUITES.test().map((job) => job.source ?? job.name).sort(), [...QUICK_FILES].sort());
     });
 
     it('names in the last line of test what it left out', () => {
@@ -80,10 +79,11 @@ describe('.ci/run', () => {
         assert.match(spawnSync('.ci/run', makeTree(['.ci'], { 'bin/make': make })).stdout, /\npassed only in a second run: a\nall steps passed\n$/);
     });
 
-    it('runs each step whole for make test-release, and adds the guards on loads and a soak', () => {
+    it('runs each step whole for make test-release, and adds the guards on loads, a soak and the other platforms', () => {
         const { stdout } = spawnSync('/usr/bin/make', ['test-release'], makeTree(['.ci', 'Makefile'], { 'bin/make': '#!/bin/sh\n' }));
         assert.deepEqual(stdout.match(/(?<=^-- make ).*(?=:)/gm),
-            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1', 'test-compat ALL=1']);
+            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1', 'test-compat ALL=1',
+                'test-container', 'test-systemd', 'test-arm64']);
     });
 
     it('passes SIGTERM on to the running step', async () => {

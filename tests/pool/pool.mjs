@@ -21,7 +21,7 @@ import { useScratch } from './scratch.mjs';
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
  * @property {boolean} [readsPlans] whether it is an SQL test of plans or row counts
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
- * @property {boolean} [killsOrWaits] it kills, freezes or waits for a deadline, which keeps it out of make test
+ * @property {string} [source] the file by which quick.txt selects it, if that is not its name
  * @property {boolean} [installs] it downloads or builds what it tests
  * @property {boolean} [showsOutput] also when it passes
  * @property {() => void} [passed]

@@ -53,7 +53,7 @@ function unitJobs(suite, directory, ...variables) {
     const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
     return filesIn('tests/unit', '_test.c').map((file) => {
         const name = `${directory}/unit/${path.basename(file, '.c')}`;
-        return { name, suite, needs, command: [name], startsPostgres: true };
+        return { name, source: file, suite, needs, command: [name], startsPostgres: true };
     });
 }
 
@@ -64,7 +64,7 @@ function unitJobs(suite, directory, ...variables) {
  */
 function sqlJobs(suite) {
     const script = 'tests/sql/run.sh';
-    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: script, suite, command: [script] }];
+    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: script, source: filesIn('tests/sql', '.sql')[0], suite, command: [script] }];
     return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true, readsPlans: mentions(name, READS_PLANS) }));
 }
 

@@ -1,8 +1,6 @@
 // Files of Node.js tests as jobs.
 import fs from 'node:fs';
 
-const KILLS_OR_WAITS = /SIGKILL|SIGSTOP|process\.kill\(|killAll\(|\.(crash|freeze)\(|QUEEN_\w*(TIMEOUT|DEADLINE)|lib\/model\/walk/;
-
 /**
  * A file that is not seen to ask for a shared instance starts one of its own.
  * @param {string} source
@@ -27,7 +25,6 @@ export function testFileJob(file, options, suite) {
         suite,
         command: [process.execPath, ...options, file],
         instance: instanceKind(source),
-        killsOrWaits: KILLS_OR_WAITS.test(source),
         startsPostgres: source.includes('startPostgres('),
     };
 }
