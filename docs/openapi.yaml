@@ -6179,6 +6179,7 @@ components:
         concurrency: {type: integer, minimum: 1, maximum: 10000, description: The job is released when fewer jobs of its key are open.}
         cooldownSeconds: {type: number, minimum: 0, maximum: 86400, description: How long its place stays taken after its end. It needs concurrency.}
         after: {type: string, enum: [completed, ended], description: 'The job is released when the other jobs of its key have completed, or ended in any way. It does not wait for later jobs with after. Not with concurrency.'}
+        strict: {type: boolean, description: 'A replay of the job is held for its key again. With after, its turn is fixed at its push, whatever its delay.'}
     JobFlow:
       type: object
       description: The flow of an unfinished or failed job.
@@ -6188,6 +6189,7 @@ components:
         concurrency: {type: integer}
         cooldownSeconds: {type: number}
         after: {type: string, enum: [completed, ended]}
+        strict: {type: boolean}
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
     FlowState: {type: string, enum: [held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}

@@ -15,6 +15,7 @@ import { randomUUID } from 'node:crypto';
  * @property {number} [concurrency] the job waits until fewer jobs of its key are open
  * @property {number} [cooldownSeconds] its place stays taken this long after its end
  * @property {'completed' | 'ended'} [after] it waits for the other jobs of its key; dead and cancelled ones count as ended
+ * @property {boolean} [strict] a replay waits for its key again, and a delay does not change the turn of an `after` job
  *
  * @typedef {When & Identity & { flow?: Flow }} AddOptions
  */
@@ -72,12 +73,13 @@ export function requiredTimeOf(when) {
 
 /** The broker checks the limits, but would see NaN as no limit. @param {Flow} flow */
 function checkFlow(flow) {
-    checkOptions(flow, 'key', 'concurrency', 'cooldownSeconds', 'after');
+    checkOptions(flow, 'key', 'concurrency', 'cooldownSeconds', 'after', 'strict');
     const { key, concurrency, cooldownSeconds, after } = flow;
     if (typeof key !== 'string') throw new TypeError('flow.key must be a string');
     pathOf('', key);
     if (![concurrency ?? 0, cooldownSeconds ?? 0].every(Number.isFinite)) throw new RangeError('flow.concurrency and flow.cooldownSeconds must be finite numbers');
     if (!['completed', 'ended'].includes(after ?? 'ended')) throw new RangeError('flow.after must be "completed" or "ended"');
+    if (typeof (flow.strict ?? false) !== 'boolean') throw new TypeError('flow.strict must be true or false');
 }
 
 /**

@@ -70,6 +70,7 @@ enum option_id {
     OPT_FLOW_CONCURRENCY,
     OPT_FLOW_COOLDOWN,
     OPT_FLOW_AFTER,
+    OPT_FLOW_STRICT,
     OPT_COUNT,
 };
 

@@ -25,6 +25,13 @@ static bool item_keeps_id(const struct options *options, const struct shape *sha
            options->value[OPT_NEW_IDS] == NULL;
 }
 
+/* The broker ignores such a field, with a warning. */
+static bool item_has_foreign_flow(const struct shape *shape)
+{
+    return shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow") &&
+           answer_get(shape->value, "flow").type != JSON_OBJECT;
+}
+
 /* The reason why the value cannot be pushed, or NULL. */
 static const char *item_fault(struct arena *arena, const struct options *options,
                               const struct shape *shape)
@@ -48,6 +55,8 @@ static const char *item_fault(struct arena *arena, const struct options *options
         !item_names_queue(shape, options->queue))
         return answer_format(arena, "the item is for the queue %.*s, not for %s",
                              SLICE_ARGS(shape->queue.raw), options->queue);
+    if (options->value[OPT_FLOW] != NULL && item_has_foreign_flow(shape))
+        return "with --flow, an item's own flow must be an object";
     return NULL;
 }
 
@@ -149,7 +158,7 @@ static bool item_write_flow(const struct options *options, const struct shape *s
                             struct buf *out)
 {
     if (shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow"))
-        return true;
+        return !item_has_foreign_flow(shape);
     if (options->value[OPT_FLOW] == NULL)
         return false;
     BUF_PUT_LITERAL(out, ",\"flow\":{\"key\":");
@@ -163,6 +172,8 @@ static bool item_write_flow(const struct options *options, const struct shape *s
         buf_printf(out, ",\"cooldownSeconds\":%.8g", (double)ms / DURATION_SECOND_MS);
     if (options->value[OPT_FLOW_AFTER] != NULL)
         buf_printf(out, ",\"after\":\"%s\"", options->value[OPT_FLOW_AFTER]);
+    if (options->value[OPT_FLOW_STRICT] != NULL)
+        BUF_PUT_LITERAL(out, ",\"strict\":true");
     buf_putc(out, '}');
     return true;
 }

@@ -1,4 +1,4 @@
-/* The checks of a flow. outbox_flow_v1 has the same rules for queen.push_flow. */
+/* The checks of a flow. outbox_flow_v1 has the same rules for a push from SQL. */
 #include "worker/push/flow_params.h"
 
 #include "fcgi/request_input.h"
@@ -13,6 +13,7 @@ struct flow {
     struct slice key, after; /* after is empty if it was not given */
     int64_t concurrency;     /* 0 = not given */
     double cooldown_s;       /* negative = not given */
+    bool has_strict, strict;
 };
 
 /* A misspelt limit must not let the job run at once, so an unknown member is an error. */
@@ -26,9 +27,10 @@ static bool flow_members_are_known(struct arena *arena, struct json_value object
         for (size_t i = 0; i < count; i++)
             known |= slice_is_any_case(text, fields[i].name);
         if (!known)
-            return err_set(
-                err, "flow.%.*s is unknown; a flow has key, concurrency, cooldownSeconds and after",
-                INPUT_QUOTE(text));
+            return err_set(err,
+                           "flow.%.*s is unknown; a flow has key, concurrency, cooldownSeconds, "
+                           "after and strict",
+                           INPUT_QUOTE(text));
     }
     return true;
 }
@@ -36,14 +38,12 @@ static bool flow_members_are_known(struct arena *arena, struct json_value object
 static bool flow_read(struct arena *arena, struct json_value object, struct flow *flow,
                       struct err *err)
 {
-    struct json_value key, concurrency, cooldown, after;
+    struct json_value key, concurrency, cooldown, after, strict;
     const struct json_field fields[] = {{"key", &key},
                                         {"concurrency", &concurrency},
                                         {"cooldownSeconds", &cooldown},
-                                        {"after", &after}};
-    if (object.type != JSON_OBJECT)
-        return err_set(err, "flow must be an object with a key, found %s",
-                       json_type_name(object.type));
+                                        {"after", &after},
+                                        {"strict", &strict}};
     if (!flow_members_are_known(arena, object, JSON_FIELDS(fields), err) ||
         !json_field_peek(object, JSON_FIELDS(fields), err))
         return false;
@@ -65,7 +65,8 @@ static bool flow_read(struct arena *arena, struct json_value object, struct flow
           (slice_is(flow->after, "completed") || slice_is(flow->after, "ended"))))
         return err_set(err, "flow.after must be \"completed\" or \"ended\", found %.*s",
                        INPUT_QUOTE(after.raw));
-    return true;
+    flow->has_strict = json_present(strict);
+    return json_field_bool(strict, "flow.strict", &flow->strict, err);
 }
 
 static bool flow_fits_item(const struct flow *flow, const struct push_item *item, struct err *err)
@@ -92,6 +93,8 @@ static struct slice flow_json(struct arena *arena, const struct flow *flow)
         buf_printf(&out, ",\"cooldownSeconds\":%.15g", flow->cooldown_s);
     if (flow->after.n > 0)
         buf_printf(&out, ",\"after\":\"%.*s\"", SLICE_ARGS(flow->after));
+    if (flow->has_strict)
+        buf_printf(&out, ",\"strict\":%s", flow->strict ? "true" : "false");
     buf_putc(&out, '}');
     struct slice json = arena_copy(arena, buf_slice(&out));
     buf_free(&out);
@@ -102,6 +105,11 @@ int flow_parse(struct request *r, struct json_value flow, const struct push_item
                struct slice *json, struct err *err)
 {
     struct flow read = {.cooldown_s = -1};
+    if (flow.type != JSON_OBJECT) {
+        input_warn("flow was ignored: it must be an object with a key, found %s",
+                   json_type_name(flow.type));
+        return 0;
+    }
     if (scope_is_confined(scope_of(r))) {
         (void)err_set(err, "flow needs a token for all queues, because a key spans them");
         return 403;

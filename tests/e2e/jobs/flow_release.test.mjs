@@ -98,7 +98,6 @@ describe('a flow that cannot be stored', () => {
     it('is refused with its field and limit, and nothing is stored', async () => {
         const { queue, key, is } = await flowKey(c.queen);
         for (const [error, flows] of [
-            [/flow must be an object/, ['k', [], 1]],
             [/flow.key .*1 to 512/, [{}, { key: '' }, { key: {} }, { key: 'é'.repeat(257) }]],
             [/flow.concurrency .*1 to 10000/, [0, 1.5, 10001, 'x', [1]].map((concurrency) => ({ key, concurrency }))],
             [/flow.cooldownSeconds .*0 to 86400/, [-1, 86401, 'x'].map((cooldownSeconds) => ({ key, concurrency: 1, cooldownSeconds }))],

@@ -14,6 +14,7 @@ class Flow(TypedDict, total=False):
     concurrency: int  # The job waits until fewer jobs of its key are open.
     cooldown_seconds: float  # Its place stays taken this long after its end.
     after: Literal["completed", "ended"]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
+    strict: bool  # A replay waits for its key again, and a delay does not change the turn of an `after` job.
 
 
 def to_json(value: object) -> str:
@@ -77,6 +78,8 @@ def _flow_of(flow: Flow) -> dict[str, object]:
         raise ValueError("flow.concurrency and flow.cooldown_seconds must be finite numbers")
     if flow.get("after") not in (None, "completed", "ended"):
         raise ValueError('flow.after must be "completed" or "ended"')
+    if not isinstance(flow.get("strict"), (bool, type(None))):
+        raise TypeError("flow.strict must be True or False")
     return camel_case(present(**flow))
 
 

@@ -1,0 +1,39 @@
+// The field `strict` of a flow, and a field `flow` that means something else to its sender.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { jobQueue } from '../../lib/jobs.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
+
+const c = useQueen({ workers: 1 });
+const ROUTES = [
+    (item) => c.queen.post('/api/v1/push', { items: [item] }),
+    (item) => c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', items: [item] }] }),
+    (item) => c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', ...item }] }),
+];
+const resultOf = ({ json }) => (json.results ?? json)[0];
+
+it('strict is echoed, and must be a boolean', async () => {
+    const queue = await jobQueue(c.queen, []), key = unique(), error = /flow.strict must be true or false/;
+    const fromSql = (flow) => c.instance.psql(`select queen.push_flow('${queue}', '1', '${JSON.stringify(flow)}')`);
+    for (const flow of [{ key, concurrency: 1, strict: true }, { key, after: 'ended', strict: true }, { key, strict: false }]) {
+        for (const send of ROUTES) assert.deepEqual(resultOf(await send({ queue, payload: 1, flow }))?.flow, flow);
+        await fromSql(flow);
+    }
+    for (const strict of ['true', 1, [true]]) {
+        for (const send of ROUTES) assert.match((await send({ queue, payload: 1, flow: { key, strict } })).json.error, error);
+        await assert.rejects(fromSql({ key, strict }), error);
+    }
+});
+
+it('a flow that is no object is ignored with a warning', async () => {
+    const queue = unique(), ids = [];
+    for (const flow of ['checkout', '', 7, false, ['a'], []]) {
+        for (const send of ROUTES) {
+            ids.push(`m${ids.length}`);
+            const answer = await send({ queue, partition: 'p', payload: 1, transactionId: ids.at(-1), flow });
+            assert.match(answer.headers['queen-warning'] ?? answer.text, /flow was ignored: it must be an object/);
+            assert.equal(resultOf(answer).flow, undefined);
+        }
+    }
+    await c.queen.take(queue, ids, { batch: 100 });
+});
