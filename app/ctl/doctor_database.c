@@ -3,6 +3,7 @@
 
 #include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/migrate_privileges.h"
 #include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
 #include "ctl/stored_keys.h"
@@ -49,6 +50,25 @@ static const struct query_check public_functions = {
         " where pronamespace = to_regnamespace('queen') and prosecdef"
         "  and has_function_privilege('public', oid, 'execute') order by proname",
     .fine = "PUBLIC can call none that runs with its owner's rights",
+};
+
+/* The tables are those on which migrations 0560 to 0700 grant all rights. */
+static const struct query_check table_rights = {
+    .name = "table rights",
+    .severity = SEVERITY_WARNING,
+    .sql =
+        "select format('role %s may do more on newer tables than on queen.log_segments, as after"
+        " an upgrade to 0.7.0 or 0.8.0. Unless you intend that, run as the owner: revoke %s on %s"
+        " from %1$s', role, string_agg(distinct lower(privilege_type), ', '),"
+        "  string_agg(distinct 'queen.' || relname, ', '))"
+        " from (" PRIVILEGES_WRITERS ") as writers, pg_class, aclexplode(relacl)"
+        " where relnamespace = to_regnamespace('queen') and grantee = role"
+        "  and relname = any ('{queue_changes,sqs_keys,queue_fetches,retry_tallies,"
+        "retry_changes,queue_losses,log_wakeups,flow_jobs,flow_wakeups,flow_skips,flow_walks,"
+        "list_polls,worker_queues,workers}')"
+        "  and not has_table_privilege(role, 'queen.log_segments', privilege_type)"
+        " group by role order by role::text collate \"C\"",
+    .fine = "no upgrade has widened those of a role",
 };
 
 static const struct query_check sequences = {
@@ -348,6 +368,7 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     schema_check(f, pg);
     query_check(f, pg, &privileges, NULL);
     query_check(f, pg, &public_functions, NULL);
+    query_check(f, pg, &table_rights, NULL);
     query_check(f, pg, &sequences, NULL);
     encryption_check(f, pg, s);
     stored_keys_check(f, pg, s);
