@@ -166,15 +166,15 @@ select is(pg_temp.drain(), '1 3', 'the slow row still comes before the next one 
 
 insert into queen.outbox (message_id, queue, partition, transaction_id, payload, pushed_by) values (gen_random_uuid(), 'q', 'p', 't', '4', '3');
 update queen.outbox set id = 1;
-select set_config('queen.outbox_seen', array[pg_current_snapshot()::text, null, (now() - interval '1 s')::text]::text, false) \g /dev/null
+select set_config('queen.bookmark_outbox', array[null, pg_current_snapshot()::text, null, (now() - interval '61 s')::text]::text, false) \g /dev/null
 select is(pg_temp.drain(), '4', 'a restored row is found when the memory of the session has expired');
 
 -- A function in front of pg_catalog plays the standby.
 create function public.pg_is_in_recovery() returns boolean language sql as 'select true';
 select set_config('search_path', current_setting('search_path') || ', pg_catalog', false) \g /dev/null
-set queen.outbox_seen = '';
+set queen.bookmark_outbox = '';
 select queen.outbox_first_id_v1() \g /dev/null
-select is(current_setting('queen.outbox_seen'), '', 'a session on a standby remembers nothing');
+select is(current_setting('queen.bookmark_outbox'), '', 'a session on a standby remembers nothing');
 drop function public.pg_is_in_recovery();
 
 -- A page and the list of namespaces read every row in their range, so a used-up key must leave none.
