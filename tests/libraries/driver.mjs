@@ -1,4 +1,5 @@
 // Exposes queen-jobs to the tests. With arguments it is a worker; without, it makes one call for each line of its input.
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { exit } from 'node:process';
@@ -10,6 +11,7 @@ const raise = (error) => { throw error; };
 const never = () => new Promise(() => {});
 const circular = { message: 'no user' };
 circular.self = circular;
+const tenants = new AsyncLocalStorage();
 
 const BEHAVIOURS = {
     fail: () => raise(new Error('no user')),
@@ -20,6 +22,19 @@ const BEHAVIOURS = {
     async hold(job) {
         while (!fs.existsSync(job.id) && !job.signal.aborted) await sleep(50);
         console.log(`${job.signal.aborted ? 'stopped' : 'released'} ${job.id}`);
+    },
+    async deaf(job) {
+        while (!fs.existsSync(job.id)) await sleep(50);
+        console.log(`released ${job.id}`);
+    },
+    // The timer does not keep the process alive, so the worker must.
+    cleanUp: (job) => once(job.signal, 'abort').then(() => sleep(200, `cleaned ${job.id}`, { ref: false })).then(console.log),
+    crash: () => process.kill(process.pid, 'SIGKILL'),
+    block: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700),
+    tenant(job) {
+        const found = tenants.getStore();
+        tenants.enterWith(job.id);
+        return found;
     },
     unawaitedProgress: (job) => void job.progress(100),
     progress: (job) => job.progress(50),
@@ -38,6 +53,7 @@ const BEHAVIOURS = {
     inTimer: () => never(setTimeout(BEHAVIOURS.fail)),
     inMicrotask: () => never(queueMicrotask(BEHAVIOURS.fail)),
     exit: () => process.exit(),
+    caughtExit: () => (async () => process.exit(1))().catch(() => {}),
     importedExit: () => exit(3),
     exitInTimer: () => never(setTimeout(process.exit)),
     inPromise: () => never(Promise.reject(new Error('no user'))),
@@ -54,9 +70,17 @@ function handle(payload, job) {
 }
 const handlersOf = (queues) => Object.fromEntries(queues.map((queue) => [queue, handle]));
 
+function reportHealth(worker, last) {
+    const healthy = worker.healthy();
+    if (healthy !== last) console.log(`healthy ${healthy}`);
+    setTimeout(reportHealth, 20, worker, healthy).unref();
+}
+
 if (process.argv[2]) {
     const [queues, options] = JSON.parse(process.argv[2]);
-    const worker = new Jobs().work(handlersOf(queues), options);
+    const { TOKEN_FILE, HEALTH } = process.env, token = TOKEN_FILE && (() => fs.promises.readFile(TOKEN_FILE, 'utf8'));
+    const worker = new Jobs({ token }).work(handlersOf(queues), options);
+    if (HEALTH) reportHealth(worker);
     process.on('SIGUSR2', () => raise(new Error('outside any job')));
     if (process.env.CRASH_STATUS) process.on('uncaughtException', () => process.exit(Number(process.env.CRASH_STATUS)));
     await once(process, 'SIGTERM');
