@@ -36,6 +36,8 @@ select is((select count(*) from queen.log_jobs j, queen.log_cursor_v1(j.partitio
 select pg_temp.make('limited', '{"maxConcurrency": 2}') \g /dev/null
 select is(pg_temp.burst('limited', '{a,b,c}', '{1,1,1}'), '1:a/0 2:b/0', 'a limit holds');
 select is(pg_temp.burst('limited', '{d,e}', '{1,1}'), null, 'and counts these jobs');
+update queen.log_jobs set due_at = clock_timestamp() where partition_id = pg_temp.pid('limited', '__QUEEN_JOBS__');
+select is(pg_temp.burst('limited', '{f,g}', '{1,1}', 5), null, 'its places are left to due rows, even with spare polls');
 
 select pg_temp.make('paced') \g /dev/null
 select pg_temp.configure('paced', '{"profile": "jobs", "rateLimit": {"messages": 5, "perSeconds": 3600}}') \g /dev/null
@@ -58,6 +60,8 @@ select is(array[(select worker_id from queen.log_jobs where partition_id = pg_te
                 (select worker_id from queen.log_cursor_v1(pg_temp.pid('events', 'p'), 'e')),
                 (select worker_id from queen.log_jobs where partition_id = pg_temp.pid('left', '__QUEEN_JOBS__'))],
           '{x,y,z}', 'under its own lease');
+select is(array(select hash from queen.log_jobs where worker_id in ('x', 'z') order by worker_id),
+          array[pg_temp.hash('b'), pg_temp.hash('a')], 'and each job has its own hash');
 
 select pg_temp.make('other') \g /dev/null
 select is(pg_temp.burst('other', '{a,b}', '{1,1}', p_bytes => 1), null, 'a large answer is left to a claim');
