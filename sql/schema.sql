@@ -557,14 +557,14 @@ create table queen.outbox (
     queue text not null,                                  -- stored name
     partition text not null,
     transaction_id text not null,
-    payload text not null,
+    payload text not null,                                -- JSON, then the text of outbox_trailer_v1
     pushed_at timestamptz not null default statement_timestamp(),
     pushed_by xid8 default pg_current_xact_id(),          -- the transaction that pushed the row
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
-    undelayed boolean,                                    -- true = queen.push_unique was given no time
+    undelayed boolean,                                    -- true = it has a unique key or a flow, and was given no time
     original_held boolean,                                -- the unique job with this id was delivered and not completed at the push
-    flow jsonb,                                           -- of queen.push_flow
+    flow jsonb,                                           -- of outbox_flow_v1
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");

@@ -147,8 +147,12 @@ int job_call_refuse_ambiguous(const struct job_call *call, struct buf *body)
     return 400;
 }
 
-int job_call_refuse_pending(struct job_call *call, struct buf *body)
+int job_call_answer_pending(struct job_call *call, struct buf *body)
 {
+    if (call->pending != NULL) {
+        call->pending(call);
+        return 0;
+    }
     job_call_write_error(body, "job_in_outbox",
                          "a job of queen.push is still in the outbox; try again");
     buf_putc(body, '}');
@@ -178,7 +182,7 @@ static int queue_render(struct admin_call *admin, const PGresult *r, struct buf 
     struct arena *arena = request_arena(admin->r);
     if (PQntuples(r) == 0) {
         if (!call->outbox.drained)
-            return job_call_refuse_pending(call, body);
+            return job_call_answer_pending(call, body);
         BUF_PUT_LITERAL(body, "{\"error\":\"Queue not found\",\"code\":\"no_such_queue\"}");
         return 404;
     }
@@ -208,7 +212,8 @@ static void queue_build(struct pg_job *job, struct pg_params *params)
 
 static void queue_start(struct admin_call *admin)
 {
-    if (!TABLE_OWNER(admin, struct job_call, admin)->outbox.drained)
+    const struct job_call *call = TABLE_OWNER(admin, struct job_call, admin);
+    if (!call->outbox.drained && call->pending == NULL)
         request_warn(admin->r, OUTBOX_WAIT_WARNING);
     admin_call_next(admin, &queue_statement, queue_build, queue_render);
 }

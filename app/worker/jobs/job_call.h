@@ -14,6 +14,8 @@ struct job_call {
     struct slice asked_group; /* empty = the queue's only one */
     /* Goes on once the members below are set. It returns what render() does. */
     int (*resolved)(struct job_call *call, struct buf *body);
+    /* Takes over if the job may be in the outbox. NULL = the call gets 503 and a warning. */
+    void (*pending)(struct job_call *call);
     struct uuid queue_id;
     struct slice group;        /* empty if the queue has none, or several */
     bool ambiguous;            /* it has several, which only a scheduled job can do without */
@@ -54,8 +56,8 @@ void job_call_write_error(struct buf *body, const char *code, const char *fmt, .
 /* Writes the refusal of an ambiguous call, and returns its status. */
 int job_call_refuse_ambiguous(const struct job_call *call, struct buf *body);
 
-/* The same in place of a 404, if the outbox is not drained. */
-int job_call_refuse_pending(struct job_call *call, struct buf *body);
+/* In place of a 404, if the outbox is not drained. It returns what render() does. */
+int job_call_answer_pending(struct job_call *call, struct buf *body);
 
 /* After jobs were made due. `fired` timers are stored already, and the keeper fires the others. */
 void job_call_wake(const struct job_call *call, bool timers, int64_t fired);

@@ -2,8 +2,7 @@
 #include "worker/jobs/job_find.h"
 
 PG_STATEMENT(get_statement, "job_get",
-             "select " JOB_ROW_SQL ", groups, history, result, progress"
-             " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, true, $9)",
+             "select " FOUND_SQL " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, true, $9)",
              PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID, PG_BOOL);
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);
@@ -13,7 +12,7 @@ static int find_refuse(struct job_find *find, struct buf *body)
     if (find->scan_missed && find->missing != NULL && find->missing(find))
         return 0;
     if (!find->call.outbox.drained)
-        return job_call_refuse_pending(&find->call, body);
+        return job_call_answer_pending(&find->call, body);
     job_call_write_error(body, "no_such_job", "Job not found%s",
                          find->scan_missed && job_scan_gave_up(&find->scan)
                              ? " among the newer jobs; give the offset of an older one"
@@ -65,6 +64,8 @@ static int get_render(struct admin_call *admin, const PGresult *r, struct buf *b
 {
     struct job_find *find = TABLE_OWNER(admin, struct job_find, call.admin);
     struct slice source = PQntuples(r) > 0 ? pg_get_bytes(r, 0, JOB_SOURCE) : (struct slice){0};
+    if (find->call.ambiguous && !find->call.outbox.drained && PQntuples(r) == 0)
+        return job_call_answer_pending(&find->call, body);
     if (find->call.ambiguous && !slice_is(source, "timer") && !slice_is(source, "cancelled"))
         return job_call_refuse_ambiguous(&find->call, body);
     if (PQntuples(r) == 0)

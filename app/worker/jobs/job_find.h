@@ -7,6 +7,7 @@
 #include "worker/jobs/job_scan.h"
 
 /* The columns of the job that was found, after those of job_row.h. */
+#define FOUND_SQL JOB_ROW_SQL ", groups, history, result, progress"
 enum { FOUND_GROUPS = JOB_COLUMNS, FOUND_HISTORY, FOUND_RESULT, FOUND_PROGRESS };
 
 /* Embedded as struct job_call is. */

@@ -2,9 +2,11 @@
  * after pauses that grow with its age. */
 #include "worker/jobs/jobs.h"
 
+#include "fcgi/request_input.h"
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
+#include "wire/utf8.h"
 #include "worker/jobs/job_find.h"
 #include "worker/wait/long_poll.h"
 
@@ -17,6 +19,10 @@ PG_STATEMENT(
     PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID, PG_INT8,
     PG_INT8, PG_INT8, PG_TEXT);
 enum { WAIT_FROM = JOB_NUMBER + 1, WAIT_SINCE, WAIT_FOLLOWED, WAIT_ENDED, WAIT_PARTITION };
+
+PG_STATEMENT(pending_statement, "outbox_job",
+             "select " FOUND_SQL " from queen.outbox_job_v1($1, $2, $3)", PG_TEXT, PG_TEXT,
+             PG_TEXT);
 
 struct job_show {
     struct job_find find;
@@ -116,16 +122,10 @@ static bool show_missing(struct job_find *find)
     return true;
 }
 
-static int show_found(struct job_find *find, const PGresult *r, struct buf *body)
+static int show_write(const struct job_find *find, const PGresult *r, struct buf *body)
 {
-    struct job_show *show = TABLE_OWNER(find, struct job_show, find);
     struct worker *w = find->call.admin.w;
     struct segment_iter segment = {0};
-    if (wait_is_interrupted(show)) {
-        show_follow(show, r);
-        wait_start(&find->call.admin);
-        return 0;
-    }
     buf_putc(body, '{');
     job_call_write_names(&find->call, body);
     buf_putc(body, ',');
@@ -141,6 +141,47 @@ static int show_found(struct job_find *find, const PGresult *r, struct buf *body
     buf_put_slice(body, pg_get_bytes(r, 0, FOUND_GROUPS));
     buf_putc(body, '}');
     return 200;
+}
+
+static int show_found(struct job_find *find, const PGresult *r, struct buf *body)
+{
+    struct job_show *show = TABLE_OWNER(find, struct job_show, find);
+    if (wait_is_interrupted(show)) {
+        show_follow(show, r);
+        wait_start(&find->call.admin);
+        return 0;
+    }
+    if (!find->call.outbox.drained)
+        request_warn(find->call.admin.r, OUTBOX_WAIT_WARNING);
+    return show_write(find, r, body);
+}
+
+static void pending_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
+    struct slice id = find->transaction_id;
+    bool may_be_there = find->offset < 0 && utf8_valid(id) && memchr(id.p, '\0', id.n) == NULL;
+    pg_param_text(params, find->call.queue);
+    pg_param_text(params, may_be_there ? id : SLICE_LITERAL(""));
+    pg_param_text(params, find->partition);
+}
+
+static int pending_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
+    struct job_find *find = TABLE_OWNER(admin, struct job_find, call.admin);
+    if (PQntuples(r) > 0)
+        return find->call.ambiguous && !slice_is(pg_get_bytes(r, 0, JOB_SOURCE), "timer")
+                   ? job_call_refuse_ambiguous(&find->call, body)
+                   : show_write(find, r, body);
+    /* The keeper may have moved the job since the search. */
+    find->call.outbox.drained = true;
+    job_call_resolve(admin);
+    return 0;
+}
+
+static void show_pending(struct job_call *call)
+{
+    admin_call_next(&call->admin, &pending_statement, pending_build, pending_render);
 }
 
 /* 0 = the call does not wait. A wrong value only gets a warning, like any unknown parameter. */
@@ -163,10 +204,11 @@ static int64_t show_read_timeout(const struct settings *s)
 void job_handle_get(const struct route_call *c)
 {
     struct job_show *show = arena_alloc(request_arena(c->r), sizeof *show);
-    *show = (struct job_show){.find = {.found = show_found, .missing = show_missing},
-                              .began_ms = loop_now_ms(c->w->loop),
-                              .source = SLICE_LITERAL(""),
-                              .from = -1};
+    *show = (struct job_show){
+        .find = {.call.pending = show_pending, .found = show_found, .missing = show_missing},
+        .began_ms = loop_now_ms(c->w->loop),
+        .source = SLICE_LITERAL(""),
+        .from = -1};
     if (!job_find_init(&show->find, c, NULL, 0))
         return;
     show->until_ms = show->began_ms + (uint64_t)show_read_timeout(&c->w->settings);

@@ -80,8 +80,9 @@ describe('a job that SQL has just committed', () => {
             await stall(true);
             await push(queue);
             const cancelled = transact(cancel(queue));
-            for (const answer of [await jobs(queue).get('x'), await jobs(queue).cancel('x')])
-                assert.deepEqual([answer.status, answer.json.code], [503, 'job_in_outbox']);
+            assert.equal((await jobs(queue).get('x')).json.state, 'scheduled');
+            const answer = await jobs(queue).cancel('x');
+            assert.deepEqual([answer.status, answer.json.code], [503, 'job_in_outbox']);
             assert.deepEqual(verdict(await jobs(queue).list()), [200, true]);
             assert.deepEqual(verdict(await c.queen.get(`/api/v1/timers/${queue}/x`)), [200, true]);
             assert.deepEqual(verdict(await jobs(queue).cancel('stored')), [200, false]);

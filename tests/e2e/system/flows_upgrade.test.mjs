@@ -59,6 +59,15 @@ describe('a host of 0.7.0', { skip }, () => {
         await take(queue, 'b');
     });
 
+    it('keeps the headers of queen.add', async () => {
+        const queue = await jobQueue(current, []), headers = { a: 'b' };
+        for (const options of [{ headers }, { headers, flow: { key: queue, concurrency: 1, strict: true } }]) {
+            const id = await current.instance.psql(`select queen.add('${queue}', '1', '${JSON.stringify(options)}')`);
+            const [message] = (await take(queue, id)).messages;
+            assert.deepEqual([message.data, message.headers], [1, headers]);
+        }
+    });
+
     it('shows a held job, and does not run it with all scheduled jobs', async () => {
         const { queue, jobs } = await startFlow('ended');
         const shown = await jobs.get('b');
