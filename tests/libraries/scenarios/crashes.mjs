@@ -1,7 +1,7 @@
 // A job that kills its process takes no other job with it.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { hastenJobs } from '../../lib/jobs.mjs';
+import { hastenJobs, wide } from '../../lib/jobs.mjs';
 import { jobsOf, startedIds } from '../form.mjs';
 
 export function crashScenarios(form) {
