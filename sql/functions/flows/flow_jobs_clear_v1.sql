@@ -16,17 +16,17 @@ declare
         (select t.timer_key from queen.log_timers t
          where t.queue = p_queue collate "C" and t.visible_at >= 'infinity' order by t.visible_at)
         limit p_limit);
-    c_places constant tid[] := array(
-        select t.place
+    c_tids constant tid[] := array(
+        select t.tid
         from (select k from unnest(c_keys) as k order by k collate "C") as u (key)
-        cross join lateral (select x.ctid as place from queen.log_timers x
+        cross join lateral (select x.ctid as tid from queen.log_timers x
                             where x.queue = p_queue collate "C" and x.timer_key = u.key collate "C"
                             limit 1 for update) as t);
     v_ids uuid[];
 begin
     with removed as (
         delete from queen.log_timers t
-        where t.ctid = any (c_places) and t.in_flow and queen.storage_pace_v1(length(t.blob))
+        where t.ctid = any (c_tids) and t.in_flow and queen.storage_pace_v1(length(t.blob))
         returning t.message_id
     )
     select array_agg(r.message_id), count(*) into v_ids, dropped from removed r;

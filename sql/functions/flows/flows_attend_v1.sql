@@ -2,7 +2,7 @@
 --
 -- Algorithm:  that moves them to `place` or `final`, unless they have ended. An `after` job needs only the first that
 --             has not, so ever larger pages are read until it is found. The ends leave a wake-up for what is left.
--- Tables, Locks: those of flow_jobs_settle_v1
+-- Tables, Locks: those of flow_jobs_settle_v2
 create or replace function queen.flows_attend_v1(p_keys text[], p_now timestamptz)
 returns void
 language plpgsql
@@ -11,12 +11,12 @@ declare
     v_page int;
 begin
     foreach v_page in array '{1,10,100,1000}'::int[] loop
-        exit when queen.flow_jobs_settle_v1(array(
-            select o.place
+        exit when queen.flow_jobs_settle_v2(array(
+            select o.tid
             from unnest(p_keys) as k (key)
             cross join lateral queen.flow_rows_v1(k.key, 'held', 1, 2, 1) as h
             cross join lateral (
-                select x.ctid as place, x.watch, x.check_at from queen.flow_jobs x
+                select x.ctid as tid, x.watch, x.check_at from queen.flow_jobs x
                 where x.key = h.key and x.state = 'open'
                 order by x.kind, x.due_at, x.message_id
                 limit case when h.due_at > p_now then 0

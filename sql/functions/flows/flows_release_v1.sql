@@ -18,10 +18,10 @@ begin
         select k.key, j.*
         from unnest(p_keys) as k (key)
         cross join lateral (
-            select r.message_id, r.again_at, t.place,
-                   bool_and(t.place is not null) over (rows unbounded preceding) as goes
+            select r.message_id, r.again_at, t.tid,
+                   bool_and(t.tid is not null) over (rows unbounded preceding) as goes
             from queen.flow_ready_v1(k.key, c_share, p_now) as r
-            left join lateral (select x.ctid as place, x.message_id, x.visible_at, x.deliver_at
+            left join lateral (select x.ctid as tid, x.message_id, x.visible_at, x.deliver_at
                                from queen.log_timers x
                                where r.again_at is null
                                  and x.queue = r.queue collate "C" and x.timer_key = r.timer_key collate "C"
@@ -31,14 +31,14 @@ begin
         insert into queen.flow_wakeups (due_at, key)
         select max(coalesce(r.again_at, p_now + interval '50 ms')), r.key from ready r where not r.goes group by r.key
     )
-    select array_agg(r.message_id), array_agg(r.place) into v_ids, v_timers from ready r where r.goes;
+    select array_agg(r.message_id), array_agg(r.tid) into v_ids, v_timers from ready r where r.goes;
     if v_ids is null then
         return;
     end if;
     update queen.log_timers t
     set visible_at = p_now - (cardinality(v_ids) - u.ord) * interval '1 microsecond', updated_at = p_now
-    from unnest(v_timers) with ordinality as u (place, ord)
-    where t.ctid = u.place;
+    from unnest(v_timers) with ordinality as u (tid, ord)
+    where t.ctid = u.tid;
     update queen.flow_jobs f set state = 'open' where f.message_id = any (v_ids);
 end
 $$;

@@ -4,7 +4,7 @@
 --             noted yet, the place cools, the key has a wake-up, the timer is due, or the job is ready.
 --             It looks at up to 10,000 keys.
 -- Tables:     queues, log_timers, flow_jobs, flow_wakeups, system_state, those of job_status_v1 and
---             flow_jobs_progress_v1 (read)
+--             flow_jobs_progress_v2 (read)
 -- Locks:      none
 create or replace function queen.job_flows_releasing_v1(p_queue text, p_group text)
 returns boolean
@@ -56,7 +56,7 @@ begin
                         order by f.kind, f.due_at, f.message_id limit case v_kind when 1 then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
             or (v_kind = 1 and exists (select from queen.flow_jobs f where f.key = v_key and f.cools_until > c_now))
-            or exists (select from queen.flow_jobs_progress_v1(v_open, c_now) as p
+            or exists (select from queen.flow_jobs_progress_v2(v_open, c_now) as p
                        where p.progress in ('completed', 'failed')) then
             return true;
         end if;
