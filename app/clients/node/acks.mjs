@@ -1,5 +1,4 @@
 // Tells the broker the outcomes of jobs.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { notStored } from './attempt.mjs';
 import { backoffMs } from './broker.mjs';
 import { errorText, hasStatus, requestFailure } from './errors.mjs';
@@ -7,7 +6,7 @@ import { errorText, hasStatus, requestFailure } from './errors.mjs';
 const MAX_ERROR_LENGTH = 8000;
 
 /**
- * @typedef {import('./attempt.mjs').Delivery & { partition: string, partitionId: string }} Message
+ * @typedef {import('./attempt.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
  * @typedef {{ transactionId: string, partitionId: string, leaseId: string, status: string, error?: string, delaySeconds?: number, result?: unknown }} Ack
  * @typedef {{ results: { success: boolean, error?: string, leaseReleased?: boolean }[], next?: { messages: Message[] } | null }} AckAnswer
  */
@@ -24,7 +23,7 @@ export function ackOf({ transactionId, partitionId, leaseId }, { status, resultJ
  * @param {import('./broker.mjs').Broker} broker
  * @param {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} request
  * @param {Message[]} messages one for each ack
- * @param {() => boolean} mayRepeat
+ * @param {() => boolean} mayRepeat called after each failure
  * @returns {Promise<AckAnswer>}
  */
 export async function sendAcks(broker, { consumerGroup, acknowledgments, next }, messages, mayRepeat) {
@@ -46,7 +45,7 @@ export async function sendAcks(broker, { consumerGroup, acknowledgments, next },
             }
             if (!mayRepeat()) return { results: acknowledgments.map(() => ({ success: false, error: requestFailure(error) })) };
             if (failures === 0) console.warn(`The worker cannot ack, and will try again: ${requestFailure(error)}`);
-            await sleep(backoffMs(failures));
+            await broker.pause(backoffMs(failures));
         }
     }
 }

@@ -1,11 +1,13 @@
 // One call of a handler: the `job` that it gets, and the outcome of whatever it does.
+import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
 import { errorText, hasStatus, PermanentError } from './errors.mjs';
 import { checkRange, pathOf } from './input.mjs';
 import { toJson } from './json.mjs';
+import { lookUpJob } from './queues.mjs';
 import { catchingStrays } from './stray_errors.mjs';
 
-export const LEASE_LOST = 'the job was cancelled, or its lease has expired';
+const LEASE_LOST = 'the job was cancelled, or its lease has expired';
 const MAX_POSTPONE_SECONDS = 31_536_000;
 
 /**
@@ -27,44 +29,52 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
 export class Attempt {
     #broker;
     #delivery;
+    #owner;
+    #context = new AsyncResource('QueenJob'); // a copy of the creator's, which the handler may change
     #controller = new AbortController();
     #ended = false;
     /** @type {(outcome: Outcome) => void} */
     #resolve = () => {};
     /** @type {Promise<Outcome>} */
     #outcome = new Promise((resolve) => { this.#resolve = resolve; });
-    /** @type {Outcome | undefined} */
-    #postponement;
+    /** @type {Outcome | undefined} of postpone() or process.exit(), even if the handler catches what they throw */
+    #verdict;
     /** @type {unknown[]} the latest progress, until it is sent */
     #unsent = [];
     #reports = Promise.resolve();
     stopped = false;
+    lostLease = false;
+    /** @type {Promise<void> | undefined} the handler's end, while it runs; that can be long after the outcome */
+    running;
 
     /**
      * @param {import('./broker.mjs').Broker} broker
      * @param {Delivery} delivery
+     * @param {boolean} [contain] whether the guards of stray_errors.mjs apply
      */
-    constructor(broker, delivery) {
+    constructor(broker, delivery, contain = true) {
         this.#broker = broker;
         this.#delivery = delivery;
-    }
-
-    get lostLease() {
-        return this.#controller.signal.reason?.message === LEASE_LOST;
+        this.#owner = contain ? { onError: this.#onStray, onExit: this.#onExit } : undefined;
     }
 
     /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
     run(work, lastAttempt, onBadResult = console.warn) {
         const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
-        catchingStrays(this.#owner, async () => {
+        /** @type {() => Promise<Outcome>} */
+        const call = async () => {
             try {
                 signal.throwIfAborted();
                 const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone });
                 if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
-                this.#end({ status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) });
+                return { status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) };
             } catch (thrown) {
-                this.#end(failureOf(thrown));
+                return failureOf(thrown);
             }
+        };
+        this.running = this.#asJob(call).then((outcome) => {
+            this.running = undefined;
+            this.#end(outcome);
         });
         return this.#outcome;
     }
@@ -74,13 +84,25 @@ export class Attempt {
         if (this.#ended) return;
         this.stopped = true;
         if (outcome) this.#end(outcome);
-        catchingStrays(this.#owner, () => this.#controller.abort(new Error(reason)));
+        this.#asJob(() => this.#controller.abort(new Error(reason)));
     }
+
+    /** @param {'expired' | 'refused'} how by the local deadline, or by the broker, which also refuses a cancelled job */
+    async loseLease(how) {
+        if (this.#ended || this.lostLease) return;
+        this.lostLease = true;
+        this.stop(LEASE_LOST);
+        if (how === 'refused' && (await lookUpJob(this.#broker, this.#delivery))?.state === 'cancelled') return;
+        console.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`);
+    }
+
+    /** @type {<Result>(call: () => Result) => Result} */
+    #asJob = (call) => this.#context.runInAsyncScope(() => catchingStrays(this.#owner, call));
 
     /** @param {Outcome} outcome */
     #end(outcome) {
         this.#ended = true;
-        this.#resolve(this.#postponement ?? outcome); // The handler may have caught what postpone() threw.
+        this.#resolve(this.#verdict ?? outcome);
     }
 
     /** @param {unknown} thrown */
@@ -89,12 +111,17 @@ export class Attempt {
         this.stop('the job has failed', failureOf(thrown));
     };
 
-    #owner = { onError: this.#onStray, isRunning: () => !this.#ended };
+    /** A connection that a job opened keeps its context after the job, and may serve the application's shutdown. @param {Error} error */
+    #onExit = (error) => {
+        if (this.#ended) return;
+        this.#verdict ??= failureOf(error);
+        throw error;
+    };
 
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {
         checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
-        this.#postponement = { status: 'retry', delaySeconds: seconds };
+        if (this.#verdict?.status !== 'failed') this.#verdict = { status: 'retry', delaySeconds: seconds };
         throw new Error('the job is postponed');
     };
 
@@ -113,7 +140,7 @@ export class Attempt {
         try {
             await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, { leaseId, consumerGroup, offset, progress });
         } catch (error) {
-            if (hasStatus(error, 409)) this.stop(LEASE_LOST);
+            if (hasStatus(error, 409)) this.loseLease('refused');
             else console.warn(notStored('progress', this.#delivery, error));
         }
     }

@@ -3,6 +3,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { Attempt } from './attempt.mjs';
 import { errorText } from './errors.mjs';
 import { fromJson } from './json.mjs';
+import { installGuards } from './stray_errors.mjs';
 
 const SIGNATURE_SECONDS = 300;
 const MAX_PAYLOAD_BYTES = 64 << 20;
@@ -18,6 +19,7 @@ export function endpoint(broker, queues, work, secret) {
     // During a rotation there are two secrets, and the runner signs with both.
     const key = Buffer.from(/^\s*whsec_(\S+)/.exec(secret ?? '')?.[1] ?? '', 'base64');
     if (key.length === 0) throw new Error("QUEENCTL_WORK_SECRET must be the runner's secret: whsec_ and base64");
+    let guarded = false;
     return async (request, response) => {
         /** @type {(status: number, text?: string, headers?: object) => void} */
         const answer = (status, text, headers) => {
@@ -32,6 +34,8 @@ export function endpoint(broker, queues, work, secret) {
         } catch {
             return answer(400, 'incomplete request');
         }
+        if (!guarded) installGuards(); // An endpoint has no stop, so they stay.
+        guarded = true;
         const attempt = new Attempt(broker, delivery);
         response.on('close', () => attempt.stop('the runner has closed the request'));
         const { status, resultJson, thrown, delaySeconds = 0 } = await attempt.run(work, await queues.isLastAttempt(delivery));

@@ -38,7 +38,7 @@ export const isNotFound = (error) =>
     hasStatus(error, 404) && Boolean(error.answer.error) && !['no_such_route', 'no_such_group'].includes(error.answer.code ?? '');
 
 /** One line for a failed request. fetch has the reason in the cause. @type {(error: any) => string} */
-export const requestFailure = (error) => `${error.message}${error.cause ? ` (${error.cause.message || error.cause.code})` : ''}`;
+export const requestFailure = (error) => `${error?.message ?? error}${error?.cause ? ` (${error.cause.message || error.cause.code})` : ''}`;
 
 /**
  * Never throws. It leaves out an error's other properties, where HTTP and database clients keep credentials.

@@ -5,6 +5,7 @@ import { errorText } from './errors.mjs';
 import { FakeBroker, WAITING } from './fake_broker.mjs';
 import { checkHandlers } from './input.mjs';
 import { Jobs } from './jobs.mjs';
+import { installGuards, removeGuards } from './stray_errors.mjs';
 
 const NOWHERE = 'http://queen.invalid';
 
@@ -35,6 +36,12 @@ export class FakeJobs extends Jobs {
      */
     async run(handlers) {
         checkHandlers(handlers);
+        installGuards();
+        await this.#runWaiting(handlers).finally(removeGuards);
+    }
+
+    /** @param {import('./attempt.mjs').Handlers} handlers */
+    async #runWaiting(handlers) {
         const broker = new Broker(NOWHERE, undefined, this.#memory.fetch);
         const untried = new Set(Object.keys(handlers).flatMap((queue) => this.added(queue)));
         for (const job of untried) if (job.state === 'scheduled' && job.flow?.after) job.state = 'held';

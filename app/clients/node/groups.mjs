@@ -18,11 +18,11 @@ export class Groups {
         this.#given = given;
     }
 
-    /** @type {(queue: string) => Promise<string>} */
-    async choose(queue) {
+    /** @param {string} queue */
+    async choose(queue, broker = this.#broker) {
         if (this.#given) return this.#given;
         /** @type {{ name: string, subscriptionCreatedAt: string | null }[]} */
-        const groups = await this.#broker.request('GET', `consumer-groups?queue=${encodeURIComponent(queue)}`);
+        const groups = await broker.request('GET', `consumer-groups?queue=${encodeURIComponent(queue)}`);
         const [oldest] = groups.sort((a, b) => (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'));
         if (groups.length > 1) {
             const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;

@@ -1,6 +1,9 @@
 // Checks the caller's arguments, and gives them the broker's names.
 import { randomUUID } from 'node:crypto';
 
+// Finds dryRun in the source of `send(payload, dryRun = false)`.
+const SECOND_WITH_DEFAULT = /^[^(=]*\(\s*(?:[\w$]+|\{[^()]*?\}|\[[^()]*?\])\s*,\s*([\w$]+)\s*=/;
+
 /**
  * @typedef {object} When
  * @property {number} [delaySeconds]
@@ -20,9 +23,12 @@ import { randomUUID } from 'node:crypto';
  * @typedef {When & Identity & { flow?: Flow }} AddOptions
  */
 
+/** @type {(value: unknown) => boolean} */
+const isRecord = (value) => Object.prototype.toString.call(value) === '[object Object]';
+
 /** @type {(options: object, ...names: string[]) => void} */
 export function checkOptions(options, ...names) {
-    if (Object.prototype.toString.call(options) !== '[object Object]') throw new TypeError(`the options must be an object with ${names.join(', ')}`);
+    if (!isRecord(options)) throw new TypeError(`the options must be an object with ${names.join(', ')}`);
     const unknown = Object.keys(options).find((name) => !names.includes(name));
     if (unknown) throw new TypeError(`unknown option ${unknown}; the options are ${names.join(', ')}`);
 }
@@ -32,6 +38,11 @@ export function checkRange(name, value, least, most) {
     if (typeof value !== 'number' || !(value >= least && value <= most)) throw new RangeError(`${name} must be a number from ${least} to ${most}`);
 }
 
+/** @type {(name: string, value: boolean) => void} */
+export function checkBoolean(name, value) {
+    if (typeof value !== 'boolean') throw new TypeError(`${name} must be true or false`);
+}
+
 /** @type {(handlers: import('./attempt.mjs').Handlers) => void} */
 export function checkHandlers(handlers) {
     const functions = Object.values(handlers ?? {});
@@ -39,6 +50,10 @@ export function checkHandlers(handlers) {
         throw new TypeError('the handlers must be an object with a function for each queue, such as { mail: send }');
     }
     pathOf('', ...Object.keys(handlers));
+    for (const [queue, work] of Object.entries(handlers)) {
+        const name = work.length === 1 && SECOND_WITH_DEFAULT.exec(String(work))?.[1];
+        if (name && !/job/i.test(name)) console.warn(`Queen warns: the handler of ${queue} gets the job as its second parameter, ${name}`);
+    }
 }
 
 /** @type {(route: string, ...names: string[]) => string} */
@@ -82,12 +97,21 @@ function checkFlow(flow) {
     if (typeof (flow.strict ?? false) !== 'boolean') throw new TypeError('flow.strict must be true or false');
 }
 
+/** Programs pass `later && { delaySeconds }`, or other values without fields. @type {(given: AddOptions) => AddOptions} */
+function addOptionsOf(given) {
+    if (!given) return {};
+    if (isRecord(given) || Object.keys(given).length > 0) return given;
+    console.warn("Queen warns: a job's options must be an object, such as { delaySeconds: 60 }; these are ignored");
+    return {};
+}
+
 /**
  * @param {string} queue
  * @param {unknown} payload
- * @param {AddOptions} options
+ * @param {AddOptions} given
  */
-export function itemOf(queue, payload, options) {
+export function itemOf(queue, payload, given) {
+    const options = addOptionsOf(given);
     if (payload === undefined) throw new TypeError('a job needs a payload, which may be null');
     checkOptions(options, 'id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow');
     const flow = options.flow ?? undefined;

@@ -49,7 +49,7 @@ export class Jobs {
     /**
      * @param {object} [options]
      * @param {string} [options.url] by default QUEEN_URL, or else this host
-     * @param {string} [options.token] by default QUEEN_TOKEN
+     * @param {import('./broker.mjs').Token} [options.token] by default QUEEN_TOKEN; a function is called for each request
      * @param {string} [options.group] the consumer group; by default each queue's oldest
      * @param {typeof globalThis.fetch} [options.fetch] replaces the global one
      */

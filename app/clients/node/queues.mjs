@@ -15,36 +15,45 @@ const LOOKUP = { seconds: 2 }; // An add or a job waits for these requests, and 
  *
  * @typedef {CommonQueueOptions & Record<string, unknown>} QueueOptions The manual's page on queues has all.
  * @typedef {{ options?: QueueOptions, problem?: string, warned?: boolean }} Knowledge
+ * @typedef {import('./broker.mjs').Broker} Broker
  */
 
 /** @type {(options: QueueOptions) => boolean} */
 const holdsJobs = (options) => options.leaseScope === 'message' && !options.spread;
 
+/** Resolves to null if the broker does not tell. @type {(broker: Broker, delivery: import('./attempt.mjs').Delivery) => Promise<any>} */
+export function lookUpJob(broker, { queue, transactionId, partition = '', consumerGroup, offset }) {
+    const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
+    return broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
+}
+
 export class Queues {
     #broker;
     /** @type {Map<string, { until: number, knowledge: Promise<Knowledge> }>} */
     #known = new Map();
+    /** @type {Map<string, QueueOptions | undefined>} for a caller that cannot wait */
+    latestOptions = new Map();
 
-    /** @param {import('./broker.mjs').Broker} broker */
+    /** @param {Broker} broker */
     constructor(broker) {
         this.#broker = broker;
     }
 
-    /** @type {(queue: string, options?: QueueOptions) => Promise<void>} */
-    async create(queue, wanted) {
+    /** @type {(queue: string, options?: QueueOptions, broker?: Broker) => Promise<void>} */
+    async create(queue, wanted, broker = this.#broker) {
         pathOf('', queue);
-        const { options } = await this.#broker.request('POST', 'configure', { queue, options: { profile: 'jobs', postponeByPush: false, ...wanted } });
+        const { options } = await broker.request('POST', 'configure', { queue, options: { profile: 'jobs', postponeByPush: false, ...wanted } });
         if (!holdsJobs(options)) throw new Error(`${queue} did not become a job queue; check its options protected, leaseScope and spread`);
         this.#keep(queue, Promise.resolve({ options }));
     }
 
-    /** Comes before a poll, which would create an ordered queue. @param {string} queue */
-    async prepare(queue) {
+    /** Comes before a poll, which would create an ordered queue. @type {(queue: string, broker: Broker) => Promise<void>} */
+    async prepare(queue, broker) {
         try {
-            this.#keep(queue, Promise.resolve(await this.#read(queue)));
+            this.#keep(queue, Promise.resolve(await this.#read(queue, broker)));
         } catch (error) {
             if (!isNotFound(error)) throw error;
-            await this.create(queue);
+            await this.create(queue, {}, broker);
             console.warn(`Queen warns: the queue ${queue} did not exist, so the worker has created it`);
         }
         await this.check(queue);
@@ -62,12 +71,12 @@ export class Queues {
      * @param {import('./attempt.mjs').Delivery} delivery
      * @returns {Promise<boolean>}
      */
-    async isLastAttempt({ queue, transactionId, partition = '', consumerGroup, offset, deliveryAttempt }) {
+    async isLastAttempt(delivery) {
+        const { queue, partition, deliveryAttempt } = delivery;
         const { options = {} } = await this.#lookUp(queue), beyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
         // In a named partition, deliveryAttempt counts batches, so a retry can have 1.
         if (!holdsJobs(options) || (deliveryAttempt === 1 && partition === 'Default')) return beyondLimit;
-        const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
-        const job = await this.#broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
+        const job = await lookUpJob(this.#broker, delivery);
         return job?.retriesLeft == null ? beyondLimit : job.retriesLeft === 0;
     }
 
@@ -75,20 +84,21 @@ export class Queues {
     #lookUp(queue) {
         const entry = this.#known.get(queue);
         if (entry && performance.now() < entry.until) return entry.knowledge;
-        return this.#keep(queue, this.#read(queue, LOOKUP).catch(async (error) => (isNotFound(error)
+        return this.#keep(queue, this.#read(queue, this.#broker, LOOKUP).catch(async (error) => (isNotFound(error)
             ? { problem: 'does not exist; check its name, or call createQueue first' }
             : await entry?.knowledge ?? { problem: `could not be checked for its kind: ${requestFailure(error)}` })));
     }
 
-    /** @type {(queue: string, limits?: { seconds: number }) => Promise<Knowledge>} */
-    async #read(queue, limits) {
-        const { options } = await this.#broker.request('GET', `${pathOf('resources/queues', queue)}?limit=1`, undefined, limits);
+    /** @type {(queue: string, broker: Broker, limits?: { seconds: number }) => Promise<Knowledge>} */
+    async #read(queue, broker, limits) {
+        const { options } = await broker.request('GET', `${pathOf('resources/queues', queue)}?limit=1`, undefined, limits);
         return { options, problem: holdsJobs(options) ? undefined : 'is not a job queue; check its name, or call createQueue first' };
     }
 
     /** @type {(queue: string, knowledge: Promise<Knowledge>) => Promise<Knowledge>} */
     #keep(queue, knowledge) {
         this.#known.set(queue, { until: performance.now() + KEEP_MS, knowledge });
+        knowledge.then(({ options }) => this.latestOptions.set(queue, options));
         return knowledge;
     }
 }

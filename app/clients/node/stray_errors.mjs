@@ -2,16 +2,30 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 
-/** @typedef {{ onError: (error: unknown) => void, isRunning: () => boolean }} Owner */
+/** @typedef {{ onError: (error: unknown) => void, onExit: (error: Error) => void }} Owner `onExit` throws to prevent the exit. */
 
 /** @type {AsyncLocalStorage<Owner | undefined>} */
 const owners = new AsyncLocalStorage();
-let watching = false;
+let users = 0;
+/** @type {(() => void)[]} */
+let restores = [];
+
+/**
+ * Returns what undoes it. A patch that someone else has wrapped since stays, and passes all calls on.
+ * @type {<Host, Name extends keyof Host>(host: Host, name: Name, replacement: Host[Name]) => () => void}
+ */
+function patch(host, name, replacement) {
+    const original = host[name];
+    host[name] = replacement;
+    return () => {
+        if (host[name] === replacement) host[name] = original;
+    };
+}
 
 /** Node forgets a microtask's context before it reports its error, so a handler's is thrown again in a tick. */
 function watchMicrotasks() {
     const enqueue = globalThis.queueMicrotask;
-    globalThis.queueMicrotask = (callback) => {
+    return patch(globalThis, 'queueMicrotask', (callback) => {
         if (!owners.getStore() || typeof callback !== 'function') return enqueue(callback);
         return enqueue(() => {
             try {
@@ -20,17 +34,15 @@ function watchMicrotasks() {
                 process.nextTick(() => { throw error; });
             }
         });
-    };
+    });
 }
 
-/** Only a running job's call fails. A connection that a job opened keeps its context, and may serve the application's shutdown. */
 function watchExits() {
     const { exit } = process;
-    process.exit = (...status) => {
-        if (owners.getStore()?.isRunning()) throw new Error(`the handler called process.exit(${status})`);
+    return patch(process, 'exit', (...status) => {
+        owners.getStore()?.onExit(new Error(`the handler called process.exit(${status})`));
         return exit.apply(process, status);
-    };
-    syncBuiltinESMExports();
+    });
 }
 
 /** The application's own listener decides instead, and is no part of the job. */
@@ -41,16 +53,24 @@ function claimError() {
     else owners.enterWith(undefined);
 }
 
-/**
- * Calls onError for an error of `call` that would end the process. The application's other errors still end it.
- * @type {<Result>(owner: Owner, call: () => Result) => Result}
- */
-export function catchingStrays(owner, call) {
-    if (!watching) {
-        watching = true;
-        watchMicrotasks();
-        watchExits();
-        process.on('uncaughtExceptionMonitor', claimError);
-    }
-    return owners.run(owner, call);
+/** The guards stay until each call has had its removeGuards(). */
+export function installGuards() {
+    if (users++ > 0) return;
+    restores = [watchMicrotasks(), watchExits()];
+    syncBuiltinESMExports();
+    process.on('uncaughtExceptionMonitor', claimError);
 }
+
+export function removeGuards() {
+    if (--users > 0) return;
+    for (const restore of restores) restore();
+    syncBuiltinESMExports();
+    process.off('uncaughtExceptionMonitor', claimError);
+    owners.disable(); // Up to Node 22, a storage in use slows every promise.
+}
+
+/**
+ * While the guards are installed, the owner gets the errors of `call` that would end the process. The application's other errors still end it.
+ * @type {<Result>(owner: Owner | undefined, call: () => Result) => Result}
+ */
+export const catchingStrays = (owner, call) => (users > 0 ? owners.run(owner, call) : call());

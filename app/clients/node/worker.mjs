@@ -1,15 +1,23 @@
-// Fetches jobs for a fixed number of slots, runs them and keeps their leases. ../README.md explains the requests.
-import { setTimeout as sleep } from 'node:timers/promises';
+// Fetches jobs for a fixed number of slots, runs them and acks them. ../README.md explains the requests.
+import { AsyncResource } from 'node:async_hooks';
 import { ackOf, sendAcks } from './acks.mjs';
-import { Attempt, LEASE_LOST } from './attempt.mjs';
+import { Attempt } from './attempt.mjs';
 import { backoffMs, POLL_SECONDS } from './broker.mjs';
 import { requestFailure } from './errors.mjs';
 import { Heartbeat } from './heartbeat.mjs';
-import { checkHandlers, checkOptions, checkRange, pathOf } from './input.mjs';
+import { checkBoolean, checkHandlers, checkOptions, checkRange } from './input.mjs';
+import { Leases } from './leases.mjs';
+import { Starts } from './starts.mjs';
+import { installGuards, removeGuards } from './stray_errors.mjs';
+import { Suspects } from './suspects.mjs';
 import { Turns } from './turns.mjs';
+import { atMost, Changes } from './waiting.mjs';
 
 const ACK_REQUESTS = 2; // While this many are open, further acks gather into one.
-const RENEWALS_PER_LEASE = 6; // A renewal also finds cancelled jobs.
+const BLOCKED_MS = 500; // After handlers have blocked the event loop for this long, acks and renewals get a turn.
+const CATCH_UP_MS = 2000; // The longest such turn.
+const CLEAN_UP_MS = 2000; // A stop waits this long for the handlers that it has interrupted, and for their acks.
+const CUT_POLL_MS = 1000; // A long poll that breaks after this time may only have been idle for too long.
 const LAST_POLL_MS = 250; // A stop waits this long for an answer that may be on its way.
 const EMPTY_POLL_MS = 500; // The least time for an empty poll, which a broker in maintenance answers at once.
 const MAX_JOBS = 1000; // of one poll
@@ -21,11 +29,26 @@ const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
  * @property {number} [timeoutSeconds] after which an attempt fails; an hour by default
  * @property {number} [graceSeconds] after which stop() gives running jobs back; by default it waits for them
  * @property {number} [leaseSeconds] after which the jobs of a dead worker run again; 60 by default
+ * @property {boolean} [contain] false lets a handler's uncaught errors and process.exit() end the process, and patches nothing
+ * @property {boolean} [holdSlots] true keeps the slot of a timed-out handler until it ends
  *
  * @typedef {import('./acks.mjs').Message} Message
  * @typedef {{ message: Message, later: Message[], attempt: Attempt }} Slot `later` has the next messages of an ordered partition.
  * @typedef {{ slot: Slot, ack: import('./acks.mjs').Ack }} Finished
  */
+
+/** @param {WorkOptions} options */
+function settingsOf(options) {
+    checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds', 'contain', 'holdSlots');
+    const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60, contain = true, holdSlots = false } = options;
+    checkRange('concurrency', concurrency, 1, MAX_JOBS);
+    checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
+    checkRange('graceSeconds', graceSeconds, 0, MAX_SECONDS);
+    checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
+    checkBoolean('contain', contain);
+    checkBoolean('holdSlots', holdSlots);
+    return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots };
+}
 
 export class Worker {
     #parts;
@@ -37,13 +60,24 @@ export class Worker {
     #slots = new Set();
     /** @type {Finished[]} */
     #finished = [];
-    #turns;
+    /** @type {Set<Slot>} with holdSlots, those whose handler has outlasted its attempt */
+    #hung = new Set();
+    /** @type {Set<Promise<void>>} of the handlers that were told to stop just now */
+    #cleanUps = new Set();
+    /** @type {Set<{ fetches: boolean, failing: boolean }>} */
+    #ackRequests = new Set();
     #reserved = 0; // Open requests can add this many slots.
-    #ackRequests = 0;
-    #stopping = new AbortController();
-    #graceIsOver = false;
-    #poll = new AbortController();
-    #wake = () => {};
+    #polling = false;
+    #canFetch = false; // by the latest request for jobs
+    #stopping = false;
+    #context = new AsyncResource('QueenWorker'); // Each job starts from the context of the call of work().
+    #changes = new Changes();
+    #suspects = new Suspects(this.#changes.notify);
+    #pollBroker; // closed at the start of a stop
+    #jobBroker; // closed at its end
+    #turns;
+    #starts;
+    #leases;
     #heartbeat;
     #done;
 
@@ -54,72 +88,92 @@ export class Worker {
      */
     constructor(parts, handlers, options) {
         checkHandlers(handlers);
-        checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds');
-        const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60 } = options;
-        checkRange('concurrency', concurrency, 1, MAX_JOBS);
-        checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
-        checkRange('graceSeconds', graceSeconds, 0, MAX_SECONDS);
-        checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
+        this.#options = settingsOf(options);
         this.#parts = parts;
         this.#handlers = { ...handlers };
-        this.#options = { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds) };
+        this.#pollBroker = parts.broker.copy();
+        this.#jobBroker = parts.broker.copy();
+        this.#leases = new Leases(this.#jobBroker, this.#options.leaseSeconds);
+        this.#starts = new Starts(Math.min(BLOCKED_MS, this.#leases.intervalMs), () => this.#catchUp());
         this.#turns = new Turns(this.#options.concurrency);
         this.#heartbeat = new Heartbeat(parts.broker, () => ({ queues: this.#sources, concurrency: this.#options.concurrency,
-            leases: [...this.#slots].map(({ message }) => message.leaseId), stopping: this.#stopping.signal.aborted }));
+            leases: [...this.#slots].map(({ message }) => message.leaseId), stopping: this.#stopping }));
         this.#done = this.#work();
     }
 
     /** Takes no more jobs, and resolves when the running ones have ended and the broker knows it. */
     stop = async () => {
-        this.#stopping.abort();
-        const timers = [setTimeout(() => this.#poll.abort(), LAST_POLL_MS), setTimeout(() => {
-            this.#graceIsOver = true;
+        this.#stopping = true;
+        this.#changes.notify();
+        const timers = [setTimeout(() => this.#pollBroker.close(), this.#polling ? LAST_POLL_MS : 0), setTimeout(() => {
             this.#slots.forEach(giveBack);
+            timers.push(setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS));
         }, this.#options.graceSeconds * 1000)];
         await this.#done;
         timers.forEach(clearTimeout);
     };
 
+    /** Whether the worker can take and finish jobs. It makes no request. */
+    healthy = () => !this.#stopping && this.#canFetch && this.#leases.areHeld && this.#hung.size < this.#options.concurrency
+        && ![...this.#ackRequests].some(({ failing }) => failing);
+
     async #work() {
-        const { signal } = this.#stopping, renewalSeconds = this.#options.leaseSeconds / RENEWALS_PER_LEASE;
-        const renewals = setInterval(() => this.#renew(), renewalSeconds * 1000);
-        const slotFreed = () => new Promise((resolve) => { this.#wake = () => resolve(undefined); });
-        for (let failures = 0; !signal.aborted;) {
-            try {
-                await (this.#room() > 0 ? this.#fetch() : slotFreed());
-                failures = 0;
-            } catch (error) {
-                if (!signal.aborted) console.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
-                await this.#pause(backoffMs(failures++));
-            }
-        }
-        while (this.#slots.size > 0) await slotFreed();
-        clearInterval(renewals);
-        await this.#heartbeat.stop();
+        if (this.#options.contain) installGuards();
+        await this.#pollUntilStop();
+        await this.#changes.until(() => this.#slots.size === 0);
+        this.#leases.stop();
+        await Promise.all([this.#heartbeat.stop(), ...this.#cleanUps]);
+        setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS).unref(); // A progress report or a look-up may be open.
+        if (this.#options.contain) removeGuards();
     }
 
-    /** @param {number} ms */
-    #pause = (ms) => sleep(Math.max(ms, 0), undefined, { signal: this.#stopping.signal }).catch(() => {});
-
-    #room = () => this.#options.concurrency - this.#slots.size - this.#reserved;
-
-    async #fetch() {
-        const { broker, queues, groups } = this.#parts;
-        for (const queue of Object.keys(this.#handlers).slice(this.#sources.length)) {
-            await queues.prepare(queue);
-            this.#sources.push({ queue, consumerGroup: await groups.choose(queue) });
-            if (this.#stopping.signal.aborted) return;
+    /** The first poll is short, and so is the one after an error, because a long one shows only at its end that it works. */
+    async #pollUntilStop() {
+        const mayPoll = () => this.#room() > 0 && !this.#suspects.pausesFetching;
+        for (let failures = 0, probing = true; !this.#stopping;) {
+            const start = performance.now(), long = !probing && !this.#suspects.current;
+            try {
+                if (this.#sources.length < Object.keys(this.#handlers).length) await this.#addSource();
+                else if (!mayPoll()) await this.#changes.until(() => this.#stopping || mayPoll());
+                else {
+                    if (await this.#poll(long) === 0 && !probing) await this.#pollBroker.pause(start + EMPTY_POLL_MS - performance.now());
+                    failures = 0;
+                    probing = false;
+                }
+            } catch (error) {
+                probing = true;
+                const wasCut = long && performance.now() - start >= CUT_POLL_MS && Object(error).name !== 'TimeoutError';
+                if (wasCut || this.#stopping) continue;
+                this.#canFetch = false;
+                console.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
+                await this.#pollBroker.pause(backoffMs(failures++));
+            }
         }
+    }
+
+    #room = () => this.#options.concurrency - this.#slots.size - this.#reserved - [...this.#hung].filter((slot) => !this.#slots.has(slot)).length;
+
+    async #addSource() {
+        const queue = Object.keys(this.#handlers)[this.#sources.length];
+        await this.#parts.queues.prepare(queue, this.#pollBroker);
+        this.#sources.push({ queue, consumerGroup: await this.#parts.groups.choose(queue, this.#pollBroker) });
+    }
+
+    /** Resolves to the number of messages. @type {(long: boolean) => Promise<number>} */
+    async #poll(long) {
+        const room = this.#room();
         this.#heartbeat.start();
-        const start = performance.now(), room = this.#room();
-        this.#poll = new AbortController();
         this.#reserved += room;
+        this.#polling = true;
         try {
-            const answer = await broker.request('POST', `pop/queues?wait=true&timeout=${POLL_SECONDS * 1000}`, this.#listFor(room), { controller: this.#poll });
-            if (answer?.messages.length) this.#start(answer.messages);
-            else await this.#pause(start + EMPTY_POLL_MS - performance.now());
+            const answer = await this.#pollBroker.request('POST', `pop/queues?wait=true&timeout=${long ? POLL_SECONDS * 1000 : 1}`, this.#listFor(room));
+            this.#start(answer?.messages ?? []);
+            this.#canFetch = true;
+            return answer?.messages.length ?? 0;
         } finally {
             this.#reserved -= room;
+            this.#polling = false;
+            this.#changes.notify();
         }
     }
 
@@ -134,29 +188,65 @@ export class Worker {
         /** @type {Map<string, Message[]>} */
         const partitions = new Map();
         for (const message of messages) partitions.set(message.partitionId, [...partitions.get(message.partitionId) ?? [], message]);
-        for (const [message, ...later] of partitions.values()) this.#run({ message, later, attempt: new Attempt(this.#parts.broker, message) });
+        for (const [message, ...later] of partitions.values()) {
+            this.#context.runInAsyncScope(() => this.#run({ message, later, attempt: new Attempt(this.#jobBroker, message, this.#options.contain) }));
+        }
     }
 
     /** @param {Slot} slot */
     async #run(slot) {
-        const { message, attempt } = slot, { timeoutSeconds } = this.#options;
+        const { message, attempt } = slot, { timeoutSeconds } = this.#options, { queues } = this.#parts;
         this.#slots.add(slot);
-        const hasTurn = await this.#turns.take();
-        if (!hasTurn || this.#stopping.signal.aborted) giveBack(slot);
-        const lastAttempt = !attempt.stopped && await this.#parts.queues.isLastAttempt(message);
+        this.#leases.add(slot);
+        const delaySeconds = this.#suspects.admit(message, queues.latestOptions.get(message.queue)?.maxDeliveries);
+        if (delaySeconds > 0) attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
+        const hasTurn = !attempt.stopped && await this.#turns.take();
+        if (hasTurn && message === this.#suspects.current) await this.#isolate(slot);
+        const lastAttempt = hasTurn && !this.#stopping && await queues.isLastAttempt(message);
+        if (hasTurn) await this.#starts.next();
+        if (!hasTurn || this.#stopping) giveBack(slot);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
         const outcome = await attempt.run(this.#handlers[message.queue], lastAttempt);
         clearTimeout(timer);
-        if (hasTurn) this.#turns.end();
+        if (hasTurn) this.#endTurn(slot);
         // A handler that was told to stop has neither failed nor finished its work.
         const ack = ackOf(message, attempt.lostLease ? { status: 'retry' } : outcome);
         if (ack.error) console.warn(`The job ${message.transactionId} of ${message.queue} failed in attempt ${message.deliveryAttempt}: ${ack.error}`);
         if (this.#finished.push({ slot, ack }) === 1) setImmediate(() => this.#flush());
     }
 
+    /** If the suspect kills the process, the leases of jobs on their way to or from it expire too. @param {Slot} suspect */
+    async #isolate(suspect) {
+        await this.#changes.until(() => !this.#polling && ![...this.#ackRequests].some(({ fetches }) => fetches)
+            && [...this.#slots].every((slot) => slot === suspect || !slot.message.leaseExpiries));
+        this.#suspects.start();
+    }
+
+    #catchUp() {
+        const acked = this.#changes.until(() => this.#finished.length + this.#ackRequests.size === 0);
+        return atMost(Math.min(this.#leases.intervalMs, CATCH_UP_MS), Promise.all([acked, this.#leases.renewed]));
+    }
+
+    /** @param {Slot} slot */
+    async #endTurn(slot) {
+        const { running } = slot.attempt;
+        if (running) {
+            const cleanUp = atMost(CLEAN_UP_MS, running);
+            this.#cleanUps.add(cleanUp);
+            cleanUp.then(() => this.#cleanUps.delete(cleanUp));
+        }
+        if (running && this.#options.holdSlots) {
+            this.#hung.add(slot);
+            await running;
+            this.#hung.delete(slot);
+            this.#changes.notify();
+        }
+        this.#turns.end();
+    }
+
     #flush() {
-        while (this.#finished.length > 0 && this.#ackRequests < ACK_REQUESTS) {
+        while (this.#finished.length > 0 && this.#ackRequests.size < ACK_REQUESTS) {
             const all = this.#finished, { consumerGroup } = all[0].slot.message;
             this.#finished = all.filter(({ slot }) => slot.message.consumerGroup !== consumerGroup);
             this.#ack(consumerGroup, all.filter(({ slot }) => slot.message.consumerGroup === consumerGroup));
@@ -165,39 +255,31 @@ export class Worker {
 
     /** @type {(consumerGroup: string, finished: Finished[]) => Promise<void>} */
     async #ack(consumerGroup, finished) {
-        const freed = finished.filter(({ slot }) => slot.later.length === 0).length;
-        const wanted = this.#stopping.signal.aborted ? 0 : Math.max(freed + this.#room() + this.#turns.ahead, 0);
+        const freed = finished.filter(({ slot }) => slot.later.length === 0 && !this.#hung.has(slot)).length;
+        const wanted = this.#stopping || this.#suspects.pausesFetching ? 0 : Math.max(freed + this.#room() + this.#turns.ahead, 0);
         const request = { consumerGroup, acknowledgments: finished.map(({ ack }) => ack), next: wanted > 0 ? this.#listFor(Math.min(wanted, MAX_JOBS)) : undefined };
         const deadline = performance.now() + this.#options.leaseSeconds * 1000;
-        this.#ackRequests++;
+        const open = { fetches: wanted > 0, failing: false };
+        this.#ackRequests.add(open);
         this.#reserved += wanted - freed;
-        const { results, next } = await sendAcks(this.#parts.broker, request, finished.map(({ slot }) => slot.message),
-            () => !this.#graceIsOver && performance.now() < deadline);
-        this.#ackRequests--;
+        const { results, next } = await sendAcks(this.#jobBroker, request, finished.map(({ slot }) => slot.message), () => {
+            open.failing = true;
+            return !this.#jobBroker.closed && performance.now() < deadline;
+        });
+        this.#ackRequests.delete(open);
         this.#reserved -= wanted - freed;
         finished.forEach(({ slot }, i) => {
             const { success, error, leaseReleased } = results[i];
             this.#slots.delete(slot);
+            this.#suspects.remove(slot.message);
             if (success && !leaseReleased) this.#start(slot.later);
+            this.#leases.remove(slot); // Only now, so that the later messages keep the lease's deadline.
             if (!success && !slot.attempt.stopped) console.warn(`The ack of the job ${slot.message.transactionId} of ${slot.message.queue} failed: ${error}`);
         });
         this.#start(next?.messages ?? []);
-        this.#wake();
+        if (next?.messages?.length) this.#canFetch = true;
+        this.#changes.notify();
         setImmediate(() => this.#flush());
-    }
-
-    #renew() {
-        const slots = [...this.#slots];
-        new Set(slots.map(({ message }) => message.leaseId)).forEach(async (leaseId) => {
-            try {
-                const { success, jobs } = await this.#parts.broker.request('POST', `${pathOf('lease', leaseId)}/extend`, { seconds: this.#options.leaseSeconds });
-                for (const { message, attempt } of slots.filter((slot) => slot.message.leaseId === leaseId)) {
-                    if (!success || (jobs && message.partition === 'Default' && !jobs.includes(message.partitionId))) attempt.stop(LEASE_LOST);
-                }
-            } catch (error) {
-                console.warn(`The worker cannot renew a lease, and will try again: ${requestFailure(error)}`);
-            }
-        });
     }
 }
 

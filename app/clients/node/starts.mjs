@@ -1,0 +1,39 @@
+// Starts handlers one after another. Handlers that block the event loop would otherwise keep it from the worker until the last has ended.
+import { setTimeout as sleep } from 'node:timers/promises';
+
+// From a microtask, this waits for all other microtasks, but for no turn of the loop.
+const microtasksEnd = () => new Promise((resolve) => { process.nextTick(resolve); });
+
+export class Starts {
+    #blockedMs;
+    #catchUp;
+    /** @type {(() => void)[]} */
+    #waiting = [];
+
+    /**
+     * @param {number} blockedMs after so long without a turn of the loop, the next start waits
+     * @param {() => Promise<void>} catchUp what it waits for
+     */
+    constructor(blockedMs, catchUp) {
+        this.#blockedMs = blockedMs;
+        this.#catchUp = catchUp;
+    }
+
+    /** The caller must start its handler as soon as this resolves. @returns {Promise<void>} */
+    next() {
+        return new Promise((resolve) => {
+            if (this.#waiting.push(resolve) === 1) this.#startAll();
+        });
+    }
+
+    async #startAll() {
+        for (let since = performance.now(); this.#waiting.length > 0; this.#waiting.shift()) {
+            this.#waiting[0]();
+            await microtasksEnd();
+            if (performance.now() - since < this.#blockedMs) continue;
+            await sleep(1); // Overdue timers run first.
+            await this.#catchUp();
+            since = performance.now();
+        }
+    }
+}

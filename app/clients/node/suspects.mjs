@@ -1,0 +1,68 @@
+// Keeps jobs that may have killed a worker apart from each other. ../README.md has the rules.
+
+const SUSPECT_EXPIRIES = 2;
+const PAUSE_MS = 5000;
+const MAX_DELAY_SECONDS = 60;
+
+/** @typedef {import('./acks.mjs').Message} Message */
+
+/** @type {(ms: number) => number} */
+const delayOf = (ms) => Math.min(Math.max(Math.ceil(ms / 1000), 1), MAX_DELAY_SECONDS);
+
+export class Suspects {
+    /** @type {Map<Message, number>} when each job with an expired lease was admitted */
+    #admitted = new Map();
+    /** @type {Message | undefined} the admitted suspect */
+    current;
+    pausesFetching = false;
+    #pauses = { start: 0, end: -Infinity }; // the latest series
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+    #onResume;
+
+    /** @param {() => void} onResume */
+    constructor(onResume) {
+        this.#onResume = onResume;
+    }
+
+    /**
+     * @param {Message} message
+     * @param {unknown} maxDeliveries of its queue
+     * @returns {number} 0 if the job may run, or else the seconds for which to give it back
+     */
+    admit(message, maxDeliveries) {
+        if (!message.leaseExpiries) return 0;
+        const isSuspect = message.leaseExpiries >= SUSPECT_EXPIRIES || message.leaseExpiries + 1 === maxDeliveries;
+        const now = performance.now(), [blockedSince] = this.#admitted.values();
+        if (blockedSince !== undefined && (isSuspect || this.current)) return delayOf((now - blockedSince) / 2);
+        if (isSuspect) {
+            const { start, end } = this.#pauses;
+            if (now >= end + PAUSE_MS) this.#pauses.start = now;
+            else if (end - start >= PAUSE_MS) return delayOf(end + PAUSE_MS - now);
+            this.current = message;
+            this.pausesFetching = true;
+        }
+        this.#admitted.set(message, now);
+        return 0;
+    }
+
+    /** The current suspect starts. */
+    start() {
+        this.#timer = setTimeout(() => this.#resume(), PAUSE_MS);
+    }
+
+    /** @param {Message} message whose ack is answered */
+    remove(message) {
+        this.#admitted.delete(message);
+        if (message !== this.current) return;
+        this.current = undefined;
+        if (this.pausesFetching) this.#resume();
+    }
+
+    #resume() {
+        clearTimeout(this.#timer);
+        this.pausesFetching = false;
+        this.#pauses.end = performance.now();
+        this.#onResume();
+    }
+}
