@@ -24,7 +24,7 @@ describe('a program for the single-file job modules', { timeout: 300000 }, () =>
         const cwd = scratchWith('docs/examples/queen_jobs.mjs', 'docs/examples/queen_jobs.py');
         t.after(() => fs.rmSync(cwd, { recursive: true }));
         const node = () => run(process.execPath, ['--input-type=module', '-e', "import { Jobs } from './queen_jobs.mjs'; console.log(Jobs.name)"], { cwd });
-        await assert.rejects(node(), /Error: queen_jobs.mjs needs the package/);
+        await assert.rejects(node(), /Cannot find package 'queen-jobs'/);
         await npmInstall(cwd, '--install-links', `${checkout}/app/clients/node`);
         assert.match(await node(), /^Jobs/);
 

@@ -16,7 +16,7 @@ const SCENARIOS = [crashScenarios, leaseScenarios, connectionScenarios, heartbea
 export function workerScenarios(context, forms) {
     const { add, ended } = jobsOf(context);
 
-    for (const form of forms) describe(`in ${form.name}`, { concurrency: 6 }, () => SCENARIOS.forEach((declare) => declare(form)));
+    for (const form of forms) describe(`in ${form.name}`, { concurrency: 8 }, () => SCENARIOS.forEach((declare) => declare(form)));
 
     it('outlasts a restart of the broker, and then acks what it has finished', async (t) => {
         const runs = await Promise.all(forms.map(async (form) => {

@@ -1,24 +1,29 @@
 // A job that kills its process takes no other job with it.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { hastenJobs, wide } from '../../lib/jobs.mjs';
+import { startRelay } from '../../e2e/docs/relay.mjs';
+import { hastenJobs } from '../../lib/jobs.mjs';
 import { jobsOf, startedIds } from '../form.mjs';
 
 export function crashScenarios(form) {
-    const { context } = form, { add, ended, outcomes } = jobsOf(context);
+    const { context } = form, { add, get, ended, outcomes } = jobsOf(context);
 
-    async function expire(queue, times) {
+    /* An expiry counts only for a job that has its lease to itself. */
+    async function expire(queue, times, jobs = 1) {
         for (let i = 0; i < times; i++) {
-            await context.queen.pop(queue, { wait: true, ...wide(10) });
+            for (let job = 0; job < jobs; job++) await context.queen.pop(queue, { wait: true });
             await hastenJobs(context.queen, queue, 'running');
         }
     }
 
     for (const maxDeliveries of [3, 2]) it(`lets only the job that kills it die, with maxDeliveries ${maxDeliveries}`, async (t) => {
         const queues = [await form.queue({ maxDeliveries }), await form.queue({ maxDeliveries })];
-        const [killer, neighbour] = await add(queues[0], ['crash', 1]), [other] = await add(queues[1], [1]);
-        for (const queue of queues) await expire(queue, maxDeliveries - 1);
+        const [neighbour, killer] = await add(queues[0], ['hold', 'crash']), [other] = await add(queues[1], [1]);
+        await expire(queues[0], maxDeliveries - 1, 2);
+        await expire(queues[1], maxDeliveries - 1);
         const first = form.worker(t, queues);
+        await first.until(async () => first.code === null || (await outcomes(queues[0], killer)).includes('postponed'));
+        form.release(neighbour);
         await first.until(() => first.code === null, 'the crash');
         for (const queue of queues) await hastenJobs(context.queen, queue, 'running');
         form.worker(t, queues);
@@ -28,21 +33,43 @@ export function crashScenarios(form) {
 
     it('runs jobs side by side after one crash', async (t) => {
         const queue = await form.queue(), ids = await add(queue, ['hold', 'hold', 'hold']);
-        await expire(queue, 1);
+        await expire(queue, 1, 3);
         const worker = form.worker(t, [queue]);
         for (const id of ids) await worker.says(`start ${id} 2`);
+    });
+
+    it('starts a suspect only when no poll is open, and fetches nothing meanwhile', async (t) => {
+        const [a, b] = [await form.queue(), await form.queue()], [suspect] = await add(a, [1]), [first, second] = await add(b, ['hold', 'hold']);
+        await expire(a, 1);
+        await context.queen.pop(a, { wait: true });
+        let poll;
+        const QUEEN_URL = await startRelay(t, context.instance.url, (request, response) => !poll && request.url.includes('timeout=30000') && (poll = response));
+        const worker = form.worker(t, [a, b], {}, { QUEEN_URL });
+        await worker.until(() => poll && worker.starts().length === 2);
+        await hastenJobs(context.queen, a, 'running');
+        form.release(first); // Its ack fetches the suspect.
+        await worker.until(async () => (await get(a, suspect)).attempts === 3);
+        const [fresh] = await add(b, [1]);
+        form.release(second);
+        await ended(b, second);
+        assert.deepEqual([worker.starts().length, (await get(b, fresh)).state], [2, 'ready']);
+        poll.writeHead(204).end();
+        await worker.says(fresh);
+        assert.deepEqual(startedIds(worker).slice(2), [suspect, fresh]);
     });
 
     it('runs new jobs beside a long suspect, but no expired job of any queue', async (t) => {
         const [a, b] = [await form.queue(), await form.queue()], [suspect] = await add(a, ['hold']), [expired] = await add(b, [1]);
         await expire(a, 2);
         await expire(b, 1);
-        const worker = form.worker(t, [a, b]);
+        const requests = [], QUEEN_URL = await startRelay(t, context.instance.url, (request) => void requests.push(request.url));
+        const worker = form.worker(t, [a, b], {}, { QUEEN_URL });
         await worker.says(suspect);
         const [fresh] = await add(b, [1]);
         await worker.says(fresh);
         await worker.until(async () => (await outcomes(b, expired)).includes('postponed'));
         assert.deepEqual(startedIds(worker), [suspect, fresh]);
+        assert.ok(!requests.some((url) => url.includes('timeout=30000')), 'a frozen process would get jobs through a long poll');
         form.release(suspect);
         assert.equal((await ended(b, expired)).state, 'completed');
     });

@@ -70,7 +70,7 @@ export function outcomeScenarios(form) {
         }
     });
 
-    for (const contain of [true, false]) it(`gives each job its own context with contain: ${contain}`, async (t) => {
+    for (const contain of [undefined, false]) it(`gives each job its own context ${contain === false ? 'without' : 'with'} the guards`, async (t) => {
         const queue = await form.queue(), ids = await add(queue, Array(5).fill('tenant'));
         form.worker(t, [queue], { concurrency: 2, contain });
         for (const id of ids) {
