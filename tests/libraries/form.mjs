@@ -54,13 +54,13 @@ export class Form {
     }
 }
 
-/* It uses the package's source, so it needs no registry. */
+/* It uses the package's source, so it needs no registry. The flag saves optimising fetch's parser at each start. */
 export function useNodeForm(context) {
     const project = scratchWith('tests/libraries/driver.mjs');
     fs.mkdirSync(`${project}/node_modules`);
     fs.symlinkSync(`${checkout}/app/clients/node`, `${project}/node_modules/queen-jobs`);
     after(() => fs.rmSync(project, { recursive: true }));
-    return new Form(context, 'Node', project, [process.execPath, 'driver.mjs']);
+    return new Form(context, 'Node', project, [process.execPath, '--liftoff-only', 'driver.mjs']);
 }
 
 export const startedIds = (worker) => worker.starts().map((line) => line.split(' ')[0]);

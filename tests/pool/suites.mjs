@@ -69,7 +69,7 @@ function sqlJobs(suite) {
 }
 
 /** @type {() => Job[]} */
-const allTests = () => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-instances', 'test-dashboard', 'test-deploy', 'test-chaos', 'bench-smoke']
+const allTests = () => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-instances', 'libraries', 'test-dashboard', 'test-deploy', 'test-chaos', 'bench-smoke']
     .flatMap((suite) => SUITES[suite](suite));
 
 /** @type {Record<string, (suite: string) => Job[]>} */
@@ -91,6 +91,7 @@ export const SUITES = {
     'test-data-plane': (suite) => nodeJobs(['push', 'pop', 'ack', 'transaction', 'jobs'].flatMap((name) => testsIn(`tests/e2e/${name}`)), suite),
     'test-e2e': (suite) => nodeJobs(testsIn('tests/e2e').filter((file) => !startsInstances(file)), suite),
     'test-instances': (suite) => nodeJobs(testsIn('tests/e2e').filter(startsInstances), suite),
+    'libraries': (suite) => nodeJobs(testsIn('tests/libraries'), suite),
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
