@@ -368,37 +368,38 @@ create type queen.job_lease as (
 -- An unfinished or failed job with a flow key (functions/flows/README.md).
 create table queen.flow_jobs (
     message_id uuid not null,
-    key text collate "C" not null,    -- stored name
-    state text collate "C" not null,  -- held, open, failed or cooling
-    kind smallint not null,           -- 0 = only a key, 1 = with concurrency, 2 = with after
-    due_at timestamptz not null,      -- deliver_at of its timer
-    concurrency int,                  -- this and the next two are as pushed
+    key text collate "C" not null,                       -- stored name
+    state text collate "C" not null,                     -- held, open, failed or cooling
+    kind smallint not null,                              -- 0 = only a key, 1 = with concurrency, 2 = with after
+    due_at timestamptz not null,                         -- deliver_at of its timer
+    concurrency int,                                     -- this and the next two are as pushed
     cooldown_seconds double precision,
     after text,
-    queue text collate "C" not null,  -- stored name; the queue may be gone
+    queue text collate "C" not null,                     -- stored name; the queue may be gone
     timer_key text collate "C" not null,
-    partition_id uuid,                -- this and the next are NULL until its timer fires
+    partition_id uuid,                                   -- this and the next are NULL until its timer fires
     "offset" bigint,
-    watch text collate "C",           -- the list in which the keeper finds it; NULL while it is a timer
-    ended_at timestamptz,             -- of a failed or cooling job
-    cools_until timestamptz,          -- it takes a place until then, although it has ended
-    redriven boolean,                 -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
-    replayed_for bigint,              -- log_groups.id of its last replay, which may outlast its message
+    watch text collate "C",                              -- the list in which the keeper finds it; NULL while it is a timer
+    ended_at timestamptz,                                -- of a failed or cooling job
+    cools_until timestamptz,                             -- it has ended, but takes a place until the step clears this
+    redriven boolean,                                    -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
+    replayed_for bigint,                                 -- log_groups.id of its last replay, which may outlast its message
     replayed_at timestamptz,
-    check_at timestamptz,             -- when its retry is due, or its cooling row can go
-    unfinished_in bigint[],           -- once it has failed in a group: the groups that have not completed it
+    check_at timestamptz,                                -- when its retry is due
+    unfinished_in bigint[],                              -- once it has failed in a group: the groups that have not completed it
+    listed_at timestamptz not null default '-infinity',  -- when it was last settled, which orders a key's resting rows
     primary key (message_id)
 );
-create index flow_jobs_check on flow_jobs (check_at) where check_at is not null;
-create index flow_jobs_cooling on flow_jobs (key, cools_until) where cools_until is not null;
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
+create index flow_jobs_failures on flow_jobs (uuid_hash(message_id)) where watch = 'failed';
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
 create index flow_jobs_held on flow_jobs (queue, due_at, message_id) where state = 'held' and kind > 0;
 create index flow_jobs_held_keys on flow_jobs (queue, key, kind, due_at) where state = 'held' and kind > 0;
 create index flow_jobs_key on flow_jobs (key, state, kind, due_at, message_id) where key is not null;
-create index flow_jobs_new on flow_jobs (partition_id, "offset", due_at) where watch = 'new';
+create index flow_jobs_listed on flow_jobs (watch, partition_id, "offset") where watch <> 'failed';
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
-create index flow_jobs_watch on flow_jobs (watch, due_at, message_id) where watch is not null;
+create index flow_jobs_resting on flow_jobs (key, listed_at) where watch = 'rest';
+create trigger flow_job_changed after insert or delete or update on flow_jobs for each row execute function flow_job_changed_v1();
 
 -- The offsets that seeks have skipped for a group, in a partition with flows. It is written under the cursor's lock.
 create table queen.flow_skips (
@@ -409,21 +410,83 @@ create table queen.flow_skips (
     foreign key (group_id) references log_groups(id) on delete cascade
 );
 
--- Where the keeper goes on in a list of flow_jobs that is longer than a page.
-create table queen.flow_walks (
-    watch text not null,
+-- A wake-up: a key whose held jobs the step must look at, from this time on.
+create table queen.flow_agenda (
+    queue text collate "C" not null,  -- whose turn it waits for; '' = it only deletes an idle key
     due_at timestamptz not null,
-    message_id uuid not null,
-    changes int not null,  -- that the last page has found
-    primary key (watch)
+    id uuid not null,
+    key text collate "C" not null,
+    message_id uuid,                  -- a job to settle first
+    primary key (queue, due_at, id)
 );
 
--- A key whose held jobs the keeper must look at, from this time on.
-create table queen.flow_wakeups (
-    due_at timestamptz not null,
+-- A row of flow_jobs that has entered a list, until the step has noted it in flow_lists.
+create table queen.flow_arrivals (
+    written_by xid8 not null default pg_current_xact_id(),
+    written_at timestamptz not null default clock_timestamp(),  -- keeps the index in the order of the table
+    id uuid not null default gen_random_uuid(),
+    watch text collate "C" not null,
+    partition_id uuid,
+    numbers int8range not null,
+    primary key (written_by, written_at, id)
+);
+
+-- A change of a row of flow_jobs, until the step has counted it in flow_keys.
+create table queen.flow_changes (
+    written_by xid8 not null default pg_current_xact_id(),
+    written_at timestamptz not null default clock_timestamp(),  -- keeps the index in the order of the table
     id uuid not null default gen_random_uuid(),
     key text collate "C" not null,
-    primary key (due_at, id)
+    open int not null default 0,  -- this and the next three are added to the key's counts
+    cooling int not null default 0,
+    resting int not null default 0,
+    delayed int not null default 0,
+    held_kind smallint,           -- its kind, if it is held. The next three can lower the key's floors.
+    due_at timestamptz,
+    message_id uuid,
+    rests_since timestamptz,
+    check_at timestamptz,         -- when the job must be settled
+    queue text collate "C",
+    primary key (written_by, written_at, id)
+);
+
+-- A key's counts and floors. Read it through flow_key_v1.
+create table queen.flow_keys (
+    key text collate "C" not null,
+    written_at timestamptz not null,  -- rises with every write
+    open bigint not null,
+    cooling bigint not null,          -- rows with cools_until
+    resting bigint not null,          -- open rows in the list `rest`
+    delayed bigint not null,          -- held rows of kind 0
+    limited_due_at timestamptz,       -- this and the next: its first held job with concurrency; NULL = none
+    limited_id uuid,
+    final_due_at timestamptz,         -- this and the next: its first held job with after
+    final_id uuid,
+    rests_since timestamptz,          -- the lowest listed_at of its resting rows
+    primary key (key, written_at)
+);
+
+-- A list of flow_jobs that the step reads in pages. Read them through flow_lists_v1.
+create table queen.flow_lists (
+    name text collate "C" not null,   -- watch and partition_id
+    written_at timestamptz not null,  -- rises with every write
+    served_at timestamptz not null,   -- its last turn, if lists had to take turns
+    watch text collate "C" not null,
+    partition_id uuid,                -- NULL in the list `failed`
+    numbers int8multirange not null,  -- include those of all its rows
+    resume_from bigint,               -- where the next page starts; NULL = at the beginning
+    changes int not null,             -- that the last page has found
+    primary key (name, written_at)
+);
+
+-- A queue's part of flow_agenda. Read them through flow_queues_v1.
+create table queen.flow_queues (
+    queue text collate "C" not null,
+    written_at timestamptz not null,  -- rises with every write
+    served_at timestamptz not null,   -- its last turn
+    due_at timestamptz,               -- this and the next: none of its wake-ups is earlier; NULL = it has none
+    id uuid,                          -- NULL = the lowest
+    primary key (queue, written_at)
 );
 
 -- The job that each uniqueKey last stored. The key is taken for as long as that job has not started.

@@ -16,7 +16,7 @@ begin
     return v_after - v_before;
 end $$;
 select is(queen.flows_step_v1(false), null, 'without flows, no step is due');
-select cmp_ok(pg_temp.buffers('select queen.flows_step_v1(false)'), '<=', 2::numeric, 'and it reads next to nothing');
+select cmp_ok(pg_temp.buffers('select queen.flows_step_v1(false)'), '<=', 8::numeric, 'and it reads next to nothing');
 
 create function pg_temp.grow(p_by int) returns void language plpgsql as $$
 begin
@@ -33,10 +33,10 @@ create temp table costs (size int, idle numeric, busy numeric);
 create function pg_temp.measure(p_size int) returns void language plpgsql as $$
 declare v_idle numeric;
 begin
-    delete from queen.flow_walks;
+    update queen.flow_lists set resume_from = null, changes = 0;
     v_idle := pg_temp.buffers('select pg_temp.round()');
     perform pg_temp.complete('busy');
-    delete from queen.flow_walks;
+    update queen.flow_lists set resume_from = null, changes = 0;
     insert into costs values (p_size, v_idle, pg_temp.buffers('select pg_temp.round()'));
 end $$;
 
@@ -45,10 +45,10 @@ select pg_temp.job_queue(q) from unnest('{busy,long,unread,failed,album,final,fl
 -- The plans are made on nearly empty tables.
 select pg_temp.add('busy', 'busy', 1, 50, '{"concurrency": 10}'), pg_temp.start('busy');
 select pg_temp.grow(200);
-vacuum queen.flow_jobs, queen.flow_wakeups, queen.log_timers;
+vacuum queen.flow_jobs, queen.flow_changes, queen.flow_arrivals, queen.flow_agenda, queen.log_timers;
 select pg_temp.measure(1);
 select pg_temp.grow(1800);
-vacuum queen.flow_jobs, queen.flow_wakeups, queen.log_timers;
+vacuum queen.flow_jobs, queen.flow_changes, queen.flow_arrivals, queen.flow_agenda, queen.log_timers;
 select pg_temp.measure(10);
 \o
 select is((select last_offset from queen.log_partition_v1(pg_temp.jobs('busy'))), 29::bigint,

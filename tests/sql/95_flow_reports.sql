@@ -62,12 +62,13 @@ set statement_timeout = 0;
 alter table queen.log_timers set (autovacuum_enabled = false);
 alter table queen.flow_jobs set (autovacuum_enabled = false);
 select pg_temp.configure('plain', '{"profile": "jobs"}'), pg_temp.fill('q', 10001, 100) \g /dev/null
+truncate queen.flow_changes;
 vacuum queen.log_timers, queen.flow_jobs;
 select is(pg_temp.answer(sql), answer, what) from calls;
 select is((select array[messages, timers] from queen.tenants_list_v1()), '{10102,3}', 'a tenant''s held jobs are messages');
 select is(queen.job_flows_releasing_v1('q', 'g'), false, 'no key moves');
-insert into queen.flow_wakeups (due_at, key) values (now(), 'qz1');
-select is(queen.job_flows_releasing_v1('q', 'g'), true, 'until one has a wake-up');
+insert into queen.flow_changes (key) values ('qz1');
+select is(queen.job_flows_releasing_v1('q', 'g'), true, 'until one has a change');
 select gen_random_uuid() as tenant \gset
 select pg_temp.configure(queen.name_stored_v1(:'tenant', 'q'), '{"profile": "jobs"}') \g /dev/null
 select queen.push_flow_as(:'tenant', 'q', '{}'::jsonb, '{"key": "new"}') \g /dev/null
@@ -76,6 +77,7 @@ select is(array[queen.flow_counts_v1(queen.name_stored_v1(:'tenant', 'new')) ->>
 update calls set small = pg_temp.buffers(sql);
 
 select pg_temp.hold('q', 'jj', pg_temp.sized(20000, 100000), null, false), pg_temp.hold('q', 'kk', 1000, 'completed', true) \g /dev/null
+truncate queen.flow_changes;
 vacuum queen.log_timers, queen.flow_jobs;
 select cmp_ok(pg_temp.buffers(sql), '<=', small * 1.4 + 20, what || ' costs the same') from calls;
 analyze queen.log_timers, queen.flow_jobs;

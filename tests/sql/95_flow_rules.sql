@@ -26,7 +26,7 @@ select pg_temp.add('q', 'sql', 1, 1, '{"after": "ended"}'), pg_temp.rounds();
 \o
 select is(pg_temp.states('sql1'), 'held', 'a final job waits for a member in the outbox');
 delete from queen.outbox;
-update queen.flow_wakeups set due_at = now();
+select pg_sleep(0.05) \g /dev/null
 select pg_temp.rounds() \g /dev/null
 select is(pg_temp.states('sql1'), 'open', 'and goes if that member turns out to be a duplicate');
 
@@ -35,7 +35,8 @@ select pg_temp.add(queen.name_stored_v1(:'tenant', 'q'), 'aged', 1, 2, '{"after"
 \g /dev/null
 select is(pg_temp.states(queen.name_stored_v1(:'tenant', 'aged1')), 'open held', 'a key belongs to its tenant');
 select queen.tenant_delete_step_v2(:'tenant') from generate_series(1, 4) \g /dev/null
-select is(array(select key from queen.flow_jobs union select key from queen.flow_wakeups order by 1)::text,
+select is(array(select key from queen.flow_jobs union select key from queen.flow_keys where key ~ '/'
+                union select key from queen.flow_agenda where key ~ '/' union select key from queen.flow_changes order by 1)::text,
           '{aged1,done1,sql1}', 'and is deleted with it');
 
 create function pg_temp.replay(p_queue text, p_options jsonb default '{"jobHistory": false}') returns void language plpgsql as $$

@@ -1,8 +1,6 @@
 -- flow_job_add_v1: inserts the row of a timer that was just stored with a flow.
 --
--- Algorithm:  the id of the wake-up is the same for all of a transaction's jobs with one key. So a large push leaves
---             one, and no push waits for another's.
--- Tables:     flow_jobs, flow_wakeups (insert)
+-- Tables:     flow_jobs (insert)
 -- Locks:      the caller holds the timer
 create or replace function queen.flow_job_add_v1(p_push queen.timer_push)
 returns void
@@ -17,10 +15,5 @@ begin
     values (p_push.message_id, c_key, case when c_kind = 0 and p_push.deliver_at <= now() then 'open' else 'held' end,
             c_kind, p_push.deliver_at, (p_push.flow -> 'concurrency')::int,
             round((p_push.flow -> 'cooldownSeconds')::numeric, 6), p_push.flow ->> 'after', p_push.queue, p_push.key);
-    if c_kind > 0 then
-        insert into queen.flow_wakeups (due_at, id, key)
-        values (p_push.deliver_at, md5(pg_current_xact_id()::text || '/' || c_key)::uuid, c_key)
-        on conflict do nothing;
-    end if;
 end
 $$;

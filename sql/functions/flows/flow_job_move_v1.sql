@@ -2,7 +2,7 @@
 --
 -- Parameters: p_message_id  the id that it had; p_timer  as it is now
 -- Algorithm:  a job that was released and has not fired is held again, so that it takes no place until its time.
--- Tables:     flow_jobs, log_timers (update), flow_wakeups (insert)
+-- Tables:     flow_jobs, log_timers (update)
 -- Locks:      the caller holds the timer
 create or replace function queen.flow_job_move_v1(p_message_id uuid, p_timer queen.log_timers)
 returns void
@@ -16,6 +16,5 @@ begin
     returning f.* into v_job;
     update queen.log_timers t set visible_at = 'infinity'
     where v_job.kind > 0 and t.queue = p_timer.queue and t.timer_key = p_timer.timer_key;
-    insert into queen.flow_wakeups (due_at, key) values (now(), v_job.key), (v_job.due_at, v_job.key);
 end
 $$;

@@ -1,55 +1,77 @@
--- flows_look_v1: settles the rows that the cursors have passed, those whose check_at has come, and the next page of
--- each list (README.md).
+-- flows_look_v1: settles the next page of each list whose turn it is, and the rows most likely to have ended.
 --
--- Returns:    whether any of them was open
--- Tables:     flow_walks (insert, update, delete), those of flows_passed_v2 and flow_jobs_settle_v2
--- Locks:      those of flow_jobs_settle_v2; the caller holds the advisory lock, which covers flow_walks
+-- Returns:    whether a job may be open
+-- Algorithm:  the queues share the rows of each sort of list (README.md). A short list is written only if it changes.
+-- Tables:     those of the functions called
+-- Locks:      those of flow_jobs_settle_v2; the caller holds the advisory lock
 create or replace function queen.flows_look_v1()
 returns boolean
 language plpgsql
 as $$
 declare
-    v_tids tid[] := array(select p.tid from queen.flows_passed_v2() as p
-                            union all
-                            (select f.ctid from queen.flow_jobs f where f.check_at <= statement_timestamp()
-                             order by f.check_at limit 1000));
-    v_pages jsonb := '[]'; -- of the lists that go on
+    c_least_page constant int := 5;
+    c_batch constant int := 1000;
+    v_turn record;
+    v_read record;
+    v_list queen.flow_lists;
+    v_lists queen.flow_lists[] := '{}'; -- those to store
+    v_pages int4range[] := '{}';        -- for each of them, its page within v_tids
+    v_page int4range;
+    v_tids tid[] := '{}';
     v_changed tid[];
-    v_list record;
     v_open boolean := false;
 begin
-    for v_list in
-        select l.name, l.resumed, p.tids[:l.size] as tids, p.times[l.size + 1] as next_at,
-               p.ids[l.size + 1] as next_id
-        from (select x.name, w.watch is not null as resumed, least(x.size + 4 * coalesce(w.changes, 0), 1000) as size,
-                     coalesce(w.due_at, '-infinity') as at,
-                     coalesce(w.message_id, '00000000-0000-0000-0000-000000000000') as id
-              from (values ('new', 10), ('final', 100), ('place', 100), ('rest', 10), ('failed', 10)) as x (name, size)
-              left join queen.flow_walks w on w.watch = x.name
-              offset 0) as l
-        cross join lateral (
-            select array_agg(f.tid) as tids, array_agg(f.due_at) as times, array_agg(f.message_id) as ids
-            from (select x.ctid as tid, x.due_at, x.message_id from queen.flow_jobs x
-                  where x.watch = l.name and (x.due_at, x.message_id) >= (l.at, l.id)
-                  order by x.due_at, x.message_id limit l.size + 1) as f) as p
-        where p.tids is not null or l.resumed
+    for v_turn in
+        select l.list, l.has_grown, s.page, s.likely, least(count(*) over sort, s.queues)::int as sharers,
+               count(*) over sort > s.queues as rotates,
+               row_number() over (sort order by (l.list).served_at) <= s.queues as is_served
+        from queen.flow_lists_take_v1() as l
+        join (values ('new', 10, c_batch, 100), ('final', 100, 20, 50), ('place', 100, 20, 50), ('crowd', 100, 20, 10),
+                     ('rest', 10, 0, 10), ('retry', 10, 0, 10), ('failed', 10, 0, 1)) as s (watch, page, likely, queues)
+          on s.watch = (l.list).watch
+        window sort as (partition by s.watch)
     loop
-        v_tids := v_tids || v_list.tids;
-        v_open := v_open or v_list.name <> 'failed';
-        if v_list.next_id is not null then
-            v_pages := v_pages || to_jsonb(v_list);
-        elsif v_list.resumed then
-            delete from queen.flow_walks w where w.watch = v_list.name;
+        v_list := v_turn.list;
+        v_open := v_open or v_list.watch <> 'failed';
+        v_page := null;
+        if v_turn.is_served then
+            v_read := queen.flow_list_read_v1(
+                v_list, p_within => int8range(v_list.resume_from, null),
+                p_limit => least(greatest(v_turn.page / v_turn.sharers, c_least_page) + 4 * v_list.changes,
+                                 c_batch / v_turn.sharers));
+            v_list.numbers := v_read.numbers;
+            v_list.resume_from := v_read.next;
+            v_page := int4range(cardinality(v_tids) + 1, cardinality(v_tids) + 1 + cardinality(v_read.tids));
+            v_tids := v_tids || v_read.tids;
+            if v_turn.likely > 0 and coalesce((v_turn.list).resume_from, v_list.resume_from) is not null then
+                v_read := queen.flow_list_read_v1(
+                    v_list, p_backwards => v_list.watch <> 'new',
+                    p_within => case v_list.watch when 'new' then queen.flow_passed_v1(v_list.partition_id)
+                                else '(,)' end,
+                    p_limit => greatest(v_turn.likely / v_turn.sharers, v_turn.likely / 5));
+                v_list.numbers := v_read.numbers;
+                v_tids := v_tids || v_read.tids;
+            end if;
+            if v_turn.rotates then
+                v_list.served_at := clock_timestamp();
+            end if;
+        end if;
+        if v_turn.has_grown or v_list is distinct from v_turn.list then
+            v_lists := v_lists || v_list;
+            v_pages := array_append(v_pages, v_page);
         end if;
     end loop;
     v_changed := queen.flow_jobs_settle_v2(v_tids);
-    if v_pages <> '[]' then
-        insert into queen.flow_walks (watch, due_at, message_id, changes)
-        select p.name, p.next_at, p.next_id, (select count(*) from unnest(p.tids) as x where x = any (v_changed))
-        from jsonb_to_recordset(v_pages) as p (name text, tids tid[], next_at timestamptz, next_id uuid)
-        on conflict (watch) do update
-        set due_at = excluded.due_at, message_id = excluded.message_id, changes = excluded.changes;
-    end if;
+    for i in 1 .. cardinality(v_lists) loop
+        v_list := v_lists[i];
+        if v_list.resume_from is null then
+            v_list.changes := 0;
+        elsif v_pages[i] is not null then
+            select count(*) into v_list.changes
+            from unnest(v_tids[lower(v_pages[i]):upper(v_pages[i]) - 1]) as r where r = any (v_changed);
+        end if;
+        perform queen.flow_list_put_v1(v_list);
+    end loop;
     return v_open or v_changed <> '{}';
 end
 $$;

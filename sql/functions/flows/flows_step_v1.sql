@@ -2,8 +2,7 @@
 --
 -- Parameters: p_paced  look for ended jobs at most every 50 ms, however often other timers begin a round
 -- Returns:    when the next step is due; NULL = there are no flows
--- Algorithm:  the wake-ups go before their keys are read, so one that commits meanwhile stays.
--- Tables:     flow_wakeups (delete), system_state (read), those of the functions called
+-- Tables:     system_state (read), those of the functions called
 -- Locks, in order: advisory (tried), those of the functions called. It never waits.
 create or replace function queen.flows_step_v1(p_paced boolean)
 returns timestamptz
@@ -18,11 +17,18 @@ declare
     c_looked constant timestamptz := to_timestamp(nullif(current_setting('queen.flows_looked', true), '')::float8);
     v_next timestamptz := c_began + c_interval;
     v_now timestamptz;
+    v_wakeups queen.flow_agenda[];
+    v_checks queen.flow_agenda[];
     v_keys text[];
+    v_idle_keys text[];
 begin
-    if (select true from queen.flow_jobs f order by f.message_id desc limit 1) is null then
-        return null;
-    elsif not queen.switch_is_on_v1('timers_fire_enabled') then
+    if (select true from queen.flow_lists l order by l.name desc, l.written_at desc limit 1) is null then
+        if not (exists (select from queen.flow_queues_v1()) or exists (select from queen.flow_changes_v1())
+                or exists (select from queen.flow_arrivals_v1())) then
+            return null;
+        end if;
+    end if;
+    if not queen.switch_is_on_v1('timers_fire_enabled') then
         return null;
     elsif not pg_try_advisory_xact_lock(hashtextextended('queen.flows_step', 42)) then
         return v_next;
@@ -34,20 +40,26 @@ begin
         if not queen.flows_look_v1() then
             v_next := c_began + 10 * c_interval;
         end if;
+        if date_trunc('minute', c_looked) is distinct from date_trunc('minute', c_began) then
+            perform queen.flows_tidy_v1();
+        end if;
     end if;
     v_now := clock_timestamp();
-    with taken as (
-        delete from queen.flow_wakeups w
-        where w.ctid = any (array(select x.ctid from queen.flow_wakeups x where x.due_at <= v_now
-                                  order by x.due_at limit 1000 for update skip locked))
-        returning w.key
-    )
-    select array_agg(k.key) into v_keys
-    from (select distinct t.key from taken t) as k, queen.flow_rows_v1(k.key, 'held', 1, 2, 1);
-    if v_keys is not null then
-        perform queen.flows_attend_v1(v_keys, v_now);
-        perform queen.flows_release_v1(v_keys, v_now);
+    if queen.flows_count_v1(v_now) then
+        v_next := v_now;
     end if;
-    return least(v_next, (select w.due_at from queen.flow_wakeups w order by w.due_at limit 1));
+    v_wakeups := queen.flows_turn_v1(v_now);
+    if v_wakeups is not null then
+        select array_agg(distinct w.key) filter (where w.queue <> ''), array_agg(w.key) filter (where w.queue = ''),
+               array_agg(w) filter (where w.message_id is not null)
+        into v_keys, v_idle_keys, v_checks from unnest(v_wakeups) as w;
+        perform queen.flow_keys_forget_v1(v_idle_keys, v_now), queen.flows_check_v1(v_checks, v_now);
+    end if;
+    if v_keys is not null then
+        -- The next step counts what these change.
+        v_next := least(v_next, case when queen.flows_attend_v2(v_keys, v_now) then v_now else v_now + c_interval end);
+        perform queen.flows_release_v2(v_keys, v_now);
+    end if;
+    return least(v_next, (select min(q.due_at) from queen.flow_queues_v1() as q));
 end
 $$;

@@ -1,10 +1,10 @@
 -- job_flows_releasing_v1: whether a group is about to get a job of a flow, without another job having to end first.
 --
 -- Algorithm:  one snapshot covers each stage between the end of a job and the delivery of the next: the end is not
---             noted yet, the place cools, the key has a wake-up, the timer is due, or the job is ready.
---             It looks at up to 10,000 keys.
--- Tables:     queues, log_timers, flow_jobs, flow_wakeups, system_state, those of job_status_v1 and
---             flow_jobs_progress_v2 (read)
+--             noted yet, the place cools, the key has a change or a wake-up, the timer is due, or the job is
+--             ready. It looks at up to 10,000 keys.
+-- Tables:     queues, log_timers, flow_jobs, flow_changes, flow_keys, flow_queues, flow_agenda, system_state, those of
+--             job_status_v1 and flow_jobs_progress_v2 (read)
 -- Locks:      none
 create or replace function queen.job_flows_releasing_v1(p_queue text, p_group text)
 returns boolean
@@ -50,12 +50,16 @@ begin
         order by f.key, f.kind, f.due_at limit 1;
         exit when not found;
         continue when v_due > c_now;
-        v_woken := coalesce(v_woken, array(select w.key from queen.flow_wakeups w where w.due_at <= c_soon
-                                           order by w.due_at limit c_most));
+        v_woken := coalesce(v_woken, array(
+            select (n.change).key from queen.flow_changes_v1() as n
+            union all
+            select a.key from queen.flow_queues_v1() as q, queen.flow_agenda_v1(row(q.*), p_upto => c_soon) as a
+            where q.due_at <= c_soon and q.queue <> ''
+            limit c_most));
         v_open := array(select f.ctid from queen.flow_jobs f where f.key = v_key and f.state = 'open'
                         order by f.kind, f.due_at, f.message_id limit case v_kind when 1 then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
-            or (v_kind = 1 and exists (select from queen.flow_jobs f where f.key = v_key and f.cools_until > c_now))
+            or (v_kind = 1 and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))
             or exists (select from queen.flow_jobs_progress_v2(v_open, c_now) as p
                        where p.progress in ('completed', 'failed')) then
             return true;

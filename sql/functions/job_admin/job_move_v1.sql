@@ -3,7 +3,7 @@
 -- Parameters: p_source, p_id, p_number  its place
 --             p_at, p_delay_us  the time is the later of p_at, written as in a place, and the end of the delay
 -- Returns:    state  afterwards, or NULL if it has left that place
--- Tables:     log_timers, flow_jobs (update), flow_wakeups (insert), those of job_run_v1
+-- Tables:     log_timers, flow_jobs (update), those of job_run_v1
 -- Locks, in order: its timer, its row of flow_jobs; or those of job_run_v1
 create or replace function queen.job_move_v1(p_queue_id uuid, p_group text, p_source text, p_id uuid, p_number bigint,
                                              p_at bigint, p_delay_us bigint, out changed boolean, out state text)
@@ -36,7 +36,6 @@ begin
                 state := 'ready'; -- its key has released it
                 return;
             end if;
-            insert into queen.flow_wakeups (due_at, key) values (c_now, v_key), (c_at, v_key); -- its order changes
         end if;
         update queen.log_timers t
         set deliver_at = c_at, visible_at = case when t.visible_at = 'infinity' then t.visible_at else c_at end,

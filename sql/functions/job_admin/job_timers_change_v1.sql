@@ -3,7 +3,7 @@
 -- Parameters: p_ids, p_numbers  their places, in the order in which they are due
 -- Returns:    changed  how many still waited; fired  timers of the queue that this call has fired. The keeper fires any others.
 -- Algorithm:  a cancelled timer is kept for reports. Its id is free again.
--- Tables:     log_timers (update, delete), flow_jobs (update), cancelled_timers, flow_wakeups (insert), queues (read),
+-- Tables:     log_timers (update, delete), flow_jobs (update), cancelled_timers (insert), queues (read),
 --             those of log_timers_fire_v2
 -- Locks, in order: log_timers ascending by key; the queue KEY SHARE, or those of log_timers_fire_v2
 create or replace function queen.job_timers_change_v1(p_action text, p_queue_id uuid, p_ids uuid[], p_numbers bigint[],
@@ -43,10 +43,7 @@ begin
             updated_at = case when t.in_flow then v_now else t.updated_at end
         from unnest(v_places) with ordinality as u (place, ord)
         where t.ctid = u.place;
-        with forced as (
-            update queen.flow_jobs f set state = 'open' where f.message_id = any (v_in_flows) returning f.key
-        )
-        insert into queen.flow_wakeups (due_at, key) select v_now, f.key from forced f group by f.key;
+        update queen.flow_jobs f set state = 'open' where f.message_id = any (v_in_flows);
         fired := (select f.fired from queen.log_timers_fire_v2(1000, null, 0, v_queue.name) as f where f.queue is null);
     end if;
 end

@@ -5,7 +5,7 @@
 -- Algorithm:  the outbox, timers and schedules go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
 -- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces, stream_queries, ephemeral queues,
---             workers (delete)
+--             workers (delete), those of flows_tenant_delete_v1
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(p_tenant uuid, out kind text, out deleted bigint)
 language plpgsql
@@ -43,7 +43,6 @@ begin
                                    where x.namespace >= c_low and x.namespace < c_high
                                    order by x.namespace, x.key limit 10000 for update);
     if not found then -- the keys of flows count as keys too
-        delete from queen.flow_wakeups w where queen.name_tenant_v1(w.key) = c_tenant;
         delete from queen.flow_jobs f
         where f.message_id in (select x.message_id from queen.flow_jobs x
                                where x.key >= c_low and x.key < c_high and queen.name_tenant_v1(x.key) = c_tenant
@@ -65,6 +64,7 @@ begin
     end if;
     get diagnostics deleted = row_count;
     if deleted = 0 then
+        perform queen.flows_tenant_delete_v1(c_tenant);
         delete from queen.workers w where w.tenant = c_tenant;
         perform queen.await_standby_v1();
     end if;

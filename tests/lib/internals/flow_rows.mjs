@@ -20,6 +20,5 @@ export const lockHeldJobSql = (queue, id) => `select from queen.log_timers where
 
 /** Lets a key's cooldowns run out. @param {import('../instance.mjs').Instance} instance @param {string} key */
 export const endCooldowns = (instance, key) => instance.psql(`
-    update queen.flow_jobs set ended_at = ended_at - (cools_until - now()), cools_until = now(), check_at = check_at - (cools_until - now())
-    where key = '${key}' and cools_until > now();
-    update queen.flow_wakeups set due_at = now() where key = '${key}'`);
+    update queen.flow_jobs set ended_at = ended_at - (cools_until - now()), cools_until = now()
+    where key = '${key}' and cools_until > now()`);
