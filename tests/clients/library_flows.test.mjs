@@ -28,6 +28,16 @@ describe('the flows of the library', { timeout: 900000 }, () => {
             assert.equal((await call('get', ['albums', 'c2'])).state, 'completed');
         });
 
+        it('hold the replay of a strict final job in the fake', async (t) => {
+            const { call } = form.client(t, { FAKE: '1' });
+            await call('add', ['albums', 'permanent'], { id: 'last', flow: { key: 'k', after: 'ended', strict: true } });
+            await assert.rejects(call('run', ['albums']), /no user/);
+            await call('add', ['photos', 1], { flow: { key: 'k' } });
+            await call('retry', ['albums', 'last']);
+            assert.equal((await call('get', ['albums', 'last'])).state, 'held');
+            await assert.rejects(call('add', ['q', 1], { flow: { key: 'k', strict: 1 } }), /strict must be/);
+        });
+
         it('refuse a bad flow, and fail if the host has ignored one', async (t) => {
             const QUEEN_URL = await startRelay(t, context.instance.url, (request, response) =>
                 routeOf(request) === 'push' && answer(201, [{ status: 'queued', transaction_id: 'a' }])(response));

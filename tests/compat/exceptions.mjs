@@ -443,6 +443,17 @@ const REPEATED_JOBS = [
     },
 ].map((exception) => ({ releases: ['0d308695'], ...exception }));
 
+const REFUSED_JOBS = [
+    ...['the keeper is frozen', 'pushes are in maintenance'].map((cause) => ({
+        file: 'jobs/from_sql', test: `is not reported as missing while ${cause}`, error: "[…]200[…]'job_in_outbox'[…]",
+        corrects: 'The look-up of a job in the outbox got 503.',
+    })),
+    {
+        file: 'jobs/flow_release', test: 'is refused with its field and limit, and nothing is stored', error: '[…]"queued"[…]',
+        corrects: 'A push with a flow that is no object got 400.',
+    },
+].map((exception) => ({ releases: ['6036d3ea'], ...exception }));
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -455,4 +466,4 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...OLDER_HOSTS];
+export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...REFUSED_JOBS, ...OLDER_HOSTS];

@@ -56,7 +56,8 @@ from (values
     ('{"headers": {"a": 1, "A": 2}}', '% the same name'),
     ('{"headers": {"a": []}}', 'header "a": % found array'),
     (json_build_object('headers', json_build_object('a', repeat('é', 4096)))::text, '% 8192 bytes %'),
-    ((select json_build_object('headers', json_object_agg(n, n))::text from generate_series(1, 65) as n), '% 64 headers')
+    ((select json_build_object('headers', json_object_agg(n, n))::text from generate_series(1, 65) as n),
+     '% 64 headers')
 ) as cases (options, error);
 select throws_like($$select queen.push_flow('q', '1', null)$$, 'flow must be an object%');
 select throws_like($$select queen.push_unique('q', null, '1')$$, 'unique_key has 0 bytes%');

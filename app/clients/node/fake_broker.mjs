@@ -104,7 +104,7 @@ export class FakeBroker {
         if (!job) return { status: 404, error: 'Job not found' };
         if (action === 'progress' && job.state === 'running') job.progress = body.progress;
         else if (action === 'cancel' && !['completed', 'dead'].includes(job.state)) job.state = 'cancelled';
-        else if (action === 'run' && job.state === 'dead') Object.assign(job, { state: 'ready', attempts: 0, failures: 0 });
+        else if (action === 'run' && job.state === 'dead') Object.assign(job, { state: job.flow?.strict && job.flow.after ? 'held' : 'ready', attempts: 0, failures: 0 });
         else if (action === 'run' && [...WAITING, 'held'].includes(job.state)) job.state = 'ready';
         else if (action === 'move' && ['scheduled', 'held', 'retrying'].includes(job.state)) Object.assign(job, { delaySeconds: body.delaySeconds, runAt: body.deliverAt });
         else if (action) return { status: 409, state: job.state };

@@ -18,7 +18,8 @@ begin
     end if;
     if p_delay_seconds > c_horizon_s or p_deliver_at > c_now + make_interval(secs => c_horizon_s) then
         raise exception '%: the limit is % s from now',
-            case when p_deliver_at is null then p_delay_field else p_time_field end, c_horizon_s using errcode = '22023';
+            case when p_deliver_at is null then p_delay_field else p_time_field end, c_horizon_s
+            using errcode = '22023';
     end if;
     return case when p_deliver_at > c_now then p_deliver_at
                 when p_deliver_at is not null then statement_timestamp()

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { jobQueue } from '../../lib/jobs.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
+import { finish } from '../ctl/program.mjs';
 
 const c = useQueen({ workers: 1 });
 const ROUTES = [
@@ -36,4 +37,13 @@ it('a flow that is no object is ignored with a warning', async () => {
         }
     }
     await c.queen.take(queue, ids, { batch: 100 });
+});
+
+it('queenctl push takes --strict, and passes on a flow that is no object', async () => {
+    const queue = await jobQueue(c.queen, []), input = '{"payload":1,"flow":"checkout"}';
+    await finish(c, ['push', queue, '--flow', unique(), '--after', 'ended', '--strict', '--id-prefix', 'j'], { input: '1' });
+    assert.match((await finish(c, ['jobs', 'show', queue, 'j1'])).out, /after ended, strict/);
+    assert.match((await finish(c, ['push', queue, '--strict'], { code: 2 })).err, /--strict needs --flow/);
+    assert.match((await finish(c, ['push', queue, '--items'], { input, warns: true })).err, /flow was ignored/);
+    assert.match((await finish(c, ['push', queue, '--items', '--flow', 'k'], { input, code: 1 })).err, /own flow must be an object/);
 });

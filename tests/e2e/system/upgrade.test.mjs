@@ -7,7 +7,7 @@ import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
 import { assertKept, get, IDS, items, lock, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
-import { SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
+import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
 const url = (database, user = 'queen') => `host=${queen.instance.runDir}/postgres user=${user} dbname=${database}`;
 
@@ -69,7 +69,7 @@ for (const commit of RELEASES) {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
-        const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED };
+        const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED, ...(RELEASES.indexOf(commit) >= 8 && NINTH_RELEASE_UNDRAINED) };
         const checks = {};
         const mustStop = !RUNNING_RELEASES.includes(commit);
         let release, refusals;

@@ -112,7 +112,8 @@ class FakeBroker(Broker):
         elif action == "cancel" and job.state not in ("completed", "dead"):
             job.state = "cancelled"
         elif action == "run" and job.state == "dead":
-            job.state, job.attempts, job.failures = "ready", 0, 0
+            job.state = "held" if job.flow.get("strict") and "after" in job.flow else "ready"
+            job.attempts, job.failures = 0, 0
         elif action == "run" and job.state in (*WAITING, "held"):
             job.state = "ready"
         elif action == "move" and job.state in ("scheduled", "held", "retrying"):

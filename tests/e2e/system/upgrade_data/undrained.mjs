@@ -24,3 +24,10 @@ export const SECOND_RELEASE_UNDRAINED = {
         return async () => assertKept((await take('outbox', ['t0'])).messages, [{ id, data: { n: 1 } }]);
     },
 };
+
+export const NINTH_RELEASE_UNDRAINED = {
+    async 'an undrained outbox'() {
+        const id = await queen.instance.psql(`select queen.add('outbox', '{"n":1}', '${JSON.stringify({ transactionId: 't0', ...ATTRIBUTES })}')`);
+        return async () => assertKept((await take('outbox', ['t0'])).messages, [{ id, data: { n: 1 }, ...ATTRIBUTES }]);
+    },
+};
