@@ -4,15 +4,20 @@ import json
 import multiprocessing
 import os
 import re
+import signal
 import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from contextvars import ContextVar
 from datetime import datetime
+from pathlib import Path
 
 from queen_jobs import Added, AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs, PermanentError
 
 ASYNC = "ASYNC" in os.environ
+tenant = ContextVar("tenant", default=None)
 circular = []
 circular.append(circular)
 
@@ -52,6 +57,39 @@ async def async_hold(job):
         say(f"stopped {job.id}")
 
 
+def deaf(job):
+    while not os.path.exists(job.id):
+        time.sleep(0.05)
+    say(f"released {job.id}")
+
+
+async def async_deaf(job):
+    while not os.path.exists(job.id):
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(0.05)
+    say(f"released {job.id}")
+
+
+def clean_up(job):
+    job.signal.wait()
+    time.sleep(0.2)
+    say(f"cleaned {job.id}")
+
+
+async def async_clean_up(job):
+    try:
+        await asyncio.sleep(3600)
+    finally:
+        await asyncio.sleep(0.2)
+        say(f"cleaned {job.id}")
+
+
+def swap_tenant(job):
+    previous = tenant.get()
+    tenant.set(job.id)
+    return previous
+
+
 async def coroutine(job):
     await job.progress(1)
     raise ValueError("no user")
@@ -80,6 +118,10 @@ def terminate_child(job):
 
 
 BEHAVIOURS = {
+    "crash": lambda job: os.kill(os.getpid(), signal.SIGKILL),
+    "deaf": async_deaf if ASYNC else deaf,
+    "cleanUp": async_clean_up if ASYNC else clean_up,
+    "tenant": swap_tenant,
     "terminateChild": terminate_child,
     "ownExecutor": own_executor,
     "fail": lambda job: throw(ValueError("no user")),
@@ -146,7 +188,26 @@ def call(method, args, options):
     return asyncio.run(value) if asyncio.iscoroutine(value) else value
 
 
-jobs = (FakeJobs, AsyncFakeJobs)[ASYNC]() if "FAKE" in os.environ else (Jobs, AsyncJobs)[ASYNC](group=os.environ.get("GROUP"))
+def report_health():
+    said = None
+    while True:
+        if (healthy := jobs.healthy()) != said:
+            say(f"healthy {json.dumps(said := healthy)}")
+        time.sleep(0.02)
+
+
+def read_token():
+    return Path(os.environ["TOKEN_FILE"]).read_text()
+
+
+async def async_read_token():
+    return read_token()
+
+
+settings = {"group": os.environ.get("GROUP"), "token": (read_token, async_read_token)[ASYNC] if "TOKEN_FILE" in os.environ else None}
+jobs = (FakeJobs, AsyncFakeJobs)[ASYNC]() if "FAKE" in os.environ else (Jobs, AsyncJobs)[ASYNC](**settings)
+if "HEALTH" in os.environ:
+    threading.Thread(target=report_health, daemon=True).start()
 if sys.argv[1:]:
     call("work", *json.loads(sys.argv[1], object_hook=revive))
 else:

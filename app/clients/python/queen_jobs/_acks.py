@@ -2,7 +2,7 @@
 import asyncio
 import json
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypedDict
 
 from ._attempt import Delivery, Outcome, not_stored
 from ._broker import Broker, backoff_seconds
@@ -14,7 +14,11 @@ MAX_ERROR_LENGTH = 8000
 Ack = dict[str, Any]
 
 
-class Message(Delivery):
+class _Redelivery(TypedDict, total=False):
+    leaseExpiries: int
+
+
+class Message(Delivery, _Redelivery):
     partitionId: str
 
 
@@ -27,26 +31,35 @@ def ack_of(message: Message, outcome: Outcome) -> Ack:
     return ack
 
 
-async def send_acks(broker: Broker, group: str, acks: list[Ack], messages: list[Message], next: object,
-                    may_repeat: Callable[[], bool]) -> dict[str, Any]:
-    """Returns `results` and perhaps `next`, and never raises."""
-    failures = 0
-    while True:
+class Acks:
+    def __init__(self, broker: Broker) -> None:
+        self._broker = broker
+        self.repeating = 0  # Requests that have failed, and are being sent again.
+
+    async def send(self, group: str, acks: list[Ack], messages: list[Message], next: object,
+                   may_repeat: Callable[[], bool]) -> tuple[list[dict[str, Any]], list[Message]]:
+        """Returns a result for each ack, and the jobs of `next`. It never raises."""
+        failures = 0
         try:
-            answer = await broker.request("POST", "ack/batch", present(consumerGroup=group, acknowledgments=acks, next=next))
-            return dict(answer) if next else {"results": answer}
-        except Exception as error:
-            if has_status(error, 400, 413) and any("result" in ack for ack in acks):
-                # A result is too large or too deep. Single acks find it.
-                if len(acks) == 1:
-                    log.warning(not_stored("result", messages[0], error))
-                    del acks[0]["result"]
-                return {"results": [(await send_acks(broker, group, [ack], [message], None, may_repeat))["results"][0]
-                                    for ack, message in zip(acks, messages)]}
-            if not may_repeat():
-                return {"results": [{"success": False, "error": str(error)}] * len(acks)}
-            if failures == 0:
-                log.warning("The worker cannot ack, and will try again: %s", error)
-        next = None  # The jobs of each lost answer have to wait for the end of their lease.
-        await asyncio.sleep(backoff_seconds(failures))
-        failures += 1
+            while True:
+                try:
+                    answer = await self._broker.request("POST", "ack/batch", present(consumerGroup=group, acknowledgments=acks, next=next))
+                    return (answer["results"], (answer.get("next") or {}).get("messages", [])) if next else (list(answer), [])
+                except Exception as error:
+                    if has_status(error, 400, 413) and any("result" in ack for ack in acks):
+                        # A result is too large or too deep. Single acks find it.
+                        if len(acks) == 1:
+                            log.warning(not_stored("result", messages[0], error))
+                            del acks[0]["result"]
+                        singles = [await self.send(group, [ack], [message], None, may_repeat) for ack, message in zip(acks, messages)]
+                        return [results[0] for results, _ in singles], []
+                    if not may_repeat():
+                        return [{"success": False, "error": str(error)}] * len(acks), []
+                    if failures == 0:
+                        self.repeating += 1
+                        log.warning("The worker cannot ack, and will try again: %s", error)
+                next = None  # The jobs of each lost answer have to wait for the end of their lease.
+                failures += 1
+                await asyncio.sleep(backoff_seconds(failures - 1))
+        finally:
+            self.repeating -= bool(failures)

@@ -2,16 +2,20 @@
 import asyncio
 import inspect
 import threading
+import time
 from collections.abc import Awaitable, Callable, Generator, Mapping
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any, Literal, NoReturn, TypedDict
 
 from ._broker import Broker, complete
+from ._django import fresh_shared_connections, with_fresh_connections
 from ._errors import JobCancelled, JobPostponed, PermanentError, has_status, log
 from ._input import check_range, path_of, to_json
-from ._loop_guard import guard_current_task, run_in_own_loop
+from ._loop_guard import LoopGuard
+from ._loops import HandlerLoop, run_in_own_loop
+from ._signature import job_parameter
 from ._threads import in_thread
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
@@ -50,12 +54,17 @@ class Delivery(TypedDict):
     data: Any
 
 
-@dataclass(frozen=True)
+@dataclass
 class Outcome:
     status: Literal["completed", "failed", "dlq", "retry"]
     result_json: str | None = None
     error: BaseException | None = None
     delay_seconds: float | None = None
+
+    def take_error(self) -> BaseException | None:
+        """A traceback leads back to the outcome. That cycle would keep the handler's locals until a full garbage collection."""
+        error, self.error = self.error, None
+        return error
 
 
 class _Reported:
@@ -66,52 +75,83 @@ class _Reported:
 
 
 class Attempt:
-    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, strict: bool = False) -> None:
-        self._strict = strict  # Whether a result that is not JSON fails the job.
+    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False) -> None:
+        self._fake = fake  # In a unit test, a result that is not JSON fails the job, and the test keeps its connections.
         self._broker = broker
         self._delivery = delivery
         self._work = work
         self._job = RunningJob(delivery["transactionId"], delivery["deliveryAttempt"], self._progress, delivery["queue"], last)
         self.stop_reason: str | None = None
-        self._ended = False
+        self.started_at: float | None = None  # An async handler has to wait while its loop is blocked.
+        self.ended = False
+        self._request_loop: asyncio.AbstractEventLoop | None = None  # The worker's.
         self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
         self._task_thread: int | None = None
         self._unsent: list[object] = []  # Its latest progress.
         self._reports: asyncio.Task[None] | None = None
 
-    async def run(self) -> Outcome:
+    async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
         """Returns any exception in the outcome. With a blocking broker, a plain handler runs in the caller's thread."""
-        blocks = self._broker.blocks
-        begun = self._call() if blocks or inspect.iscoroutinefunction(self._work) else await asyncio.wrap_future(in_thread(self._call))
+        if self._broker.blocks:
+            begun = self._call()
+        elif inspect.iscoroutinefunction(self._work):
+            begun = None
+        else:
+            begun = await asyncio.wrap_future(in_thread(lambda: with_fresh_connections(self._call)))
         if isinstance(begun, Outcome):
             return begun
-        rest = self._await(begun)
-        return in_thread(lambda: run_in_own_loop(rest)).result() if blocks else await asyncio.create_task(rest)
+        if handler_loop:
+            self._request_loop = asyncio.get_running_loop()
+            return await asyncio.wrap_future(handler_loop.start(lambda: self._run_in_worker(begun, handler_loop)))
+        rest = self._run_guarded(begun)
+        return in_thread(lambda: run_in_own_loop(rest)).result() if self._broker.blocks else await asyncio.create_task(rest)
 
     def stop(self, reason: str) -> None:
         """Tells the handler to stop. Any thread may call it."""
-        if self._ended or self.stop_reason:
+        if self.ended or self.stop_reason:
             return
         self.stop_reason = reason
         self._job.signal.set()
         if task := self._task:
-            task.get_loop().call_soon_threadsafe(task.cancel, reason)
+            with suppress(RuntimeError):  # The loop is closed.
+                task.get_loop().call_soon_threadsafe(task.cancel, reason)
 
     def _call(self) -> object:
         """Returns the Outcome, or what remains to be awaited."""
         try:
             self._raise_if_stopped()
-            result = self._work(self._delivery["data"], *([self._job] if _takes_job(self._work) else []))
+            self.started_at = time.monotonic()
+            result = self._work(self._delivery["data"], *([self._job] if job_parameter(self._work) else []))
             return result if _is_pending(result) else self._end(self._success_of(result))
         except BaseException as error:
-            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():
+            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread() and not self._task:
                 raise  # The user's Ctrl-C.
             return self._end(_failure_of(error))
 
-    async def _await(self, result: Any) -> Outcome:
+    async def _run_in_worker(self, begun: object, handler_loop: HandlerLoop) -> Outcome:
+        """A loop that shuts down cancels every task, which is not the job's fault."""
+        outcome = None if handler_loop.is_closing() else await self._run_in_task(begun)
+        return outcome if outcome and not handler_loop.is_closing() else Outcome("retry")
+
+    async def _run_guarded(self, begun: object) -> Outcome:
+        with closing(LoopGuard(asyncio.get_running_loop(), enabled=True)) as guard:
+            guard.cover_current_task()
+            return await self._run_in_task(begun)
+
+    async def _run_in_task(self, begun: object) -> Outcome:
+        """`begun` is what the handler has returned, or None if it is yet to be called."""
         self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
+        outcome = None
         try:
-            guard_current_task()
+            async with nullcontext() if self._fake else fresh_shared_connections():
+                begun = self._call() if begun is None else begun
+                outcome = begun if isinstance(begun, Outcome) else await self._await(begun)
+        except asyncio.CancelledError as error:
+            return outcome or self._end(_failure_of(error))
+        return outcome
+
+    async def _await(self, result: Any) -> Outcome:
+        try:
             while _is_pending(result):
                 self._raise_if_stopped()
                 result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
@@ -125,13 +165,13 @@ class Attempt:
         try:
             return Outcome("completed", None if result is None else to_json(result))
         except Exception as error:
-            if self._strict:
+            if self._fake:
                 raise TypeError(not_stored("result", self._delivery, error)) from error
             log.warning(not_stored("result", self._delivery, error))  # The work is done, so it must not run again.
             return Outcome("completed")
 
     def _end(self, outcome: Outcome) -> Outcome:
-        self._ended = True
+        self.ended, self._task = True, None
         return Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
 
     def _raise_if_stopped(self) -> None:
@@ -151,8 +191,9 @@ class Attempt:
 
     async def _report_unsent(self) -> None:
         """Reports go one at a time, so that a handler need not await them."""
-        while self._unsent and not self._ended:
-            await self._report(self._broker.with_mode(blocks=False), self._unsent.pop())
+        while self._unsent and not self.ended and not self.stop_reason:
+            report, loop = self._report(self._broker.with_mode(blocks=False), self._unsent.pop()), self._request_loop
+            await (asyncio.wrap_future(asyncio.run_coroutine_threadsafe(report, loop)) if loop else report)
 
     async def _report(self, broker: Broker, value: object) -> None:
         job = self._delivery
@@ -164,19 +205,6 @@ class Attempt:
                 self.stop(LEASE_LOST)
             else:
                 log.warning(not_stored("progress", job, error))  # A lost report must not fail the job.
-
-
-def _takes_job(work: Handler) -> bool:
-    """A decorator's own parameters decide, unless it passes on whatever it gets."""
-    with suppress(ValueError):  # Some built-in functions have no signature.
-        signature = inspect.signature(work, follow_wrapped=False)
-        if any(parameter.kind is parameter.VAR_POSITIONAL for parameter in signature.parameters.values()):
-            signature = inspect.signature(work)
-        try:
-            signature.bind_partial(None, None)
-        except TypeError:
-            return False
-    return True
 
 
 def _is_pending(result: object) -> bool:

@@ -13,6 +13,7 @@ from urllib.error import URLError
 import httpx
 
 from ._connections import async_client, blocking_client
+from ._credentials import Token, bearer, split_url, without_secret
 from ._errors import QueenError, log
 from ._input import to_json
 
@@ -36,11 +37,10 @@ def backoff_seconds(failures: int) -> float:
 
 
 class Broker:
-    def __init__(self, url: str, token: str | None, *, blocks: bool) -> None:
-        self._url = url.rstrip("/")
-        self._headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
-        if token:
-            self._headers["Authorization"] = f"Bearer {token}"
+    def __init__(self, url: str, token: Token, *, blocks: bool) -> None:
+        self._url, self._basic = split_url(url.strip().rstrip("/"))
+        self._token = token
+        self.token_loop: asyncio.AbstractEventLoop | None = None  # Where an async token function runs, if not in the caller's loop.
         self.blocks = blocks
 
     def with_mode(self, *, blocks: bool) -> "Broker":
@@ -56,8 +56,16 @@ class Broker:
 
     async def request(self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS) -> Any:
         """Returns None for an answer without content. Raises an OSError if there is no answer."""
-        request = httpx.Request(method, f"{self._url}/api/v1/{path}", content=None if body is None else to_json(body),
-                                headers=self._headers, extensions={"timeout": httpx.Timeout(seconds).as_dict()})
+        headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
+        if authorization := self._basic or await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop):
+            headers["Authorization"] = authorization
+        try:
+            request = httpx.Request(method, f"{self._url}/api/v1/{path}", content=None if body is None else to_json(body),
+                                    headers=headers, extensions={"timeout": httpx.Timeout(seconds).as_dict()})
+        except httpx.InvalidURL:
+            if "@" not in self._url:
+                raise
+            raise httpx.InvalidURL("Queen's URL is not valid; percent-encode its password") from None  # httpx would quote a part of it.
         try:
             if self.blocks:
                 response = blocking_client(self._url).send(request, follow_redirects=method == "GET")
@@ -70,5 +78,5 @@ class Broker:
         if warning := response.headers.get("Queen-Warning"):
             log.warning("Queen warns: %s", warning)
         if not response.is_success:
-            raise QueenError(response.status_code, response.text)
+            raise QueenError(response.status_code, without_secret(response.text, authorization))
         return None if response.status_code == 204 else response.json()

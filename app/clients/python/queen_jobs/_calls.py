@@ -11,7 +11,7 @@ from ._broker import POLL_SECONDS, Broker
 from ._database import Connection, Cursor, execute
 from ._errors import QueenError, is_not_found
 from ._groups import Groups
-from ._input import Flow, camel_case, item_of, path_of, present, time_of, to_json
+from ._input import Flow, camel_case, item_of, name_of, path_of, present, time_of, to_json
 from ._queues import Queues
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
@@ -109,7 +109,7 @@ class Calls:
     async def debounce(self, queue: str, key: str, payload: object, *,
                        delay_seconds: float | None = None, run_at: datetime | None = None) -> str:
         """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
-        path_of("", queue, key)
+        queue, key = name_of(queue), name_of(key)
         timer = {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload}
         await self._broker.request("POST", "timers", [timer | time_of(delay_seconds, run_at, required=True)])
         await self._queues.check(queue)

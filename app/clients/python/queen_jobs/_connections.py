@@ -10,10 +10,23 @@ from contextlib import suppress
 from typing import Any
 from urllib.parse import urlsplit
 from urllib.request import getproxies, proxy_bypass
+from weakref import WeakSet
 
 import httpx
 
-_async_clients: dict[tuple[asyncio.AbstractEventLoop, str], tuple[httpx.AsyncClient, AsyncIterator[None]]] = {}
+
+class _LoopClient(httpx.AsyncClient):
+    def __init__(self, url: str, lifetime: AsyncIterator[None]) -> None:
+        super().__init__(**_settings(url), event_hooks={"response": [self._note_socket]})
+        self.lifetime = lifetime
+        self.sockets: WeakSet[socket.socket] = WeakSet()
+
+    async def _note_socket(self, response: httpx.Response) -> None:
+        with suppress(KeyError, AttributeError):  # uvloop closes its sockets itself, and a mock has none.
+            self.sockets.add(response.extensions["network_stream"].get_extra_info("socket")._sock)
+
+
+_async_clients: dict[tuple[asyncio.AbstractEventLoop, str], _LoopClient] = {}
 
 
 def blocking_client(url: str) -> httpx.Client:
@@ -28,12 +41,22 @@ async def async_client(url: str) -> httpx.AsyncClient:
         try:
             yield
         finally:
-            await _async_clients.pop(key)[0].aclose()
+            if client := _async_clients.pop(key, None):
+                await client.aclose()
 
     if key not in _async_clients:
-        _async_clients[key] = httpx.AsyncClient(**_settings(url)), lifetime()
-        await anext(_async_clients[key][1])
-    return _async_clients[key][0]
+        _drop_clients_of_closed_loops()
+        _async_clients[key] = _LoopClient(url, lifetime())
+        await anext(_async_clients[key].lifetime)
+    return _async_clients[key]
+
+
+def _drop_clients_of_closed_loops() -> None:
+    """A bare loop.close() ends no generator, and after it asyncio has no way to close a connection."""
+    for key in list(_async_clients):
+        if key[0].is_closed() and (client := _async_clients.pop(key, None)):
+            for each in client.sockets:
+                each.close()
 
 
 @functools.cache

@@ -17,6 +17,8 @@ def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
         named = {f"p{i}": value for i, value in enumerate(values)}
         if hasattr(target, "execute"):
             return target.execute(sys.modules["sqlalchemy"].text(query % tuple(f"(:{name})" for name in named)), named)
+    if hasattr(target, "scrollable") and isinstance(getattr(target, "name", None), str):
+        target = target.connection  # A named cursor would only declare the statement.
     if hasattr(target, "execute"):
         return target.execute(query, values)
     if hasattr(target, "cursor"):

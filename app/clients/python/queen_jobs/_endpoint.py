@@ -14,6 +14,7 @@ from ._attempt import Attempt, Delivery, Handler
 from ._broker import Broker
 from ._errors import error_text
 from ._queues import Queues
+from ._signature import warn_of_lost_default
 
 SIGNATURE_SECONDS = 300
 
@@ -33,6 +34,7 @@ def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) 
     if not encoded:
         raise ValueError("QUEENCTL_WORK_SECRET must be the runner's secret: whsec_ and base64")
     key = base64.b64decode(encoded[1])
+    warn_of_lost_default(work, "an endpoint")
 
     async def handle(request_headers: Headers, body: bytes) -> Response:
         headers = {name.lower(): value for name, value in request_headers.items()}
@@ -43,8 +45,8 @@ def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) 
         except (KeyError, ValueError) as error:
             return _response(500, error_text(error, headline=False))
         outcome = await Attempt(broker, delivery, work, await queues.is_last_attempt(delivery)).run()
-        if outcome.error is not None:
-            return _response(422 if outcome.status == "dlq" else 500, error_text(outcome.error, headline=False))
+        if (failure := outcome.take_error()) is not None:
+            return _response(422 if outcome.status == "dlq" else 500, error_text(failure, headline=False))
         if outcome.delay_seconds is not None:
             return b"postponed", 429, {"Content-Type": "text/plain", "Retry-After": str(math.ceil(outcome.delay_seconds))}
         return _response(204, "") if outcome.result_json is None else _response(200, outcome.result_json, "application/json")

@@ -19,6 +19,9 @@ class QueenError(Exception):
         except (TypeError, ValueError):
             pass  # A proxy's error page has no fields.
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (self.status, ""), {**self.__dict__, "args": self.args}
+
 
 class PermanentError(Exception):
     """Raised by a handler when a retry cannot help. The job becomes a dead letter; under `queenctl work`, that needs --dead-on 422."""

@@ -39,7 +39,7 @@ class AsyncFakeJobs(AsyncJobs):
             last = job.failures >= self._broker.options[job.queue]["retryLimit"]
             delivery = Delivery(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="", offset=0,
                                 partition="Default", data=copy.deepcopy(job.payload))
-            outcome = await Attempt(self._broker, delivery, handlers[job.queue], last, strict=True).run()
+            outcome = await Attempt(self._broker, delivery, handlers[job.queue], last, fake=True).run()
             if job.state == "cancelled":
                 continue
             if outcome.error is not None:

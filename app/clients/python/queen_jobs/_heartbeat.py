@@ -44,7 +44,7 @@ class Heartbeat:
 
     async def _send(self, body: object, seconds: float) -> bool:
         try:
-            await self._broker.request("POST", self._path, body, seconds)
+            await asyncio.wait_for(self._broker.request("POST", self._path, body, seconds), seconds)
         except Exception as error:
             log.debug("The worker's heartbeat failed: %s", error)
             return False

@@ -8,6 +8,8 @@ from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict
 from urllib.parse import quote
 
+from ._signature import warn_of_lost_default
+
 
 class Flow(TypedDict, total=False):
     key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
@@ -38,19 +40,26 @@ def check_range(name: str, value: float, least: float, most: float) -> None:
         raise ValueError(f"{name} must be a number from {least} to {most}")
 
 
-def check_handlers(handlers: Mapping[str, object]) -> None:
-    if not (isinstance(handlers, Mapping) and handlers and all(map(callable, handlers.values()))):
+def check_handlers(handlers: Mapping[str, Any]) -> None:
+    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)):
         raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}')
-    path_of("", *handlers)
+    for queue, work in handlers.items():
+        name_of(queue)
+        warn_of_lost_default(work, queue)
+
+
+def name_of(given: str | bytes) -> str:
+    """Refuses a name that no path could hold. Stores such as Redis return a saved id as bytes."""
+    name = given.decode() if isinstance(given, bytes) else given
+    if not isinstance(name, str):
+        raise TypeError(f"a queue, an id or a key must be a string, not {name!r:.100}")
+    if name in ("", ".", ".."):
+        raise ValueError('a queue, an id or a key cannot be empty, "." or ".."')
+    return name
 
 
 def path_of(route: str, *names: str) -> str:
-    for name in names:
-        if not isinstance(name, str):
-            raise TypeError(f"a queue, an id or a key must be a string, not {name!r:.100}")
-    if set(names) & {"", ".", ".."}:
-        raise ValueError('a queue, an id or a key cannot be empty, "." or ".."')
-    return "/".join([route, *(quote(name, safe="") for name in names)])
+    return "/".join([route, *(quote(name_of(name), safe="") for name in names)])
 
 
 def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: bool = False) -> dict[str, Any]:
@@ -71,7 +80,7 @@ def _flow_of(flow: Flow) -> dict[str, object]:
     """The broker checks the limits."""
     if not isinstance(flow, Mapping) or not isinstance(flow.get("key"), str):
         raise TypeError("flow.key must be a string")
-    path_of("", flow["key"])
+    name_of(flow["key"])
     if unknown := flow.keys() - Flow.__annotations__:
         raise TypeError(f"unknown option {unknown.pop()}; the options of a flow are {', '.join(Flow.__annotations__)}")
     if any(isinstance(value, float) and not math.isfinite(value) for value in flow.values()):
@@ -85,8 +94,7 @@ def _flow_of(flow: Flow) -> dict[str, object]:
 
 def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: float | None = None,
             run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> dict[str, Any]:
-    id = str(uuid.uuid4()) if id is None else id
-    path_of("", queue, id)  # Refuses a job that could not be read later.
+    queue, id = name_of(queue), str(uuid.uuid4()) if id is None else name_of(id)
     if flow is not None and unique_key is not None:
         raise TypeError("give flow or unique_key, not both")
     keys = present(uniqueKey=unique_key, flow=None if flow is None else _flow_of(flow))

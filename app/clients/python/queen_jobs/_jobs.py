@@ -7,17 +7,33 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from ._attempt import Handler, Handlers
 from ._broker import Broker, complete
 from ._calls import Calls
+from ._credentials import Token
 from ._endpoint import Endpoint, Headers, Response, endpoint
-from ._loop_guard import run_in_own_loop
+from ._loops import run_in_own_loop
 from ._stopping import Event, stop_requests
-from ._worker import Worker
+from ._worker import Worker, WorkOptions
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
+_workers: dict[Worker, tuple[int, Calls]] = {}  # With their process and client. A copy or a fork of a client has no workers.
 
-def _broker_at(url: str | None, token: str | None, *, blocks: bool) -> Broker:
+
+def _broker_at(url: str | None, token: Token, *, blocks: bool) -> Broker:
     return Broker(url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632", token or os.environ.get("QUEEN_TOKEN"), blocks=blocks)
+
+
+async def _work(client: Calls, handlers: Handlers, options: WorkOptions, stop_requests: Callable[[], int]) -> None:
+    worker = Worker(client._broker, client._groups.given, handlers, options, stop_requests)
+    _workers[worker] = os.getpid(), client
+    try:
+        await worker.work()
+    finally:
+        del _workers[worker]
+
+
+def _is_healthy(client: Calls) -> bool:
+    return {worker.healthy() for worker, owner in _workers.copy().items() if owner == (os.getpid(), client)} == {True}
 
 
 def _blocking(call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate["Jobs", P], T]:
@@ -32,9 +48,12 @@ def _blocking(call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]]) -> 
 
 
 class Jobs:
-    """The defaults are QUEEN_URL, QUEEN_TOKEN and each queue's oldest consumer group. Threads may share an instance."""
+    """The defaults are QUEEN_URL, QUEEN_TOKEN and each queue's oldest consumer group. Threads may share an instance.
 
-    def __init__(self, url: str | None = None, token: str | None = None, *, group: str | None = None) -> None:
+    The token may be a function, plain or async, which is called for each request.
+    """
+
+    def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
         self._calls = Calls(_broker_at(url, token, blocks=True), group)
 
     create_queue = _blocking(Calls.create_queue)
@@ -53,16 +72,20 @@ class Jobs:
     retry = _blocking(Calls.retry)
 
     def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-             lease_seconds: float = 60, stop: Event | None = None) -> None:
+             lease_seconds: float = 60, stop: Event | None = None, contain: bool = True, hold_slots: bool = False) -> None:
         """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Earlier queues go first.
 
         Plain functions run in threads, and async ones in one event loop. An attempt fails after timeout_seconds.
         A stop waits for running jobs, or gives them back after grace_seconds. The jobs of a dead worker run again after lease_seconds.
+        With contain=False, the event loop is not patched. With hold_slots=True, a timed-out handler keeps its slot until it ends.
         """
-        worker = Worker(self._calls._broker, self._calls._groups.given, handlers,
-                        concurrency, timeout_seconds, grace_seconds, lease_seconds)
+        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds, contain, hold_slots)
         with stop_requests(stop) as requests:
-            run_in_own_loop(worker.work(requests))
+            run_in_own_loop(_work(self._calls, handlers, options, requests), contain=contain)
+
+    def healthy(self) -> bool:
+        """Whether `work` is running, and each call of it can take and finish jobs. Any thread may ask, and it makes no request."""
+        return _is_healthy(self._calls)
 
     def handler(self, work: Handler, secret: str | None = None) -> Callable[[Headers, bytes], Response]:
         """For `queenctl work --post`: turns a function into one that takes a request's headers and body, and returns the response.
@@ -80,15 +103,19 @@ class Jobs:
 class AsyncJobs(Calls):
     """Jobs for asyncio."""
 
-    def __init__(self, url: str | None = None, token: str | None = None, *, group: str | None = None) -> None:
+    def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
         super().__init__(_broker_at(url, token, blocks=False), group)
 
     async def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-                   lease_seconds: float = 60, stop: Event | None = None) -> None:
+                   lease_seconds: float = 60, stop: Event | None = None, contain: bool = True, hold_slots: bool = False) -> None:
         """Like `Jobs.work`, in the caller's event loop. Cancelling its task stops it in the same way as a signal."""
-        worker = Worker(self._broker, self._groups.given, handlers, concurrency, timeout_seconds, grace_seconds, lease_seconds)
+        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds, contain, hold_slots)
         with stop_requests(stop) as requests:
-            await worker.work(requests)
+            await _work(self, handlers, options, requests)
+
+    def healthy(self) -> bool:
+        """Like `Jobs.healthy`. It is not a coroutine."""
+        return _is_healthy(self)
 
     def handler(self, work: Handler, secret: str | None = None) -> Endpoint:
         """Like `Jobs.handler`, but returns an async function."""

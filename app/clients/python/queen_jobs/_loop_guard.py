@@ -3,61 +3,69 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from typing import Any
-from weakref import WeakSet
 
-from ._threads import T, in_thread
+from ._django import with_fresh_connections
+from ._threads import in_thread
 
 THREADS_PER_JOB = 32  # The most that asyncio's default executor has.
 
-_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", default=None)  # None outside a handler.
-_guarded: WeakSet[asyncio.AbstractEventLoop] = WeakSet()
+_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", default=None)  # None outside a guarded handler.
 
 
-def guard_current_task() -> None:
-    """Also guards the tasks that it starts, which inherit its context."""
-    _job_threads.set(asyncio.Semaphore(THREADS_PER_JOB))
-    if (loop := asyncio.get_running_loop()) not in _guarded:
-        _guarded.add(loop)
-        _contain_exits(loop)
-
-
-def run_in_own_loop(call: Coroutine[Any, Any, T]) -> T:
-    """Like asyncio.run. Only such a loop gets daemon threads, because an application's loop must keep its executor."""
-    async def main() -> T:
-        _use_daemon_threads(asyncio.get_running_loop())
-        return await call
-
-    return asyncio.run(main())
-
-
-def _contain_exits(loop: asyncio.AbstractEventLoop) -> None:
+class _TaskFactory:
     """asyncio stops the whole loop when any task raises SystemExit or KeyboardInterrupt."""
-    create: Callable[..., asyncio.Future[Any]]
-    create = loop.get_task_factory() or (lambda loop, call, **options: asyncio.Task(call, loop=loop, **options))
 
-    async def contained(call: Coroutine[Any, Any, object]) -> object:
-        try:
-            return await call
-        except (SystemExit, KeyboardInterrupt) as error:
-            raise RuntimeError(f"a task of the job raised {error!r}") from error
+    def __init__(self, previous: Any) -> None:
+        self.previous = previous
+        self.users: set[object] = set()
 
-    def factory(loop: asyncio.AbstractEventLoop, call: Any, **options: Any) -> Any:
-        if not (_job_threads.get() and asyncio.iscoroutine(call)):
+    def __call__(self, loop: asyncio.AbstractEventLoop, call: Any, **options: Any) -> Any:
+        create = self.previous or (lambda loop, call, **options: asyncio.Task(call, loop=loop, **options))
+        if not (self.users and _job_threads.get() and asyncio.iscoroutine(call)):
             return create(loop, call, **options)
-        task = create(loop, contained(call), **options)
+        task = create(loop, _contained(call), **options)
         task.add_done_callback(lambda _: call.close())  # A task that is cancelled before its start never awaits the call.
         return task
 
-    loop.set_task_factory(factory)
+
+class LoopGuard:
+    """Patches the loop for its first handler. The last guard of a loop to close removes the patch."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, *, enabled: bool) -> None:
+        self._loop, self._enabled = loop, enabled
+        self._factory: _TaskFactory | None = None
+
+    def cover_current_task(self) -> None:
+        """Also covers the tasks that it starts, which inherit its context."""
+        _job_threads.set(asyncio.Semaphore(THREADS_PER_JOB) if self._enabled else None)
+        if self._enabled and not self._factory:
+            current = self._loop.get_task_factory()
+            self._factory = current if isinstance(current, _TaskFactory) else _TaskFactory(current)
+            self._factory.users.add(self)
+            self._loop.set_task_factory(self._factory)
+
+    def close(self) -> None:
+        self._enabled = False
+        if factory := self._factory:
+            factory.users.discard(self)
+            if not factory.users and self._loop.get_task_factory() is factory:
+                self._loop.set_task_factory(factory.previous)
 
 
-def _use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
-    """An exit waits for the threads of the default executor, which asyncio.to_thread uses."""
+async def _contained(call: Coroutine[Any, Any, object]) -> object:
+    try:
+        return await call
+    except (SystemExit, KeyboardInterrupt) as error:
+        raise RuntimeError(f"a task of the job raised {error!r}") from error
+
+
+def use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
+    """An exit waits for the threads of the default executor, which asyncio.to_thread uses. An application's loop must keep its own."""
     original = loop.run_in_executor
 
     async def limited(threads: asyncio.Semaphore, call: Callable[[], object]) -> object:
         async with threads:
-            return await asyncio.wrap_future(in_thread(call))
+            return await asyncio.wrap_future(in_thread(lambda: with_fresh_connections(call)))
 
     def run_in_executor(executor: Any, func: Callable[..., object], *args: object) -> asyncio.Future[object]:
         if executor is None and (threads := _job_threads.get()):

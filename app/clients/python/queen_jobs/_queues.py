@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 from ._attempt import Delivery
 from ._broker import REQUEST_SECONDS, Broker, complete
 from ._errors import QueenError, is_not_found, log
-from ._input import path_of
+from ._input import name_of, path_of
 
 KEEP_SECONDS = 60
 LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do without them.
@@ -27,14 +27,22 @@ def _holds_jobs(options: dict[str, Any]) -> bool:
     return options.get("leaseScope") == "message" and not options.get("spread")
 
 
+async def read_job(broker: Broker, delivery: Delivery) -> Any:
+    query = urlencode({"consumerGroup": delivery["consumerGroup"], "partition": delivery["partition"], "offset": delivery["offset"]})
+    return await broker.request("GET", f"{path_of('jobs', delivery['queue'], delivery['transactionId'])}?{query}", seconds=LOOKUP_SECONDS)
+
+
 class Queues:
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
         self._known: dict[str, Knowledge] = {}
         self._checks: dict[str, threading.Thread] = {}
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return Queues, (self._broker,)  # Threads and readings of the clock mean nothing in another process.
+
     async def create(self, queue: str, wanted: dict[str, object]) -> None:
-        path_of("", queue)
+        queue = name_of(queue)
         options = {"profile": "jobs", "postponeByPush": False, **wanted}
         answer = await self._broker.request("POST", "configure", {"queue": queue, "options": options})
         if not _holds_jobs(answer["options"]):
@@ -70,17 +78,18 @@ class Queues:
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
+    def known_option(self, queue: str, name: str) -> object:
+        """The queue must have been prepared."""
+        return self._known[queue].options.get(name)
+
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request."""
         options = (await self._look_up(delivery["queue"])).options
         limit: float = options.get("retryLimit", math.inf)
-        partition = delivery["partition"]
         # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
-        if _holds_jobs(options) and (delivery["deliveryAttempt"] > 1 or partition != "Default"):
+        if _holds_jobs(options) and (delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"):
             with suppress(Exception):
-                path = path_of("jobs", delivery["queue"], delivery["transactionId"])
-                query = urlencode({"consumerGroup": delivery["consumerGroup"], "partition": partition, "offset": delivery["offset"]})
-                return int((await self._broker.request("GET", f"{path}?{query}", seconds=LOOKUP_SECONDS))["retriesLeft"]) == 0
+                return int((await read_job(self._broker, delivery))["retriesLeft"]) == 0
         return delivery["deliveryAttempt"] > limit
 
     async def _look_up(self, queue: str) -> Knowledge:

@@ -1,4 +1,5 @@
 """Threads for blocking handlers. Unlike those of ThreadPoolExecutor, one that hangs does not keep the process from ending."""
+import asyncio
 import contextvars
 import functools
 import os
@@ -26,6 +27,15 @@ def in_thread(call: Callable[[], T]) -> Future[T]:
     return future
 
 
+async def off_loop(call: Callable[[], T]) -> T:
+    """For a call that a request needs. If no thread can start, as at the exit of some versions of Python, it blocks the loop."""
+    try:
+        future = in_thread(call)
+    except RuntimeError:
+        return call()
+    return await asyncio.wrap_future(future)
+
+
 @functools.cache
 def _idle_threads(pid: int) -> list[Inbox]:
     return []
@@ -35,7 +45,9 @@ def _serve(inbox: Inbox, idle: list[Inbox]) -> None:
     while True:
         call, future = inbox.get()
         try:
-            future.set_result(call())
+            finish = functools.partial(future.set_result, call())
         except BaseException as error:
-            future.set_exception(error)
-        idle.append(inbox)
+            finish = functools.partial(future.set_exception, error)
+        idle.append(inbox)  # Before the caller learns of the end, so that its next call finds this thread.
+        finish()
+        del call, future, finish  # An idle thread must not keep a job's data.

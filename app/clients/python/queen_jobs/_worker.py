@@ -1,90 +1,110 @@
-"""Fetches jobs for a fixed number of slots, runs them and keeps their leases. app/clients/README.md explains the requests."""
+"""Fetches jobs for a fixed number of slots, runs them and acks them. app/clients/README.md explains the requests.
+
+Only `work` and `healthy` run in the caller's threads. All else runs in the request loop.
+"""
 import asyncio
 import math
 import time
 from collections.abc import Callable, Coroutine
-from dataclasses import dataclass, field
+from contextlib import closing
+from dataclasses import dataclass
 from typing import Any
 
-from ._acks import Ack, Message, ack_of, send_acks
-from ._attempt import LEASE_LOST, Attempt, Handlers, Outcome
+from ._acks import Ack, Acks, Message, ack_of
+from ._attempt import Attempt, Handlers, Outcome
 from ._broker import POLL_SECONDS, Broker, backoff_seconds
 from ._errors import log
 from ._groups import Groups
 from ._heartbeat import Heartbeat
-from ._input import check_handlers, check_range, path_of
+from ._input import check_handlers, check_range
+from ._leases import Leases
+from ._loops import HandlerLoop, start_request_loop
 from ._queues import Queues
+from ._slot import Lease, Slot
+from ._suspects import Suspects
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.
-GATHER_SECONDS = 0.001  # Lets the other threads of a batch of quick jobs finish, so that they share an ack.
-RENEWALS_PER_LEASE = 6  # A renewal also finds cancelled jobs.
+GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
 EMPTY_POLL_SECONDS = 0.5  # The least time for an empty poll, which a broker in maintenance answers at once.
-STOP_CHECK_SECONDS = 0.1
+IDLE_POLL_SECONDS = 1  # A long poll that breaks later than this may have met a balancer's limit.
+CLEANUP_SECONDS = 2  # After the grace, for the last acks and for handlers that were told to stop.
+CHECK_SECONDS = 0.1
 MAX_SECONDS = 2_000_000
 
 
-@dataclass(eq=False)
-class Slot:
-    message: Message
-    later: list[Message]  # The next messages of an ordered partition.
-    attempt: Attempt | None = None
-    outcome: asyncio.Future[Outcome] = field(default_factory=asyncio.Future)
+@dataclass
+class WorkOptions:
+    concurrency: int
+    timeout_seconds: float
+    grace_seconds: float | None
+    lease_seconds: float
+    contain: bool
+    hold_slots: bool
 
-    def end(self, outcome: Outcome, stop_reason: str | None = None) -> None:
-        if self.attempt and stop_reason:
-            self.attempt.stop(stop_reason)
-        if not self.outcome.done():
-            self.outcome.set_result(outcome)
-
-    def give_back(self) -> None:
-        self.end(Outcome("retry"), "the worker is stopping")
+    def __post_init__(self) -> None:
+        check_range("concurrency", self.concurrency, 1, 1000)
+        check_range("timeout_seconds", self.timeout_seconds, 0.001, MAX_SECONDS)
+        if self.grace_seconds is not None:
+            check_range("grace_seconds", self.grace_seconds, 0, MAX_SECONDS)
+        check_range("lease_seconds", self.lease_seconds, 1, MAX_SECONDS)
+        for name in "contain", "hold_slots":
+            if not isinstance(getattr(self, name), bool):
+                raise TypeError(f"{name} must be true or false")
 
 
 class Worker:
-    def __init__(self, broker: Broker, group: str | None, handlers: Handlers,
-                 concurrency: int, timeout_seconds: float, grace_seconds: float | None, lease_seconds: float) -> None:
-        self._grace_seconds = MAX_SECONDS if grace_seconds is None else grace_seconds
+    """Must be made in the event loop for its async handlers."""
+
+    def __init__(self, broker: Broker, group: str | None, handlers: Handlers, options: WorkOptions,
+                 stop_requests: Callable[[], int]) -> None:
         check_handlers(handlers)
-        check_range("concurrency", concurrency, 1, 1000)
-        check_range("timeout_seconds", timeout_seconds, 0.001, MAX_SECONDS)
-        check_range("grace_seconds", self._grace_seconds, 0, MAX_SECONDS)
-        check_range("lease_seconds", lease_seconds, 1, MAX_SECONDS)
+        self._handlers, self._options, self._stop_requests = dict(handlers), options, stop_requests
+        self._concurrency, self._lease_seconds = int(options.concurrency), math.ceil(options.lease_seconds)
+        self._handler_loop = HandlerLoop(contain=options.contain)
         self._broker = broker.with_mode(blocks=False)
-        self._queues, self._groups = Queues(self._broker), Groups(self._broker, group)
-        self._handlers = dict(handlers)
-        self._concurrency, self._timeout_seconds, self._lease_seconds = int(concurrency), timeout_seconds, math.ceil(lease_seconds)
+        self._broker.token_loop = self._handler_loop.loop
+        self._queues, self._groups, self._acks = Queues(self._broker), Groups(self._broker, group), Acks(self._broker)
         self._sources: list[dict[str, str]] = []
         self._slots: set[Slot] = set()  # Taken until the ack is answered.
+        self._interrupted: set[Slot] = set()  # Jobs that have an outcome, although their handler has not ended.
         self._finished: dict[str, list[tuple[Slot, Ack]]] = {}  # By group.
+        self._leases, self._suspects = Leases(self._broker, self._lease_seconds, self._slots, self._spawn), Suspects()
         self._ack_requests = asyncio.Semaphore(ACK_REQUESTS)
-        self._slot_freed = asyncio.Event()
+        self._fetches = 0  # Open requests that can bring jobs.
+        self._changed = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
-        self._stopping = self._grace_is_over = False
-        self._heartbeat = Heartbeat(self._broker, self._sources, self._concurrency,
-                                    lambda: [slot.message["leaseId"] for slot in self._slots])
+        self._can_poll = self._stopping = self._grace_is_over = False
+        self._heartbeat = Heartbeat(self._broker, self._sources, self._concurrency, lambda: [slot.lease.id for slot in self._slots])
 
-    async def work(self, stop_requests: Callable[[], int]) -> None:
+    async def work(self) -> None:
         """The first request to stop drains the worker, as a cancel of its task does. The second gives running jobs back."""
-        polls, renewals = self._spawn(self._poll()), self._spawn(self._renew_all())
-        try:
-            while not stop_requests():
-                await asyncio.sleep(STOP_CHECK_SECONDS)
-        finally:
-            self._stopping = True
-            deadline = time.monotonic() + self._grace_seconds
+        with closing(self._handler_loop):
+            requests = asyncio.wrap_future(start_request_loop(self._serve()))
             try:
-                await asyncio.wait([polls], timeout=LAST_POLL_SECONDS)
-                polls.cancel()
-                while self._slots and not renewals.done():  # A loop that shuts down cancels every task.
-                    self._grace_is_over = stop_requests() > 1 or time.monotonic() >= deadline
-                    for slot in self._slots if self._grace_is_over else ():
-                        slot.give_back()
-                    await asyncio.sleep(STOP_CHECK_SECONDS)
-                await self._heartbeat.say_goodbye()
+                await self._handler_loop.wait_for(requests)
             finally:
-                for task in self._tasks:
-                    task.cancel()
+                self._stopping = True
+                await self._handler_loop.wait_for(requests)
+
+    def healthy(self) -> bool:
+        return (self._can_poll and not self._is_stopping() and not self._acks.repeating and self._leases.are_sound()
+                and len(self._hung()) < self._concurrency and not self._loop_is_stuck())
+
+    def _is_stopping(self) -> bool:
+        return self._stopping or self._stop_requests() > 0 or self._handler_loop.is_closing()
+
+    def _loop_is_stuck(self) -> bool:
+        return time.monotonic() - self._handler_loop.seen_at > self._lease_seconds
+
+    def _may_fetch(self) -> bool:
+        return not (self._is_stopping() or self._suspects.pauses_fetching() or self._loop_is_stuck())
+
+    def _hung(self) -> set[Slot]:
+        return self._interrupted if self._options.hold_slots else set()
+
+    def _room(self) -> int:
+        return self._concurrency - len(self._slots) - len(self._hung() - self._slots)
 
     def _spawn(self, call: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.create_task(call)
@@ -92,101 +112,169 @@ class Worker:
         task.add_done_callback(self._tasks.discard)
         return task
 
+    async def _until(self, condition: Callable[[], object], deadline: float = math.inf) -> None:
+        while not condition() and time.monotonic() < deadline:
+            self._changed.clear()
+            await self._changed.wait()
+
+    async def _serve(self) -> None:
+        polls, grace = self._spawn(self._poll()), self._options.grace_seconds
+        self._spawn(self._leases.renew_for_ever())
+        self._spawn(self._watch())
+        try:
+            await self._until(self._is_stopping)
+            self._stopping = True
+            deadline = math.inf if grace is None else time.monotonic() + grace
+            await asyncio.wait([polls], timeout=LAST_POLL_SECONDS)
+            polls.cancel()
+            await self._until(lambda: not self._slots or self._stop_requests() > 1 or self._handler_loop.is_closing(), deadline)
+            self._grace_is_over = True
+            for slot in self._slots:
+                slot.give_back()
+            await self._until(lambda: not (self._slots or self._interrupted or self._leases.unlogged_losses),
+                              time.monotonic() + CLEANUP_SECONDS)
+            for slot in self._slots:
+                _warn_of_ack(slot, "the worker has stopped without an answer")
+        finally:
+            for task in self._tasks:
+                task.cancel()
+        await self._heartbeat.say_goodbye()
+
+    async def _watch(self) -> None:
+        """Notices what changes with time alone, or in other threads."""
+        while True:
+            await asyncio.sleep(CHECK_SECONDS)
+            for slot in self._slots:
+                self._leases.check(slot)
+                if slot.started_at is None and self._loop_is_stuck():
+                    slot.give_back()
+            self._changed.set()
+
+    async def _prepare(self) -> None:
+        for queue in list(self._handlers)[len(self._sources):]:
+            await self._queues.prepare(queue)
+            self._sources.append({"queue": queue, "consumerGroup": await self._groups.choose(queue)})
+            if len(self._sources) == len(self._handlers):
+                self._spawn(self._heartbeat.run(self._is_stopping))
+
     async def _poll(self) -> None:
-        failures = 0
+        """A short poll comes first and after each error, because only an answer shows that the broker can be reached."""
+        failures, probes = 0, True
         while not self._stopping:
+            waits = False
             try:
-                self._slot_freed.clear()
-                await (self._fetch() if len(self._slots) < self._concurrency else self._slot_freed.wait())
-                failures = 0
+                await self._prepare()
+                await self._until(lambda: self._stopping or (self._may_fetch() and self._room() > 0))
+                if self._stopping:
+                    return
+                start, waits = time.monotonic(), not (probes or self._suspects.current)
+                if not await self._fetch(POLL_SECONDS * 1000 if waits else 1) and not probes:
+                    await asyncio.sleep(start + EMPTY_POLL_SECONDS - time.monotonic())
+                failures, probes = 0, False
             except Exception as error:
+                probes = True
+                if waits and time.monotonic() - start >= IDLE_POLL_SECONDS and not isinstance(error, TimeoutError):
+                    continue
+                self._can_poll = False
                 log.warning("The worker cannot poll, and will try again: %s", error)
                 await asyncio.sleep(backoff_seconds(failures))
                 failures += 1
 
-    async def _fetch(self) -> None:
-        for queue in list(self._handlers)[len(self._sources):]:
-            await self._queues.prepare(queue)
-            self._sources.append({"queue": queue, "consumerGroup": await self._groups.choose(queue)})
-            if self._stopping:
-                return
-            if len(self._sources) == len(self._handlers):
-                self._spawn(self._heartbeat.run(lambda: self._stopping))
-        start = time.monotonic()
-        answer = await self._broker.request("POST", f"pop/queues?wait=true&timeout={POLL_SECONDS * 1000}",
-                                            self._list_for(self._concurrency - len(self._slots)))
-        if answer and answer["messages"]:
-            self._start(answer["messages"])
-        else:
-            await asyncio.sleep(start + EMPTY_POLL_SECONDS - time.monotonic())
+    async def _fetch(self, timeout_ms: int) -> bool:
+        self._fetches += 1
+        try:
+            answer = await self._broker.request("POST", f"pop/queues?wait=true&timeout={timeout_ms}", self._list_for(self._room()))
+        finally:
+            self._fetches -= 1
+        self._receive(messages := answer["messages"] if answer else [])
+        return bool(messages)
 
     def _list_for(self, slots: int) -> object:
         return {"queues": [{**source, "batch": slots, "partitions": slots, "leaseSeconds": self._lease_seconds, "batchRetries": True}
                            for source in self._sources]}
 
-    def _start(self, messages: list[Message]) -> None:
+    def _receive(self, messages: list[Message]) -> None:
         """Each job has a partitionId of its own. Messages that share one run in order."""
+        self._can_poll = True
+        leases = {id: Lease(id, time.monotonic() + self._lease_seconds) for id in {message["leaseId"] for message in messages}}
         partitions: dict[str, list[Message]] = {}
         for message in messages:
             partitions.setdefault(message["partitionId"], []).append(message)
-        for message, *later in partitions.values():
-            self._slots.add(slot := Slot(message, later))
-            self._spawn(self._run(slot))
+        for first, *later in partitions.values():
+            self._start(Slot(first, later, leases[first["leaseId"]]))
 
-    async def _attempt(self, slot: Slot) -> None:
-        last = await self._queues.is_last_attempt(slot.message)
-        if self._stopping or slot.outcome.done():
-            return slot.give_back()
-        slot.attempt = Attempt(self._broker, slot.message, self._handlers[slot.message["queue"]], last)
-        outcome = await slot.attempt.run()
-        # A handler that was told to stop may have returned with its work half done.
-        slot.end(Outcome("retry") if slot.attempt.stop_reason else outcome)
+    def _start(self, slot: Slot) -> None:
+        self._slots.add(slot)
+        self._suspects.admit(slot, self._queues.known_option(slot.message["queue"], "maxDeliveries"))
+        self._spawn(self._run(slot))
 
     async def _run(self, slot: Slot) -> None:
-        message, late = slot.message, f"the job ran longer than timeout_seconds, {self._timeout_seconds}"
-        timer = asyncio.get_running_loop().call_later(self._timeout_seconds, slot.end, Outcome("failed", error=TimeoutError(late)), late)
-        self._spawn(self._attempt(slot))
-        outcome = await slot.outcome
-        timer.cancel()
-        if message["consumerGroup"] not in self._finished:
+        message, limit = slot.message, self._options.timeout_seconds
+        attempt = self._spawn(self._attempt(slot))
+        while not slot.outcome.done():
+            left = limit if slot.started_at is None else slot.started_at + limit - time.monotonic()
+            if left <= 0:
+                late = f"the job ran longer than timeout_seconds, {limit}"
+                slot.interrupt(Outcome("failed", error=TimeoutError(late)), late)
+            await asyncio.wait([slot.outcome], timeout=left if left > 0 else None)
+        if slot.attempt and not attempt.done():
+            self._interrupted.add(slot)
+            attempt.add_done_callback(lambda _: self._interrupted.remove(slot))
+        outcome = slot.outcome.result()
+        finished = self._finished.setdefault(message["consumerGroup"], [])
+        finished.append((slot, ack_of(message, outcome)))
+        if len(finished) == 1:
             self._spawn(self._ack(message["consumerGroup"]))
-        self._finished.setdefault(message["consumerGroup"], []).append((slot, ack_of(message, outcome)))
-        if outcome.error is not None:
+        if (error := outcome.take_error()) is not None:
             log.error("The job %s of %s failed in attempt %d", message["transactionId"], message["queue"], message["deliveryAttempt"],
-                      exc_info=outcome.error)
+                      exc_info=(type(error), error, error.__traceback__))
+
+    async def _attempt(self, slot: Slot) -> None:
+        if slot is self._suspects.current:
+            await self._until(lambda: self._stopping or not (self._fetches or self._suspects.endangers_others()))
+        last = not slot.outcome.done() and await self._queues.is_last_attempt(slot.message)
+        self._leases.check(slot)
+        if self._is_stopping() or slot.outcome.done():
+            return slot.give_back()
+        slot.attempt = Attempt(self._broker, slot.message, self._handlers[slot.message["queue"]], last)
+        try:
+            outcome = await slot.attempt.run(self._handler_loop)
+        except RuntimeError as error:  # The process has no thread left.
+            log.warning("The job %s of %s cannot start, and is given back: %s", slot.message["transactionId"], slot.message["queue"], error)
+            return slot.give_back(delay_seconds=1)
+        self._leases.check(slot)
+        # A handler that was told to stop may have returned with its work half done.
+        if slot.attempt.stop_reason:
+            outcome.take_error()
+            outcome = Outcome("retry")
+        slot.end(outcome)
 
     async def _ack(self, group: str) -> None:
         if len(self._finished[group]) < len(self._slots):
             await asyncio.sleep(GATHER_SECONDS)
         async with self._ack_requests:
             finished = self._finished.pop(group)
-            free = 0 if self._stopping else sum(not slot.later for slot, _ in finished)
+            free = sum(not slot.later and slot not in self._hung() for slot, _ in finished) if self._may_fetch() else 0
             deadline = time.monotonic() + self._lease_seconds
-            answer = await send_acks(self._broker, group, [ack for _, ack in finished], [slot.message for slot, _ in finished],
-                                     self._list_for(free) if free else None,
-                                     lambda: not self._grace_is_over and time.monotonic() < deadline)
-        for (slot, ack), result in zip(finished, answer["results"]):
+            self._fetches += bool(free)
+            results, messages = await self._acks.send(group, [ack for _, ack in finished], [slot.message for slot, _ in finished],
+                                                      self._list_for(free) if free else None,
+                                                      lambda: not self._grace_is_over and time.monotonic() < deadline)
+            self._fetches -= bool(free)
+        for (slot, _), result in zip(finished, results):
             self._slots.remove(slot)
-            if result["success"] and not result["leaseReleased"]:
-                self._start(slot.later)
-            if not result["success"] and not (slot.attempt and slot.attempt.stop_reason):
-                log.warning("The ack of the job %s of %s failed: %s", ack["transactionId"], slot.message["queue"], result["error"])
-        self._start(answer["next"]["messages"] if answer.get("next") else [])
-        self._slot_freed.set()
+            self._suspects.remove(slot)
+            if not result["success"]:
+                _warn_of_ack(slot, result["error"])
+            elif slot.later and not result["leaseReleased"]:
+                self._start(successor := Slot(slot.later[0], slot.later[1:], slot.lease))
+                if slot in self._hung():
+                    successor.give_back()
+        if messages:
+            self._receive(messages)
+        self._changed.set()
 
-    async def _renew_all(self) -> None:
-        while True:
-            await asyncio.sleep(self._lease_seconds / RENEWALS_PER_LEASE)
-            for lease in {slot.message["leaseId"] for slot in self._slots}:
-                self._spawn(self._renew(lease))
 
-    async def _renew(self, lease: str) -> None:
-        try:
-            answer = await self._broker.request("POST", f"{path_of('lease', lease)}/extend", {"seconds": self._lease_seconds})
-        except Exception as error:
-            return log.warning("The worker cannot renew a lease, and will try again: %s", error)
-        for slot in self._slots:
-            if slot.attempt and slot.message["leaseId"] == lease:
-                is_job = "jobs" in answer and slot.message["partition"] == "Default"
-                if not answer["success"] or (is_job and slot.message["partitionId"] not in answer["jobs"]):
-                    slot.attempt.stop(LEASE_LOST)
+def _warn_of_ack(slot: Slot, reason: str) -> None:
+    if not (slot.lost or (slot.attempt and slot.attempt.stop_reason)):
+        log.warning("The ack of the job %s of %s failed: %s", slot.message["transactionId"], slot.message["queue"], reason)
