@@ -46,7 +46,8 @@ class LoopGuard:
 
     def close(self) -> None:
         self._enabled = False
-        if factory := self._factory:
+        if self._factory:
+            factory: _TaskFactory = self._factory
             factory.users.discard(self)
             if not factory.users and self._loop.get_task_factory() is factory:
                 self._loop.set_task_factory(factory.previous)

@@ -1,0 +1,42 @@
+// What only the Python package has to deal with. The cases are in libraries/test_*.py.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { start } from '../e2e/ctl/program.mjs';
+import { checkout, run } from '../lib/instance.mjs';
+import { useQueen } from '../lib/queen.mjs';
+import { pythonWith } from './venv.mjs';
+
+const python = await pythonWith('django');
+const ask = async (expression) => (await run(python, ['-c', `import shutil, site, sys; print(${expression})`])).trim();
+
+/* Resolves to a Python with eager tasks: the system's, or else that of conda-forge if micromamba is there. */
+async function recentPython() {
+    if (Number(await ask('sys.version_info.minor')) >= 12) return python;
+    if (await ask('shutil.which("micromamba")') === 'None') return undefined;
+    const prefix = `${checkout}/build/clients/python-3.13`;
+    await run('sh', ['-ec', `[ -e "$0/installed" ] || { rm -rf "$0"
+        micromamba create --yes --quiet --no-pyc --prefix "$0" --override-channels --channel conda-forge python=3.13; touch "$0/installed"; }`, prefix]);
+    return `${prefix}/bin/python`;
+}
+
+describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
+    const context = useQueen();
+
+    async function unittest(t, module, program = python, path = []) {
+        const { url, runDir } = context.instance;
+        const tests = start(context, ['-m', 'unittest', module], { program, env: {
+            QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
+            PYTHONPATH: [`${checkout}/app/clients/python`, `${checkout}/tests/clients/libraries`, ...path].join(':'),
+        } });
+        t.after(() => tests.child.kill('SIGKILL'));
+        assert.equal((await tests.ended).code, 0, tests.err);
+    }
+
+    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client']) it(`passes ${module}.py`, (t) => unittest(t, module));
+
+    it('passes test_eager_tasks.py', async (t) => {
+        const recent = await recentPython();
+        if (!recent) return t.skip('needs Python 3.12 or micromamba');
+        await unittest(t, 'test_eager_tasks', recent, [await ask('site.getsitepackages()[0]')]);
+    });
+});
