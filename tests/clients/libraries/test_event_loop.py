@@ -131,7 +131,7 @@ class Patches(Case):
 
 
 class Shutdown(Case):
-    def test_gives_a_job_back_when_its_loop_shuts_down(self):
+    def test_leaves_a_job_to_its_lease_when_the_loop_shuts_down(self):
         [id], started = self.add(1), asyncio.Event()
 
         async def hang(payload):
@@ -143,4 +143,4 @@ class Shutdown(Case):
             await started.wait()
 
         asyncio.run(main())
-        self.assertEqual(self.outcomes(id), ["postponed"])
+        self.assertEqual(self.outcomes(id), ["running"])

@@ -41,12 +41,11 @@ class Programs(Case):
             jobs.work({queue: deaf}, stop=stop, grace_seconds=0, concurrency=1)""")
 
     def test_exit_in_a_subtask_ends_the_process_without_contain(self):
-        self.check(["failed"], 7, """
+        self.check(["running"], 7, """
             async def leave():
                 sys.exit(7)
             async def handle(payload):
                 await asyncio.create_task(leave())
-            jobs.create_queue(queue, retry_limit=1)
             jobs.work({queue: handle}, contain=False, concurrency=1)""")
 
     def test_works_under_gevent(self):

@@ -129,7 +129,7 @@ class Attempt:
             return self._end(_failure_of(error))
 
     async def _run_in_worker(self, begun: object, handler_loop: HandlerLoop) -> Outcome:
-        """A loop that shuts down cancels every task, which is not the job's fault."""
+        """A loop that shuts down cancels every task, so what a handler does then is no outcome."""
         outcome = None if handler_loop.is_closing() else await self._run_in_task(begun)
         return outcome if outcome and not handler_loop.is_closing() else Outcome("retry")
 

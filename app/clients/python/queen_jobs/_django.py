@@ -11,7 +11,7 @@ from ._threads import T
 SHARED_THREAD_SECONDS = 0.05  # Another job's query may occupy that thread. It keeps the order of calls, so a job need not wait longer.
 
 _async_jobs: set[object] = set()
-_cleanups: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}
+_cleanups: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}  # Those that wait for the thread, which later jobs can share.
 
 
 def with_fresh_connections(call: Callable[[], T]) -> T:
@@ -54,12 +54,18 @@ def _close_old(*, shared: bool) -> None:
 
 
 async def _clean_shared_thread() -> None:
+    def close() -> None:
+        _cleanups.pop(loop, None)
+        _close_old(shared=True)
+
     async def clean() -> None:
         with suppress(RuntimeError):  # The thread takes no calls while the interpreter shuts down.
-            await sys.modules["asgiref.sync"].sync_to_async(_close_old)(shared=True)
+            await sys.modules["asgiref.sync"].sync_to_async(close)()
 
-    if _connections():
-        if (loop := asyncio.get_running_loop()) not in _cleanups:
-            _cleanups[loop] = loop.create_task(clean())
-            _cleanups[loop].add_done_callback(lambda _: _cleanups.pop(loop))
-        await asyncio.wait([_cleanups[loop]], timeout=SHARED_THREAD_SECONDS)
+    if not _connections():
+        return
+    loop = asyncio.get_running_loop()
+    if not (cleanup := _cleanups.get(loop)):
+        cleanup = _cleanups[loop] = asyncio.Task(clean())  # The loop's factory might start it before it is listed.
+        cleanup.add_done_callback(lambda task: _cleanups.get(loop) is task and _cleanups.pop(loop, None))
+    await asyncio.wait([cleanup], timeout=SHARED_THREAD_SECONDS)

@@ -221,6 +221,8 @@ class Worker:
             self._interrupted.add(slot)
             attempt.add_done_callback(lambda _: self._interrupted.remove(slot))
         outcome = slot.outcome.result()
+        if self._handler_loop.is_closing() and slot.started_at and outcome == Outcome("retry"):
+            return self._slots.remove(slot)  # The job may have ended the loop. As after a crash, its lease must expire to count that.
         finished = self._finished.setdefault(message["consumerGroup"], [])
         finished.append((slot, ack_of(message, outcome)))
         if len(finished) == 1:
