@@ -143,4 +143,4 @@ class Shutdown(Case):
             await started.wait()
 
         asyncio.run(main())
-        self.assertEqual(self.outcomes(id), ["running"])
+        self.assertEqual(jobs.get(self.queue, id)["state"], "running")

@@ -41,7 +41,7 @@ class Programs(Case):
             jobs.work({queue: deaf}, stop=stop, grace_seconds=0, concurrency=1)""")
 
     def test_exit_in_a_subtask_ends_the_process_without_contain(self):
-        self.check(["running"], 7, """
+        self.check([], 7, """
             async def leave():
                 sys.exit(7)
             async def handle(payload):

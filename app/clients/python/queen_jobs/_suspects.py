@@ -23,7 +23,7 @@ class Suspects:
         blocker = next((other for other in self._expired if other is self.current or (is_suspect and not other.outcome.done())), None)
         self._expired.add(slot)
         if blocker:
-            slot.give_back(min(max(round((now - blocker.arrived_at) / 2), 1), MAX_DELAY_SECONDS))
+            slot.give_back(min(max(math.ceil((now - blocker.arrived_at) / 2), 1), MAX_DELAY_SECONDS))
         elif is_suspect:
             if (rest := self._pause_end + PAUSE_SECONDS - now) <= 0:
                 self._pauses_start = now
