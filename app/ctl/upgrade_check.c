@@ -41,6 +41,16 @@ static struct upgrade upgrade_of_segment(const char *segment)
     return upgrade;
 }
 
+static const char *upgrade_advice(const char *segment)
+{
+    if (settings_file_installed())
+        return upgrade_needs_restart(segment) ? "queen upgrade, which must restart Queen"
+                                              : "queen upgrade, which finishes it or says why not";
+    return upgrade_needs_restart(segment)
+               ? "make down and make up, because this upgrade needs a restart"
+               : "make reload, which finishes it or says why not";
+}
+
 bool upgrade_check(const struct settings *settings, struct err *err)
 {
     char segment[SHM_NAME_SIZE];
@@ -52,11 +62,10 @@ bool upgrade_check(const struct settings *settings, struct err *err)
         if (upgrade_lacks(&upgrade, i))
             buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", upgrade_programs[i]);
     bool finished =
-        names.n == 0 ||
-        err_set(err,
-                "NOT finished. Version " QUEEN_VERSION " is installed, but another "
-                "build of %.*s is running. Run %s, which finishes it or says why not.",
-                (int)names.n, names.p, settings_file_installed() ? "queen upgrade" : "make reload");
+        names.n == 0 || err_set(err,
+                                "NOT finished. Version " QUEEN_VERSION " is installed, but another "
+                                "build of %.*s is running. Run %s.",
+                                (int)names.n, names.p, upgrade_advice(segment));
     buf_free(&names);
     return finished;
 }

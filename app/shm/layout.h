@@ -11,13 +11,16 @@
 
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
-/* Raise it with every change of a struct in the segment. */
+/* Raise it with every change of a struct in the segment, except a counter that is added last. */
 #define SHM_LAYOUT_VERSION 12u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 
 enum {
     SHM_SPECIAL_SLOTS = 2, /* behind the workers' slots: the flusher's and the keeper's */
+    SLOT_COUNTERS = sizeof(struct slot_counters) / sizeof(uint64_t),
+    COUNTER_ROOM = 256,      /* of a new segment */
+    COUNTER_ROOM_LEAST = 84, /* of a segment of 0.8.0; smaller ones have another order */
     REGISTRY_SHARDS = 64,
     BOARD_SHARDS = 16,
     TURN_CELLS = 16384,
@@ -26,6 +29,8 @@ enum {
     TENANT_BUCKETS = 64,
     TENANT_CELLS = 128, /* of each kind in a bucket */
 };
+
+_Static_assert(SLOT_COUNTERS <= COUNTER_ROOM / 2, "raise COUNTER_ROOM well before it runs out");
 
 struct slot_cell {
     /* Written under the table's lock, read without it. `kind` is written last on claim. */
@@ -36,7 +41,7 @@ struct slot_cell {
     _Atomic uint64_t heartbeat_ms; /* clock_mono_ms() */
     /* See list_reads.h. It lies in padding, and a process that never writes it is waited for. */
     _Atomic uint64_t lists_asked_ms;
-    _Alignas(SHM_ALIGN) struct slot_counters counters;
+    _Alignas(SHM_ALIGN) struct slot_counters counters; /* the rest of their room follows */
 };
 
 /* What dead owners have counted. There are two copies, so that adding a slot's counters to them
@@ -46,8 +51,7 @@ struct slot_table {
     pthread_mutex_t lock;
     uint32_t next_generation; /* never 0 */
     _Atomic uint32_t fold;
-    struct slot_counters total[2];
-    _Alignas(SHM_ALIGN) struct slot_cell cells[]; /* worker_slots + SHM_SPECIAL_SLOTS */
+    _Atomic uint64_t totals[]; /* see slot_total() */
 };
 
 struct turn_cell {
@@ -95,7 +99,7 @@ struct dedup_tables;   /* dedup_tables.h */
 /* Everything that must be the same in all processes that attach. */
 struct shm_geometry {
     uint32_t layout_version;
-    uint32_t counters; /* number of them: counters.def may grow without a new layout version */
+    uint32_t counter_room; /* may differ: the process that makes the segment decides */
     uint32_t worker_slots;
     uint32_t registry_mb;
     uint32_t dedup_mb;
@@ -125,7 +129,9 @@ struct shm {
     int fd;                    /* of the segment */
     bool removal_told;         /* slot_heartbeat() has ended this process */
     struct slot_table *slots;
-    uint32_t worker_slots;
+    char *cells; /* worker_slots + SHM_SPECIAL_SLOTS cells of cell_size bytes */
+    size_t cell_size;
+    uint32_t worker_slots, counter_room;
     char *registry;          /* REGISTRY_SHARDS shards of shard_size bytes */
     size_t shard_size;       /* bytes, multiple of SHM_ALIGN */
     uint32_t shard_entries;  /* entries of one shard */
@@ -144,6 +150,19 @@ struct shm {
     size_t dedup_table_max; /* bytes of one place */
     size_t dedup_bytes;     /* that all tables may have together */
 };
+
+static inline struct slot_cell *slot_cell(const struct shm *shm, uint32_t index)
+{
+    return (struct slot_cell *)(void *)(shm->cells + index * shm->cell_size);
+}
+
+/* Copy 0 or 1 of the dead owners' total: counter_room words, in the order of counters.def. */
+static inline _Atomic uint64_t *slot_total(const struct shm *shm, uint32_t copy)
+{
+    return shm->slots->totals + (size_t)copy * shm->counter_room;
+}
+
+#define COUNTER_INDEX(field) (offsetof(struct slot_counters, field) / sizeof(uint64_t))
 
 /* Fills fresh, zeroed memory. */
 void slots_init(struct shm *shm);

@@ -5,6 +5,7 @@
 #include "base/sizing.h"
 #include "base/table.h"
 #include "shm/layout.h"
+#include "shm/upgrade.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -73,7 +74,7 @@ static struct shm_geometry shm_geometry_of(const struct settings *settings)
 {
     return (struct shm_geometry){
         .layout_version = SHM_LAYOUT_VERSION,
-        .counters = (uint32_t)(sizeof(struct slot_counters) / sizeof(_Atomic uint64_t)),
+        .counter_room = COUNTER_ROOM,
         .worker_slots = (uint32_t)settings->worker_slots,
         .registry_mb = (uint32_t)settings->ack_registry_mb,
         .dedup_mb = (uint32_t)settings->dedup_cache_mb,
@@ -81,13 +82,20 @@ static struct shm_geometry shm_geometry_of(const struct settings *settings)
     };
 }
 
+static size_t shm_cell_size(const struct shm_geometry *g)
+{
+    return shm_align(offsetof(struct slot_cell, counters) + g->counter_room * sizeof(uint64_t));
+}
+
 /* Where everything lies; all of it follows from the geometry and the registry's share. */
 static void shm_plan(struct shm *shm, const struct shm_geometry *g, uint32_t registry_mb)
 {
     size_t slots_at = shm_align(sizeof(struct shm_header));
-    size_t slots_size = sizeof(struct slot_table) +
-                        ((size_t)g->worker_slots + SHM_SPECIAL_SLOTS) * sizeof(struct slot_cell);
-    size_t registry_at = shm_align(slots_at + slots_size);
+    size_t cells_at =
+        shm_align(slots_at + sizeof(struct slot_table) + 2 * sizeof(uint64_t) * g->counter_room);
+    shm->cell_size = shm_cell_size(g);
+    size_t registry_at = cells_at + ((size_t)g->worker_slots + SHM_SPECIAL_SLOTS) * shm->cell_size;
+    shm->counter_room = g->counter_room;
     shm->worker_slots = g->worker_slots;
     shm->shard_size = ((size_t)registry_mb << 20) / REGISTRY_SHARDS;
     shm->shard_entries = registry_shard_entries(shm->shard_size);
@@ -99,6 +107,7 @@ static void shm_plan(struct shm *shm, const struct shm_geometry *g, uint32_t reg
     shm->reserved = dedup_at + dedup_reserved;
     if (shm->header != NULL) {
         shm->slots = (struct slot_table *)(void *)((char *)shm->header + slots_at);
+        shm->cells = (char *)shm->header + cells_at;
         shm->registry = (char *)shm->header + registry_at;
         shm->board = (char *)shm->header + board_at;
         shm->turns = (struct turn_cell *)(void *)((char *)shm->header + turns_at);
@@ -231,14 +240,33 @@ static bool shm_differs(struct err *err, const char *what, uint32_t there, uint3
                    what, there, here);
 }
 
+static bool shm_layout_fits(const struct shm_geometry *there, struct err *err)
+{
+    if (there->layout_version != SHM_LAYOUT_VERSION)
+        return shm_differs(err, "layout version", there->layout_version, SHM_LAYOUT_VERSION);
+    if (there->counter_room < COUNTER_ROOM_LEAST || shm_cell_size(there) < sizeof(struct slot_cell))
+        return shm_differs(err, "counter count", there->counter_room, SLOT_COUNTERS);
+    return true;
+}
+
+bool upgrade_needs_restart(const char *segment)
+{
+    struct shm_geometry there;
+    struct err ignored;
+    int fd = shm_open(segment, O_RDONLY | O_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    ssize_t n = pread(fd, &there, sizeof there, offsetof(struct shm_header, geometry));
+    (void)close(fd);
+    return n == (ssize_t)sizeof there && !shm_layout_fits(&there, &ignored);
+}
+
 static bool shm_judge(const struct shm_header *header, const struct shm_identity *id,
                       const struct shm_geometry *here, struct err *err)
 {
     const struct shm_geometry *there = &header->geometry;
-    if (there->layout_version != here->layout_version)
-        return shm_differs(err, "layout version", there->layout_version, here->layout_version);
-    if (there->counters != here->counters)
-        return shm_differs(err, "counter count", there->counters, here->counters);
+    if (!shm_layout_fits(there, err))
+        return false;
     if (there->worker_slots != here->worker_slots)
         return shm_differs(err, "QUEEN_WORKER_SLOTS", there->worker_slots, here->worker_slots);
     if (there->registry_mb != here->registry_mb)
@@ -312,7 +340,7 @@ static enum shm_found shm_find(struct shm *shm, const struct shm_identity *id,
             (void)err_set(err, "magic %016" PRIx64 ": not a segment of this program", magic);
         else if (!shm_judge(header, id, g, err) || !shm_has_size(shm, header, st.st_size, err))
             found = shm_is_unused(fd) ? SHM_FOUND_ABANDONED : SHM_FOUND_REFUSED;
-        else if (shm_map(shm, fd, g, header->registry_given_mb, err))
+        else if (shm_map(shm, fd, &header->geometry, header->registry_given_mb, err))
             found = SHM_FOUND_READY;
         (void)munmap(p, sizeof(struct shm_header));
     }

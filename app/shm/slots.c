@@ -37,44 +37,46 @@ static uint64_t counter_read(const _Atomic uint64_t *counter)
     return atomic_load_explicit(counter, memory_order_relaxed);
 }
 
-static void counters_clear(struct slot_counters *c)
+/* A cell may hold the counters of a newer build, so these are handled by index. */
+static _Atomic uint64_t *counters_of(struct slot_cell *cell)
 {
-#define COUNTER(field, prometheus, help) atomic_store_explicit(&c->field, 0, memory_order_relaxed);
-#define GAUGE(field, prometheus, help)   atomic_store_explicit(&c->field, 0, memory_order_relaxed);
-#include "shm/counters.def"
-#undef COUNTER
-#undef GAUGE
+    return (_Atomic uint64_t *)(void *)((char *)cell + offsetof(struct slot_cell, counters));
+}
+
+static void counters_clear(const struct shm *shm, struct slot_cell *cell)
+{
+    size_t count = (shm->cell_size - offsetof(struct slot_cell, counters)) / sizeof(uint64_t);
+    for (size_t i = 0; i < count; i++)
+        atomic_store_explicit(&counters_of(cell)[i], 0, memory_order_relaxed);
 }
 
 /* Second half of a fold: the valid total holds the slot's counters, now the slot is emptied.
  * Repeating it is harmless; until `fold` is stored again nobody may claim the slot. */
-static void slot_fold_finish(struct slot_table *t)
+static void slot_fold_finish(const struct shm *shm)
 {
+    struct slot_table *t = shm->slots;
     uint32_t fold = atomic_load(&t->fold);
     if (fold >> 1 == 0)
         return;
-    struct slot_cell *cell = &t->cells[(fold >> 1) - 1];
-    counters_clear(&cell->counters);
+    struct slot_cell *cell = slot_cell(shm, (fold >> 1) - 1);
+    counters_clear(shm, cell);
     atomic_store(&cell->kind, SLOT_FREE);
     atomic_store(&t->fold, fold & 1u);
 }
 
 /* Adds the slot's counters to the total, exactly once even if this process dies anywhere in
  * between: the one store of `fold` is the moment at which they change sides. */
-static void slot_fold(struct slot_table *t, uint32_t index)
+static void slot_fold(const struct shm *shm, uint32_t index)
 {
+    struct slot_table *t = shm->slots;
     uint32_t valid = atomic_load(&t->fold) & 1u;
-    const struct slot_counters *old = &t->total[valid], *add = &t->cells[index].counters;
-    struct slot_counters *sum = &t->total[1u - valid];
-#define COUNTER(field, prometheus, help)                                                           \
-    atomic_store_explicit(&sum->field, counter_read(&old->field) + counter_read(&add->field),      \
-                          memory_order_relaxed);
-#define GAUGE(field, prometheus, help)
-#include "shm/counters.def"
-#undef COUNTER
-#undef GAUGE
+    const _Atomic uint64_t *old = slot_total(shm, valid), *add = counters_of(slot_cell(shm, index));
+    _Atomic uint64_t *sum = slot_total(shm, 1u - valid);
+    for (size_t i = 0; i < shm->counter_room; i++) /* nobody reads the total of a gauge */
+        atomic_store_explicit(&sum[i], counter_read(&old[i]) + counter_read(&add[i]),
+                              memory_order_relaxed);
     atomic_store(&t->fold, (index + 1) << 1 | (1u - valid));
-    slot_fold_finish(t);
+    slot_fold_finish(shm);
 }
 
 static struct slot_table *slots_enter(struct shm *shm)
@@ -82,19 +84,18 @@ static struct slot_table *slots_enter(struct shm *shm)
     struct slot_table *t = shm->slots;
     /* Whatever the dead holder was at, only a begun fold leaves anything to do. */
     if (shm_lock(&t->lock) == SHM_OWNER_DIED)
-        slot_fold_finish(t);
+        slot_fold_finish(shm);
     return t;
 }
 
 static size_t slots_sweep_locked(struct shm *shm)
 {
-    struct slot_table *t = shm->slots;
     size_t freed = 0;
     for (uint32_t i = 0; i < slot_count_all(shm); i++) {
-        struct slot_cell *cell = &t->cells[i];
+        struct slot_cell *cell = slot_cell(shm, i);
         if (atomic_load(&cell->kind) != SLOT_FREE &&
             !process_alive(atomic_load(&cell->pid), atomic_load(&cell->start_time))) {
-            slot_fold(t, i);
+            slot_fold(shm, i);
             freed++;
         }
     }
@@ -109,7 +110,7 @@ static bool slot_refuse(const struct shm *shm, enum slot_kind kind, struct err *
     bool flusher = kind == SLOT_FLUSHER;
     uint32_t index = flusher ? shm->worker_slots : slot_keeper(shm);
     return err_set(err, "a %s of this instance already runs: pid %" PRId32,
-                   flusher ? "flusher" : "keeper", atomic_load(&shm->slots->cells[index].pid));
+                   flusher ? "flusher" : "keeper", atomic_load(&slot_cell(shm, index)->pid));
 }
 
 bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out, struct err *err)
@@ -123,14 +124,14 @@ bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out, struct e
     struct slot_table *t = slots_enter(shm);
     (void)slots_sweep_locked(shm);
     uint32_t index = first;
-    while (index < end && atomic_load(&t->cells[index].kind) != SLOT_FREE)
+    while (index < end && atomic_load(&slot_cell(shm, index)->kind) != SLOT_FREE)
         index++;
     if (index == end) {
         bool refused = slot_refuse(shm, kind, err);
         shm_unlock(&t->lock);
         return refused;
     }
-    struct slot_cell *cell = &t->cells[index];
+    struct slot_cell *cell = slot_cell(shm, index);
     uint32_t generation = t->next_generation++;
     if (t->next_generation == 0)
         t->next_generation = 1;
@@ -138,7 +139,7 @@ bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out, struct e
     atomic_store(&cell->pid, getpid());
     atomic_store(&cell->start_time, start_time);
     atomic_store(&cell->heartbeat_ms, clock_mono_ms());
-    counters_clear(&cell->counters);
+    counters_clear(shm, cell);
     atomic_store(&cell->kind, kind);
     shm_unlock(&t->lock);
     *out = (struct slot){shm, index, generation, &cell->counters};
@@ -148,9 +149,9 @@ bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out, struct e
 void slot_release(struct slot *slot)
 {
     struct slot_table *t = slots_enter(slot->shm);
-    struct slot_cell *cell = &t->cells[slot->index];
+    struct slot_cell *cell = slot_cell(slot->shm, slot->index);
     if (atomic_load(&cell->kind) != SLOT_FREE && atomic_load(&cell->generation) == slot->generation)
-        slot_fold(t, slot->index);
+        slot_fold(slot->shm, slot->index);
     shm_unlock(&t->lock);
     slot->counters = NULL;
 }
@@ -195,7 +196,7 @@ void slot_heartbeat(struct slot *slot)
         logger_warn("shm", "%s was removed: stopping, to start with a new one", removed);
         (void)kill(getpid(), SIGTERM);
     }
-    _Atomic uint64_t *beat = &slot->shm->slots->cells[slot->index].heartbeat_ms;
+    _Atomic uint64_t *beat = &slot_cell(slot->shm, slot->index)->heartbeat_ms;
     uint64_t last = counter_read(beat), now = clock_mono_ms();
     slot_set(beat, now);
     slot_count(&slot->counters->loop_beats, 1);
@@ -216,7 +217,7 @@ bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out)
 {
     if (index >= slot_count_all(shm))
         return false;
-    const struct slot_cell *cell = &shm->slots->cells[index];
+    const struct slot_cell *cell = slot_cell(shm, index);
     uint64_t beat, start_time;
     /* A claim stores the generation first and the kind last, so this order reads one owner. */
     do {
@@ -239,7 +240,7 @@ size_t slot_workers(struct shm *shm, const struct slot *except, uint32_t *indexe
 {
     size_t count = 0;
     for (uint32_t i = 0; i < shm->worker_slots && count < max; i++)
-        if (atomic_load_explicit(&shm->slots->cells[i].kind, memory_order_acquire) == SLOT_WORKER &&
+        if (atomic_load_explicit(&slot_cell(shm, i)->kind, memory_order_acquire) == SLOT_WORKER &&
             (except == NULL || except->index != i))
             indexes[count++] = i;
     return count;
@@ -249,7 +250,7 @@ uint32_t slot_generation(struct shm *shm, uint32_t index)
 {
     if (index >= slot_count_all(shm))
         return 0;
-    struct slot_cell *cell = &shm->slots->cells[index];
+    struct slot_cell *cell = slot_cell(shm, index);
     return atomic_load(&cell->kind) == SLOT_FREE ? 0 : atomic_load(&cell->generation);
 }
 
@@ -257,8 +258,8 @@ uint64_t slot_storage_pending(struct shm *shm)
 {
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < shm->worker_slots; i++)
-        if (atomic_load(&shm->slots->cells[i].kind) != SLOT_FREE)
-            bytes += atomic_load(&shm->slots->cells[i].counters.storage_pending);
+        if (atomic_load(&slot_cell(shm, i)->kind) != SLOT_FREE)
+            bytes += atomic_load(&slot_cell(shm, i)->counters.storage_pending);
     return bytes;
 }
 
@@ -267,7 +268,7 @@ struct slot_shortage slot_shortage(struct shm *shm)
     struct slot_shortage sum = {0};
     uint64_t now = clock_mono_ms();
     for (uint32_t i = 0; i < slot_count_all(shm); i++) {
-        struct slot_cell *cell = &shm->slots->cells[i];
+        struct slot_cell *cell = slot_cell(shm, i);
         if (atomic_load(&cell->kind) == SLOT_FREE ||
             atomic_load(&cell->heartbeat_ms) + 3 * SLOT_HEARTBEAT_MS < now)
             continue;
@@ -282,7 +283,7 @@ uint64_t slot_parked(struct shm *shm, uint32_t index)
 {
     if (index >= slot_count_all(shm))
         return 0;
-    struct slot_cell *cell = &shm->slots->cells[index];
+    struct slot_cell *cell = slot_cell(shm, index);
     /* Pairs with the worker's own order: it raises the gauge, then looks for work once more. */
     return atomic_load(&cell->kind) == SLOT_FREE ? 0 : atomic_load(&cell->counters.pop_parked);
 }
@@ -290,15 +291,15 @@ uint64_t slot_parked(struct shm *shm, uint32_t index)
 bool slot_polls_are_limited(struct shm *shm)
 {
     for (uint32_t i = 0; i < shm->worker_slots; i++)
-        if (atomic_load(&shm->slots->cells[i].kind) != SLOT_FREE &&
-            atomic_load(&shm->slots->cells[i].counters.pop_limited) > 0)
+        if (atomic_load(&slot_cell(shm, i)->kind) != SLOT_FREE &&
+            atomic_load(&slot_cell(shm, i)->counters.pop_limited) > 0)
             return true;
     return false;
 }
 
 uint64_t slot_flusher_silence_ms(struct shm *shm)
 {
-    struct slot_cell *cell = &shm->slots->cells[shm->worker_slots];
+    struct slot_cell *cell = slot_cell(shm, shm->worker_slots);
     uint64_t beat = atomic_load(&cell->heartbeat_ms), now = clock_mono_ms();
     return atomic_load(&cell->kind) == SLOT_FREE || now < beat ? 0 : now - beat;
 }
@@ -310,26 +311,34 @@ uint32_t slot_keeper(const struct shm *shm)
 
 uint64_t slot_keeper_looks(struct shm *shm)
 {
-    return counter_read(&shm->slots->cells[slot_keeper(shm)].counters.keeper_looks);
+    return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.keeper_looks);
 }
 
 bool slot_hosts_wait(struct shm *shm)
 {
-    return counter_read(&shm->slots->cells[slot_keeper(shm)].counters.hosts_waiting) != 0;
+    return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.hosts_waiting) != 0;
+}
+
+/* In a segment of 0.8.0, later counters lie in the padding of the cells, and have no total. */
+static uint64_t total_read(const struct shm *shm, size_t index)
+{
+    const _Atomic uint64_t *total = slot_total(shm, atomic_load(&shm->slots->fold) & 1u);
+    return index < shm->counter_room ? counter_read(&total[index]) : 0;
 }
 
 void slot_counters_sum(struct shm *shm, struct slot_counters *out)
 {
     struct slot_table *t = slots_enter(shm);
-    const struct slot_counters *total = &t->total[atomic_load(&t->fold) & 1u];
 #define COUNTER(field, prometheus, help)                                                           \
-    atomic_store_explicit(&out->field, counter_read(&total->field), memory_order_relaxed);
+    atomic_store_explicit(&out->field, total_read(shm, COUNTER_INDEX(field)), memory_order_relaxed);
 #define GAUGE(field, prometheus, help) atomic_store_explicit(&out->field, 0, memory_order_relaxed);
 #include "shm/counters.def"
 #undef COUNTER
 #undef GAUGE
     for (uint32_t i = 0; i < slot_count_all(shm); i++) {
-        const struct slot_counters *c = &t->cells[i].counters;
+        if (atomic_load(&slot_cell(shm, i)->kind) == SLOT_FREE)
+            continue;
+        const struct slot_counters *c = &slot_cell(shm, i)->counters;
 #define COUNTER(field, prometheus, help) slot_count(&out->field, counter_read(&c->field));
 #define GAUGE(field, prometheus, help)   slot_count(&out->field, counter_read(&c->field));
 #include "shm/counters.def"

@@ -24,4 +24,7 @@ void upgrade_note(struct upgrade *upgrade, pid_t pid);
 bool upgrade_lacks(const struct upgrade *upgrade, size_t program);
 bool upgrade_is_unfinished(const struct upgrade *upgrade);
 
+/* Whether the segment of that name has a layout that this build cannot use (shm.c). */
+bool upgrade_needs_restart(const char *segment);
+
 #endif

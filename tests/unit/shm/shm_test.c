@@ -140,9 +140,9 @@ static void test_other_geometry_is_refused(void **state)
     shm->header->geometry.layout_version++;
     refused("layout version");
     shm->header->geometry.layout_version--;
-    shm->header->geometry.counters++;
+    shm->header->geometry.counter_room = COUNTER_ROOM_LEAST - 1;
     refused("counter count");
-    shm->header->geometry.counters--;
+    shm->header->geometry.counter_room = COUNTER_ROOM;
     shm->header->run_dir[1] = 'X';
     refused("belongs to the run directory");
     shm->header->run_dir[1] = run_dir[1];
@@ -239,7 +239,7 @@ static void test_many_start_together(void **state)
                 _exit(1);
             if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
                 _exit(2);
-            slot_count(&shm->slots->total[0].requests, 1);
+            slot_count(&slot_total(shm, 0)[COUNTER_INDEX(requests)], 1);
             shm_unlock(&shm->slots->lock);
             _exit(0);
         }
@@ -252,7 +252,7 @@ static void test_many_start_together(void **state)
         assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
     }
     struct shm *shm = attach();
-    assert_int_equal(atomic_load(&shm->slots->total[0].requests), COUNT);
+    assert_int_equal(atomic_load(&slot_total(shm, 0)[COUNTER_INDEX(requests)]), COUNT);
     shm_detach(shm);
 }
 

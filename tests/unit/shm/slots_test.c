@@ -172,12 +172,12 @@ static void test_heartbeat(void **state)
 {
     (void)state;
     struct slot s = claim(SLOT_WORKER);
-    atomic_store(&shm->slots->cells[0].heartbeat_ms, 0);
+    atomic_store(&slot_cell(shm, 0)->heartbeat_ms, 0);
     assert_true(info(0).heartbeat_age_ms > 0);
     assert_true(info(0).alive); /* slow, not dead */
     assert_int_equal(slot_sweep(shm), 0);
     slot_heartbeat(&s);
-    assert_true(atomic_load(&shm->slots->cells[0].heartbeat_ms) > 0);
+    assert_true(atomic_load(&slot_cell(shm, 0)->heartbeat_ms) > 0);
 }
 
 static void test_killed_owner_is_reclaimed_once(void **state)
@@ -215,7 +215,7 @@ static void test_reused_pid_is_dead(void **state)
     assert_true(process_alive(getpid(), process_start_time()));
     assert_false(process_alive(getpid(), process_start_time() + 1));
     assert_false(process_alive(0x7ffffff0, 1));
-    atomic_fetch_add(&shm->slots->cells[0].start_time, 1);
+    atomic_fetch_add(&slot_cell(shm, 0)->start_time, 1);
     assert_int_equal(slot_sweep(shm), 1);
     assert_int_equal(info(0).kind, SLOT_FREE);
 }
@@ -248,7 +248,7 @@ static void work_die_before_the_store(void *arg)
     if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
         abort();
     uint32_t valid = atomic_load(&shm->slots->fold) & 1u;
-    atomic_store(&shm->slots->total[1u - valid].requests, 999999);
+    atomic_store(&slot_total(shm, 1u - valid)[COUNTER_INDEX(requests)], 999999);
 }
 
 /* Dies in the fold of slot 0, after its deciding store: the slot is not cleared yet. */
@@ -258,13 +258,12 @@ static void work_die_after_the_store(void *arg)
     if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
         abort();
     uint32_t valid = atomic_load(&shm->slots->fold) & 1u;
-    const struct slot_counters *old = &shm->slots->total[valid];
-    struct slot_counters *new = &shm->slots->total[1u - valid];
-    atomic_store(&new->requests, old->requests + shm->slots->cells[0].counters.requests);
-    atomic_store(&new->flusher_rows,
-                 old->flusher_rows + shm->slots->cells[0].counters.flusher_rows);
+    const struct slot_counters *old = (void *)slot_total(shm, valid);
+    struct slot_counters *new = (void *)slot_total(shm, 1u - valid);
+    atomic_store(&new->requests, old->requests + slot_cell(shm, 0)->counters.requests);
+    atomic_store(&new->flusher_rows, old->flusher_rows + slot_cell(shm, 0)->counters.flusher_rows);
     atomic_store(&shm->slots->fold, 1u << 1 | (1u - valid));
-    atomic_store(&shm->slots->cells[0].counters.requests, 0);
+    atomic_store(&slot_cell(shm, 0)->counters.requests, 0);
 }
 
 static void test_killed_in_the_fold(void **state)
