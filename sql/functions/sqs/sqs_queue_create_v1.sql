@@ -2,6 +2,7 @@
 --
 -- Returns:    as configure_v2
 -- Algorithm:  the rules for names apply only to a new queue, so that a client can "create" any native one.
+--             A queue that its first use has created is converted, unless consumers may rely on its order.
 -- Raises:     22Q01 to 22Q04, 22Q06, 22Q07
 -- Tables, Locks: those of configure_v2; none for a queue that has been configured
 create or replace function queen.sqs_queue_create_v1(p_queue text, p_attributes jsonb, p_tags jsonb,
@@ -13,6 +14,7 @@ declare
     c_fifo constant boolean := c_name like '%.fifo';
     c_asks_fifo constant boolean := lower(p_attributes ->> 'FifoQueue') = 'true';
     v_queue queen.queues;
+    v_convertible boolean;
     v_given jsonb;
     v_differing text;
 begin
@@ -44,7 +46,9 @@ begin
 
     if v_queue.sqs_closed_until > now() then
         raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
-    elsif v_queue.unconfigured and coalesce(c_asks_fifo, c_fifo) = c_fifo then
+    end if;
+    v_convertible := v_queue.unconfigured is true and coalesce(c_asks_fifo, c_fifo) = c_fifo;
+    if v_convertible and not queen.sqs_queue_was_read_v1(v_queue.id) then
         select * into answer, warnings, changed, weakened
         from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, true);
         return;
@@ -58,12 +62,16 @@ begin
                       when 'redrive' then exists (select * from queen.sqs_redrive_policy_v1(g.value) except select * from queen.sqs_redrive_policy_v1(s.value))
                       when 'choice' then s.value is null or g.value is distinct from queen.sqs_attribute_value_v1(g.key, s.value)
                       else g.value is distinct from s.value end;
-    if v_differing is not null then
+    if v_differing is not null and not v_convertible then
         raise exception 'the queue "%" exists with another value for %', left(c_name, 80), v_differing using errcode = '22Q06';
     end if;
     perform queen.sqs_tags_check_v1(p_tags), queen.await_standby_v1();
     answer := '{"options": {"encryptionEnabled": false}}';
     warnings := case when coalesce(v_queue.sqs -> 'tags', '{}') @> p_tags then '[]' else '["tags were ignored, because the queue exists; use TagQueue"]' end;
+    if v_convertible then
+        warnings := warnings || to_jsonb(concat('the queue was left as it is, because it has delivered messages',
+                                                '; use SetQueueAttributes to change ' || v_differing));
+    end if;
     if c_fifo and not queen.sqs_is_ordered_v1(v_queue) then
         warnings := warnings || to_jsonb(text 'the queue exists as a job queue, which keeps no order');
     elsif not c_fifo and queen.sqs_is_ordered_v1(v_queue) then
