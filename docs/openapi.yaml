@@ -2969,7 +2969,7 @@ paths:
       summary: List the runners and library workers
       description: >-
         Live workers come first, by host. A worker that has been silent for 45 seconds is lost, and stays listed for a day. One that has stopped is not listed.
-        A tenant keeps the 5,000 that were seen last. A token with a queues claim sees only those queues and their workers.
+        A page ends early after 2 MiB, so go on until you have total workers. A token with a queues claim sees only those queues and their workers.
       tags: [Jobs]
       x-access: read
       parameters:
@@ -3008,7 +3008,10 @@ paths:
     post:
       operationId: sendHeartbeat
       summary: Send a worker's heartbeat
-      description: Send one every ten seconds, and within two when the leases change. It only feeds reports, and renews no lease.
+      description: >-
+        Send one every ten seconds, and within two when the leases change. It only feeds reports, and renews no lease. A repeated queue and group counts once.
+        A tenant keeps up to 5,000 workers in 32 MiB, which includes their queues and leases. Beyond that, the token that has the most loses workers first.
+        Tokens with the same sub and queues claims count as one. A worker that finds no room gets a warning.
       tags: [Jobs]
       x-access: read-write
       parameters:

@@ -1035,7 +1035,7 @@ create table queen.metrics_last (
 
 -- The last heartbeat of a runner or library worker (functions/workers/README.md).
 create table queen.workers (
-    key bytea not null,   -- a hash of the caller's scope and the id
+    key bytea not null,                        -- a hash of the caller's scope and the id
     tenant text not null,
     id text not null,
     kind text not null,
@@ -1044,10 +1044,12 @@ create table queen.workers (
     concurrency int not null,
     running int not null,
     leases text[] not null,
-    state text not null,  -- working, stopping or stopped
+    state text not null,                       -- working, stopping or stopped
     started_at timestamptz not null,
     seen_at timestamptz not null,
-    busy_at timestamptz,  -- its last heartbeat without a free slot, before it began to stop
+    busy_at timestamptz,                       -- its last heartbeat without a free slot, before it began to stop
+    owner bytea not null default '\x'::bytea,  -- a hash of the caller's scope and subject
+    bytes int not null default 0,              -- what it has reserved for its rows in all three tables
     primary key (key)
 );
 create index workers_tenant on workers (tenant);
@@ -1061,7 +1063,16 @@ create table queen.worker_queues (
     primary key (worker, place),
     foreign key (worker) references workers(key) on delete cascade
 );
-create index worker_queues_queue on worker_queues (queue);
+create index worker_queues_group on worker_queues (queue, consumer_group, worker);
+
+-- An index of workers.leases. A GIN index would keep the id of every lease that has ended.
+create table queen.worker_leases (
+    lease text not null,
+    worker bytea not null,
+    primary key (lease, worker),
+    foreign key (worker) references workers(key) on delete cascade
+);
+create index worker_leases_worker on worker_leases (worker);
 
 -- When a poll of several queues that named this group last had a delivery. The time is up to 15 seconds late.
 create table queen.list_polls (

@@ -23,11 +23,19 @@ select is(count(*), 0::bigint, 'nothing is left after a day') from queen.worker_
 
 insert into queen.workers
 select int4send(n), queen.tenant_default_v1(), n, 'test', 'h', 1, 1, 0, '{}', 'working', now(),
-       now() - n * interval '1 s'
+       now() - n * interval '1 s', null, sha256(convert_to(queen.tenant_default_v1() || E'\n', 'UTF8'))
 from generate_series(1, 5000) as n;
 select pg_temp.beat('0', '{a}') \g /dev/null
 select is(array[min(id::int), max(id::int)], '{0,4999}', 'the worker that was seen longest ago makes room')
 from queen.workers;
+
+begin;
+select queen.worker_beat_v2('other', 'test', 'h', 'working', 1, 1, 1, '{a}', '{a}', '{}', 'bob') \g /dev/null
+update queen.workers set seen_at = now() - interval '3 hours' where id = 'other';
+select pg_temp.beat('next', '{a}') \g /dev/null
+select count(*) as kept from queen.workers where id in ('other', 'next') \gset
+rollback;
+select is(:kept, 2, 'but not for the many workers of another token');
 
 create function pg_temp.scrape_reads() returns numeric language plpgsql as $$
 declare

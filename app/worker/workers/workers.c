@@ -1,6 +1,7 @@
 /* GET /api/v1/workers, and POST /api/v1/workers/:id, the heartbeat. */
 #include "worker/workers/workers.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "worker/call/report.h"
 
@@ -17,14 +18,14 @@ PG_STATEMENT(list_statement, "workers_list", "select queen.workers_list_v1($1, $
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(beat_statement, "worker_beat",
-             "select queen.worker_beat_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", PG_TEXT,
+             "select queen.worker_beat_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)", PG_TEXT,
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY);
+             PG_TEXT_ARRAY, PG_TEXT);
 
 struct beat {
     struct admin_call call;
     struct arena *arena;
-    struct slice id, kind, host, state;
+    struct slice id, kind, host, state, subject;
     int64_t pid, concurrency, running;
     struct slice *queues, *groups, *leases;
     size_t queue_count, lease_count;
@@ -52,12 +53,14 @@ static void beat_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, b->queue_count, b->queues[i]);
     PG_ARRAY(params, PG_TEXT, b->queue_count, b->groups[i]);
     PG_ARRAY(params, PG_TEXT, b->lease_count, b->leases[i]);
+    pg_param_text(params, b->subject);
 }
 
 static int beat_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    (void)call;
-    (void)r;
+    if (!pg_get_bool(r, 0, 0))
+        request_warn(call->r, "the worker is not listed, because the tenant's workers, with their "
+                              "queues and leases, have reached 32 MiB");
     BUF_PUT_LITERAL(body, "{\"success\":true}");
     return 200;
 }
@@ -147,6 +150,7 @@ void workers_handle_heartbeat(const struct route_call *c)
     struct beat *b = arena_zarray(request_arena(c->r), 1, sizeof *b);
     *b = (struct beat){.arena = request_arena(c->r), .id = c->names[0], .concurrency = 1};
     admin_call_init(&b->call, c->w, c->r, &beat_statement, beat_build);
+    b->subject = scope_caller(c->r)->subject_json;
     b->call.render = beat_render;
     int status = beat_read(b, &err);
     if (status == 0)

@@ -62,10 +62,19 @@ export function workersPage(query) {
 }
 
 /** @param {string} id @param {string} queue one of its queues, which shortens the search */
+async function findWorker(id, queue) {
+    for (let offset = 0; ;) {
+        /** @type {{workers: Api.Worker[], total: number}} */
+        const { workers, total } = await get('workers', { queue, limit: WORKERS_READ, offset });
+        const worker = workers.find((row) => row.id === id);
+        offset += workers.length;
+        if (worker || offset >= total) return worker;
+    }
+}
+
+/** @param {string} id @param {string} queue */
 async function loadWorker(id, queue) {
-    /** @type {{workers: Api.Worker[]}} */
-    const { workers } = await get('workers', { queue, limit: WORKERS_READ });
-    const worker = workers.find((row) => row.id === id), queues = [...new Set(worker?.queues)];
+    const worker = await findWorker(id, queue), queues = [...new Set(worker?.queues)];
     /** @type {Api.JobOverview[]} */
     const overviews = await Promise.all((queues.length > QUEUES_READ_APART ? [''] : queues).map((name) => get('resources/jobs', { queue: name, limit: JOBS_READ })));
     return {

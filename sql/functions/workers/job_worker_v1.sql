@@ -1,17 +1,17 @@
 -- job_worker_v1: {"worker": {id, host, pid}} for a running job; NULL = no heartbeat has named its lease.
 --
--- Tables:     log_jobs, log_consumers, those of workers_of_v1 (read)
+-- Tables:     log_jobs, log_consumers, workers, those of lease_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.job_worker_v1(p_group queen.log_groups, p_partition_id uuid, p_offset bigint)
 returns json
 language plpgsql stable
 as $$
+declare
+    c_lease constant text := coalesce(
+        (select j.worker_id from queen.job_row_v1(p_group.id, p_partition_id, p_offset) as j),
+        (select c.worker_id from queen.log_cursor_v1(p_partition_id, p_group.consumer_group) as c));
 begin
     return (select json_build_object('worker', json_build_object('id', w.id, 'host', w.host, 'pid', w.pid))
-            from queen.workers_of_v1(p_group.queue_id, p_group.consumer_group) as w
-            where coalesce((select j.worker_id from queen.job_row_v1(p_group.id, p_partition_id, p_offset) as j),
-                           (select c.worker_id from queen.log_cursor_v1(p_partition_id, p_group.consumer_group) as c))
-                  = any (w.leases)
-            limit 1);
+            from queen.workers w where w.key = (select l.key from queen.lease_worker_v1(p_group, c_lease) as l));
 end
 $$;

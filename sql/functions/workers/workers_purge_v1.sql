@@ -2,7 +2,7 @@
 --
 -- Algorithm:  reports read all workers of a queue, so a tenant keeps only its newest 100 lost ones.
 --             Older ones stay while their leases may be live, which would otherwise pass for those of a busy client.
--- Tables:     workers, worker_queues, list_polls (delete), queues, log_groups (read)
+-- Tables:     workers, worker_queues, worker_leases, list_polls (delete), queues, log_groups (read)
 -- Locks:      the rows deleted, SKIP LOCKED
 create or replace function queen.workers_purge_v1()
 returns void

@@ -52,6 +52,18 @@ export const FORMAT_8 = {
         return async () => assertKept((await get('/api/v1/workers?queue=staffed')).workers, [{ id: 'w', host: 'web-1' }]);
     },
 
+    async 'a worker that has repeated its queue and its lease'() {
+        const queue = 'repeated-by-worker';
+        await queen.configure(queue, { profile: 'jobs', leaseTime: HOUR });
+        await queen.push(queue, ['a']);
+        const { leaseId } = await take(queue, ['a']);
+        await post('/api/v1/workers/twice', { kind: 'test', host: 'h', queues: [{ queue }, { queue }], leases: [leaseId, leaseId] });
+        return async () => {
+            assert.deepEqual((await get(`/api/v1/workers?queue=${queue}`)).workers[0].queues, [queue]);
+            assert.equal((await get(`/api/v1/jobs/${queue}/a`)).worker.id, 'twice');
+        };
+    },
+
     async [UNIQUE_RECEIPT]() {
         const queue = 'receipted';
         await queen.configure(queue, { profile: 'jobs' });
