@@ -1414,7 +1414,7 @@ paths:
         | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
-        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue: `flow_blocked`, `flow_held`, `full`, `paused`, `retries_waiting`, `schedules_blocked`, `schedules_overdue` |
+        | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue |
         | `heldBackBy` | The group with the largest backlog |
 
         | Of each of `groups` | Meaning |
@@ -1523,18 +1523,19 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are flow_blocked, flow_held, full, paused, no_consumer, no_worker, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, starved, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
-                        groups: {type: array, items: {type: string}, description: Only in no_worker. It is empty if the queue has no group.}
-                        seconds: {type: integer, description: Only in no_worker. How long nobody has polled for ready jobs.}
+                        groups: {type: array, items: {type: string}, description: 'In no_worker and starved, the groups that wait. In flow_paused, the paused group, or none if its whole queue is paused.'}
+                        queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}
+                        seconds: {type: integer, description: In no_worker and starved. How long nobody has taken a ready job.}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
                         count: {type: integer, description: 'The schedules that this group blocks, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
-                        flowKey: {type: string, description: Only in flow_blocked. One of the keys.}
+                        flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
                   groups:
                     type: array
                     items:
@@ -1876,7 +1877,7 @@ paths:
                           description: >-
                             A group has at most one finding in a queue, besides no_worker, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
-                            no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. Busy consumers, pauses and limits do not cause it.
+                            no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. The count is 0 if an age limit has just deleted them. Busy consumers, pauses and limits do not cause it.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.

@@ -1067,7 +1067,7 @@ create index worker_queues_group on worker_queues (queue, consumer_group, worker
 
 -- An index of workers.leases. A GIN index would keep the id of every lease that has ended.
 create table queen.worker_leases (
-    lease text not null,
+    lease text collate "C" not null,
     worker bytea not null,
     primary key (lease, worker),
     foreign key (worker) references workers(key) on delete cascade
@@ -1129,6 +1129,15 @@ create table queen.queue_fetches (
     queue_id uuid not null,
     fetched_at timestamptz not null,
     primary key (queue_id)
+);
+
+-- The groups whose jobs a short age limit has lately deleted before any delivery (functions/workers/README.md).
+create table queen.missed_jobs (
+    queue_id uuid not null,
+    group_id bigint not null,         -- 0 = the queue had none
+    ready_at timestamptz not null,    -- of the first such job
+    deleted_at timestamptz not null,  -- of the last
+    primary key (queue_id, group_id)
 );
 
 -- What age limits have deleted unread in a queue without a consumer. The roll-up deletes a row an hour after its last loss.

@@ -93,6 +93,14 @@ groups:
           summary: "Jobs are ready in {{ $labels.queue }}, but no worker polls for them."
           runbook_url: docs/troubleshooting.md#queennoworker
 
+      - alert: QueenFlowBlocked
+        expr: max by (job, tenant, queue) (queen_flows_blocked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failed job blocks a flow in {{ $labels.queue }}."
+          runbook_url: docs/troubleshooting.md#queenflowblocked
+
       - alert: QueenNoConsumer
         expr: max by (job, tenant, queue) (queen_queue_no_consumer_seconds) > 300
         for: 5m

@@ -18,7 +18,7 @@ drop index queen.worker_queues_queue;
 create index worker_queues_group on queen.worker_queues (queue, consumer_group, worker);
 
 create table queen.worker_leases (
-    lease text not null,
+    lease text collate "C" not null,
     worker bytea not null references queen.workers (key) on delete cascade,
     primary key (lease, worker)
 );

@@ -148,4 +148,16 @@ describe('dashboard on workers and flows', () => {
         await (await queen.take(photos, ['photo'])).complete();
         await becomes(albums, 'album', 'ready');
     });
+
+    it('leads from held jobs to the paused queue that takes their places', async () => {
+        const [paused, queue] = [await newQueue(), await newQueue()], flow = { key: paused, concurrency: 1 };
+        await queen.configure(paused, { paused: true });
+        await add(paused, ['first'], flow);
+        await becomes(paused, 'first', 'ready');
+        await add(queue, ['second'], flow);
+        await ui.visit('queue', { queue });
+        await ui.sees('which is paused');
+        await open('Open that queue');
+        assert.ok((await texts('h1'))[0].includes(paused));
+    });
 });

@@ -392,6 +392,23 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: queen_flows_blocked{instance="a", job="queen", queue="reports"}
+        values: 1x6 stale
+      - series: queen_flows_blocked{instance="a", job="queen", queue="mail"}
+        values: 0x8
+    alert_rule_test:
+      - {alertname: QueenFlowBlocked, eval_time: 4m, exp_alerts: []}
+      - alertname: QueenFlowBlocked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: reports, severity: warning}
+            exp_annotations:
+              summary: A failed job blocks a flow in reports.
+              runbook_url: docs/troubleshooting.md#queenflowblocked
+      - {alertname: QueenFlowBlocked, eval_time: 8m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - series: queen_queue_no_consumer_seconds{instance="a", job="queen", queue="mial", tenant="t"}
         values: 0+60x20 stale
       - series: queen_queue_no_consumer_seconds{instance="b", job="queen", queue="mial", tenant="t"}

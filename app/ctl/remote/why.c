@@ -79,6 +79,31 @@ static void why_print_limits(struct json_value why)
                        answer_int(why, "maxDeliveries"));
 }
 
+static void why_print_finding(struct arena *arena, const struct options *options,
+                              struct json_value finding)
+{
+    const char *state = answer_text(arena, finding, "state");
+    terminal_print("%s %s", default_group_reword(arena, answer_text(arena, finding, "explanation")),
+                   answer_text(arena, finding, "remedy"));
+    if (strcmp(state, "no_worker") == 0 || strcmp(state, "starved") == 0)
+        suggest(options, "  To see its workers:", (struct suggestion){.command = "workers"});
+    if (strcmp(state, "no_consumer") == 0)
+        suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
+    if (strcmp(state, "flow_held") == 0)
+        suggest(options,
+                "  To see them:", (struct suggestion){.command = "jobs list --state held"});
+    if (answer_has(finding, "consumerGroup"))
+        suggest(options, "  To remove it:",
+                (struct suggestion){.command = "unsubscribe",
+                                    .group = answer_text(arena, finding, "consumerGroup")});
+    if (answer_has(finding, "queue")) {
+        struct options other = *options;
+        other.queue = answer_text(arena, finding, "queue");
+        if (strcmp(other.queue, options->queue) != 0)
+            suggest(&other, "  To see that queue:", (struct suggestion){.command = "why"});
+    }
+}
+
 static void why_print_queue(struct arena *arena, const struct options *options,
                             struct json_value why)
 {
@@ -91,22 +116,8 @@ static void why_print_queue(struct arena *arena, const struct options *options,
     if (answer_is_true(why, "maintenance.push"))
         terminal_print("Push maintenance is on: new messages wait in the spool.");
     struct json_value finding;
-    for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);) {
-        terminal_print("%s %s",
-                       default_group_reword(arena, answer_text(arena, finding, "explanation")),
-                       answer_text(arena, finding, "remedy"));
-        if (strcmp(answer_text(arena, finding, "state"), "no_worker") == 0)
-            suggest(options, "  To see its workers:", (struct suggestion){.command = "workers"});
-        if (strcmp(answer_text(arena, finding, "state"), "no_consumer") == 0)
-            suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
-        if (strcmp(answer_text(arena, finding, "state"), "flow_held") == 0)
-            suggest(options,
-                    "  To see them:", (struct suggestion){.command = "jobs list --state held"});
-        if (answer_has(finding, "consumerGroup"))
-            suggest(options, "  To remove it:",
-                    (struct suggestion){.command = "unsubscribe",
-                                        .group = answer_text(arena, finding, "consumerGroup")});
-    }
+    for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);)
+        why_print_finding(arena, options, finding);
     if (answer_is_true(why, "paused"))
         suggest(options, "To continue:", (struct suggestion){.command = "resume"});
     why_print_limits(why);

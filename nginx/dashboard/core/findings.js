@@ -27,6 +27,9 @@ export function hostAdvice({ database, schema, connections, workers, keeper, flu
 /** Jobs that stay where they are until somebody acts. @param {{state: string}} finding */
 export const isAlarm = ({ state }) => state === 'no_worker' || state === 'flow_blocked';
 
+/** The same, or jobs that wait for another queue. @param {{state: string}} finding */
+export const stopsJobs = ({ state }) => isAlarm({ state }) || state === 'starved' || state === 'flow_paused';
+
 /** Leaves out what only follows from a missing worker.
  * @template {{state: string, queue?: string | null, consumerGroup?: string | null}} Found @param {Found[]} findings */
 export function withoutRepeats(findings) {
@@ -44,7 +47,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
     const advice = {
         pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
         push_maintenance: ['bad', 'New messages wait in the spool.', 'End maintenance', 'system'],
-        no_worker: ['bad', `${count(amount ?? 0, 'job')} ready, and no worker has asked for one in ${age}. Start or restart a worker.`, 'See its workers', 'queue', { tab: 'workers' }],
+        no_worker: ['bad', `${amount ? `${count(amount, 'job')} ready` : 'Jobs have expired'}, and no worker has asked for one in ${age}. Start or restart a worker.`, 'See its workers', 'queue', { tab: 'workers' }],
         flow_blocked: ['bad', `A failed job blocks the key ${flowKey}${amount && amount > 1 ? `, one of ${count(amount, 'blocked key')}` : ''}. ${FLOW_REMEDY}`,
             'Open the flow', 'flow', { key: flowKey, queue: null }],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],

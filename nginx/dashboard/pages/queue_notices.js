@@ -2,7 +2,7 @@
 import { removeGroup, setGroupPaused } from '../actions/group.js';
 import { editMaxSize } from '../actions/options.js';
 import { get, path } from '../core/api.js';
-import { FLOW_REMEDY, isAlarm, withoutRepeats } from '../core/findings.js';
+import { FLOW_REMEDY, isAlarm, stopsJobs, withoutRepeats } from '../core/findings.js';
 import { brokerText, capitalized, count, groupPhrase, localTime } from '../core/format.js';
 import { isAdmin, mayWrite, session } from '../core/session.js';
 import { action } from '../ui/dialog.js';
@@ -36,7 +36,7 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 }
 
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
-function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey }, configurable, tab = '') {
+function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, queue: other }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
     return notice(isAlarm({ state }) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
@@ -44,16 +44,17 @@ function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowK
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
         state === 'no_worker' && (tab === 'workers' ? link('See the ready jobs', 'queue', { queue, state: 'ready' }) : link('See its workers', 'queue', { queue, tab: 'workers' })),
         state === 'flow_held' && link('See the held jobs', 'queue', { queue, state: 'held' }),
-        state === 'flow_blocked' && flowKey && !session.caller?.confined && link('Open the flow', 'flow', { key: flowKey }),
+        other && other !== queue && link('Open that queue', 'queue', { queue: other }),
+        flowKey && !session.caller?.confined && link('Open the flow', 'flow', { key: flowKey }),
         state.startsWith('schedules_') && link('Show', 'schedules', { queue }),
     ]);
 }
 
-/** The red findings, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
+/** The findings that stop its jobs, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
 export function queueAlarms(queue, tab) {
     /** @type {() => Promise<Pick<Api.Why, 'findings'>>} */
     const load = () => get(path`resources/queues/${queue}/why`, { limit: 1 }).catch(() => ({ findings: [] }));
-    const element = panel(load, ({ findings }) => findings.filter(isAlarm).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
+    const element = panel(load, ({ findings }) => findings.filter(stopsJobs).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
     element.classList.add('alarms');
     return element;
 }
@@ -61,7 +62,7 @@ export function queueAlarms(queue, tab) {
 /** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
 export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
     const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
-    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => state === 'no_consumer' || state === 'no_worker');
+    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => ['no_consumer', 'no_worker', 'starved'].includes(state));
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),

@@ -8,7 +8,7 @@
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
 -- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert),
---             queue_losses (upsert)
+--             queue_losses, missed_jobs (upsert)
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
@@ -74,6 +74,7 @@ begin
             v_total := v_total + v_cut.segments;
             insert into queen.retention_history (queue_id, retention_type, segments, messages)
             values (v_row.queue_id, v_row.kind, v_cut.segments, v_cut.messages);
+            perform queen.missed_jobs_note_v1(v_row.queue_id, v_row.id);
             if v_oldest < v_row.before then
                 insert into queen.queue_losses as l
                 values (v_row.queue_id, least(v_unread, v_cut.messages), v_oldest, v_found)

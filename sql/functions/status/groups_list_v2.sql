@@ -49,7 +49,8 @@ begin
                                  case when t.pauses = '{}' then entry else (entry::jsonb || t.pauses)::json end,
                                  (select json_build_object('noWorker', true)
                                   from queen.queues q, queen.why_no_worker_v1(q, t.consumer_group)
-                                  where p_count and t.lag > 0 and q.id = t.queue_id))
+                                  where p_count and q.id = t.queue_id
+                                    and (t.lag > 0 or exists (select from queen.missed_jobs_v1(t.queue_id)))))
                              order by t.weight desc, t.consumer_group, t.queue), '[]'),
            (select count(*) from matching)
     into v_groups, v_total

@@ -3,7 +3,7 @@
 -- Parameters: p_groups  how many are kept: in turn those with the most recent failures, ready jobs and waiting time
 -- Returns:    {omitted, groups: [{queue: its id, group: null if the queue has none, age: in seconds,
 --             states: of job_counts_v1 and job_held_json_v1, outcomes: of job_outcomes_v1,
---             noWorker: the seconds of why_no_worker_v1, or null}]}
+--             noWorker: the seconds of why_no_worker_v1, or null}], flows: of metrics_flows_v1}
 -- Tables:     queues, log_catalog, those of the functions called (read)
 -- Locks:      none
 create or replace function queen.metrics_jobs_v1(p_groups int)
@@ -23,11 +23,12 @@ as $$
     )
     select jsonb_build_object(
         'omitted', (select count(*) from measured) - count(*),
+        'flows', queen.metrics_flows_v1(array(select m.id from measured m where m.states ? 'held'), p_groups),
         'groups', coalesce(jsonb_agg(jsonb_build_object('queue', k.id, 'group', k.consumer_group, 'age', queen.seconds_since_v1(k.since),
                                                         'states', k.states, 'outcomes', k.outcomes,
             'noWorker', (select queen.seconds_since_v1(n.since)
                          from queen.queues q, queen.why_no_worker_v1(q, k.consumer_group) as n
-                         where q.id = k.id and k.ready > 0))), '[]'))
+                         where q.id = k.id and (k.ready > 0 or exists (select from queen.missed_jobs_v1(k.id)))))), '[]'))
     from (select m.* from measured m
           order by least(count(*) over (order by m.failed desc), count(*) over (order by m.ready desc), count(*) over (order by m.since)),
                    m.failed desc, m.id, m.consumer_group

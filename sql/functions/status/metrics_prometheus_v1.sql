@@ -41,6 +41,8 @@ as $$
         ('queen_backlog_measurement_age_seconds', 'gauge', 'Time since the backlog was measured.'),
         ('queen_jobs', 'gauge', 'Jobs of the group, by state. Held jobs are shown if there are any, up to 10,000.'),
         ('queen_jobs_oldest_ready_age_seconds', 'gauge', 'How long the oldest ready job of the group has been ready.'),
+        ('queen_jobs_oldest_held_age_seconds', 'gauge', 'How long the oldest held job has waited for its flow.'),
+        ('queen_flows_blocked', 'gauge', 'Flow keys in which a failure blocks a held job of the queue, up to 100.'),
         ('queen_jobs_no_worker_seconds', 'gauge', 'Present after a minute: how long nobody has polled for ready jobs.'),
         ('queen_jobs_recent', 'gauge', 'The jobs that the group took last, by outcome. Failed ones are dead or will be retried.'),
         ('queen_jobs_omitted_groups', 'gauge', 'Groups of job queues that exceed the limit of 1,000.'),
@@ -153,6 +155,14 @@ as $$
         union all
         select 'queen_jobs_oldest_ready_age_seconds', '{' || j.labels || '}', (j.value ->> 'age')::bigint from jobs j
         union all
+        select v.family, '{' || queen.prometheus_queue_v1(q.name) || '}', (e.value ->> v.member)::bigint
+        from queen.stats s
+        cross join lateral jsonb_array_elements(s.value -> 'flows') as e
+        join queen.queues q on q.id = (e.value ->> 'queue')::uuid
+        cross join (values ('queen_jobs_oldest_held_age_seconds', 'age'),
+                           ('queen_flows_blocked', 'blocked')) as v (family, member)
+        where s.topic = 'jobs'
+        union all
         select 'queen_jobs_no_worker_seconds', '{' || j.labels || '}', w.seconds
         from jobs j
         -- A measured alarm spares the scrape a read of the backlog, until a consumer gives a sign.
@@ -166,7 +176,8 @@ as $$
             select queen.seconds_since_v1(n.since)
             from queen.queues q, queen.why_no_worker_v1(q, j.value ->> 'group') as n
             where q.id = (j.value ->> 'queue')::uuid and n.consumer_group is not distinct from j.value ->> 'group'))
-            as seconds where (j.value #>> '{states,ready}')::bigint > 0 offset 0) as w
+            as seconds where (j.value #>> '{states,ready}')::bigint > 0
+                          or exists (select from queen.missed_jobs_v1((j.value ->> 'queue')::uuid)) offset 0) as w
         where w.seconds is not null
         union all
         select 'queen_schedule_blocked_seconds',

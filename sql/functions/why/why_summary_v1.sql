@@ -2,7 +2,8 @@
 --
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
---             findings: a JSON array of states of why_advice_v1 and why_flows_v1, no_worker, and schedules_blocked for each group
+--             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused, starved,
+--             no_worker, and schedules_blocked for each group
 -- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
@@ -20,9 +21,14 @@ as $$
                   union all
                   select w.state, null, w.finding from queen.why_flows_v1(p_queue.name) as w
                   union all
+                  select 'flow_paused', null, w.finding from queen.why_flows_paused_v1(p_queue.name) as w
+                  union all
+                  select 'starved', w.since, w.finding from queen.why_starved_v1(p_queue) as w
+                  union all
                   select 'no_worker', min(n.since), json_build_object(
                       'state', 'no_worker',
-                      'explanation', format('Jobs are ready, but no worker%s has polled for them for over a minute.',
+                      'explanation', format('%s no worker%s has polled for them for over a minute.',
+                          case when sum(n.ready) > 0 then 'Jobs are ready, but' else 'Jobs have expired, and' end,
                           ' of the group ' || string_agg(nullif(n.consumer_group, '__QUEUE_MODE__'), ' or ')),
                       'remedy', 'Start a worker. If one is running, check its log, queue name, group and tenant.',
                       'groups', array_remove(array_agg(n.consumer_group order by n.consumer_group), null),

@@ -5,6 +5,8 @@ const TIMES = [
     ['queues', 't.id = q.id', 'created_at', 'reopened_at'],
     ['consumer_groups_metadata', QUEUE, 'created_at'],
     ['list_polls', QUEUE, 'polled_at'],
+    ['missed_jobs', QUEUE, 'ready_at', 'deleted_at'],
+    ['log_catalog', QUEUE, 'oldest_live_at'],
     ['log_totals', QUEUE, 'active_at'],
     ['log_partitions', QUEUE, 'last_created_at', 'oldest_live_at', 'oldest_txn_at'],
     ['log_segments', PARTITION, 'created_at'],
