@@ -502,7 +502,8 @@ create table queen.job_keys (
     kept_for bytea,             -- the digest of the key, in the row of a job that has lost it to one with another time
     awaited_since timestamptz,  -- since when pushes wait for a job that is not stored; NULL = claimed_at, -infinity = the claim is given up
     kept_due_at timestamptz,    -- due_at of such a kept row. That column has no index, so that claims get heap-only updates
-    primary key (digest)
+    generation bigint not null default 9223372036854775807,  -- functions/log/README.md
+    primary key (digest, generation)
 );
 create index job_keys_check on job_keys (check_at);
 create index job_keys_kept on job_keys (kept_for, kept_due_at) where kept_for is not null;
@@ -745,12 +746,15 @@ create table queen.log_timers (
     push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
     undelayed boolean,                -- true = a unique job without a time, whose fire leaves no receipt
     in_flow boolean,                  -- true = it has a row in flow_jobs
+    written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
 create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
+create index log_timers_written on log_timers (written_by, visible_at) where written_by is not null;
+create trigger log_timers_moved_up before update on log_timers for each row when ((row(new.visible_at, new.updated_at, new.message_id) < row(old.visible_at, old.updated_at, old.message_id))) execute function writer_note();
 
 -- An ended attempt of a job, or the end of one whose row is deleted (functions/job_history/README.md).
 create table queen.job_attempts (
@@ -829,7 +833,9 @@ create table queen.schedules (
     skipped bigint not null default 0,
     skipped_at timestamptz,
     skip_reason text,
-    primary key (queue, key),
+    written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
+    generation bigint not null default 9223372036854775807,  -- functions/log/README.md
+    primary key (queue, key, generation),
     check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0),
     check (not paused or not retry_at is distinct from 'infinity')
 );
@@ -837,6 +843,8 @@ create index schedules_awaiting_key on schedules (next_at) where awaits_key;
 create index schedules_next on schedules (queue, next_at) where isfinite(next_at);
 create index schedules_skipping on schedules (last_tick_at) where skipped_at > last_tick_at and not paused;
 create index schedules_visible on schedules (visible_at);
+create index schedules_written on schedules (written_by, visible_at) where written_by is not null;
+create trigger schedules_moved_up before update on schedules for each row when (greatest(new.next_at, new.retry_at) < old.visible_at) execute function writer_note();
 
 
 -- == Keys and locks ==
@@ -1373,4 +1381,12 @@ create type queen.timer_push as (
     may_postpone boolean,  -- a lease on the first message can make this a postponement
     undelayed boolean,
     flow jsonb             -- as in a push; NULL = none
+);
+
+-- A place in the order in which timers fire. Positions compare in that order.
+create type queen.timer_position as (
+    visible_at timestamptz,
+    updated_at timestamptz,
+    message_id uuid,
+    queue text collate "C"
 );

@@ -26,8 +26,6 @@ enum {
     TICKS_MAX = 500,
     LOCKED_PAUSE_MS = 10, /* what is due is being fired by another host */
     FAILED_PAUSE_MS = 200,
-    FULL_SCAN_MS = 1000, /* between searches from the first timer, which find late commits */
-    LATE_MS = 1000,      /* how far back log_timers_fire_v2 resumes */
     RECORDS_MAX = PIPE_BUF / sizeof(struct timer_record),
 };
 
@@ -41,10 +39,6 @@ struct timers {
     int32_t limit;           /* timers of the next statement; 1 while looking for one that fails */
     int32_t alone;           /* how many of them are left to try */
     bool everything;         /* a commit whose outcome is unknown may have stored something */
-    int64_t resume_us;       /* where the next search may start, by the database's clock */
-    uint64_t full_scan_ms;   /* when a search must start from the first timer again */
-    bool resumed;            /* the running search started at resume_us */
-    bool late;               /* a worker has committed a timer that may lie before resume_us */
     char why[256];           /* of the timer to be put off */
     struct ticks ticks;      /* of the running round */
     int64_t first_tick_us;   /* where its search for due schedules starts */
@@ -55,10 +49,9 @@ struct timers {
 
 PG_STATEMENT(fire_statement, "timers_fire",
              "select queue, partition, fired, partition_id, last_offset, next_us, prompt_us,"
-             " least(resume_at, first_at), first_at, wait_us"
-             " from queen.schedules_next_v1($2, $3, $4, $5),"
-             " queen.log_timers_fire_v2($1, $2, $3, p_pace_ms => $6)",
-             PG_INT4, PG_TIMESTAMPTZ, PG_INT4, PG_BOOL, PG_INT4, PG_INT4);
+             " first_at, wait_us from queen.schedules_next_v1(null, $2, $3, $4),"
+             " queen.log_timers_fire_v2($1, p_ahead_ms => $2, p_pace_ms => $5)",
+             PG_INT4, PG_INT4, PG_BOOL, PG_INT4, PG_INT4);
 enum {
     FIRE_QUEUE,
     FIRE_PARTITION,
@@ -66,8 +59,7 @@ enum {
     FIRE_PARTITION_ID,
     FIRE_LAST,
     FIRE_NEXT_US,
-    FIRE_PROMPT_US,
-    FIRE_RESUME_AT
+    FIRE_PROMPT_US
 };
 
 /* Like fire_statement, it ends with the two columns of schedules_next_v1. */
@@ -111,7 +103,6 @@ static void timers_read(struct loop_io *io, uint32_t events)
             outbox_wake(t->keeper->outbox);
             continue;
         }
-        t->late |= due_ms + LATE_MS <= clock_mono_ms();
         bool paced = timer_record_is_paced(records[i]);
         pg_periodic_wake(&t->fire, paced ? pace_begin_ms(&t->pace, due_ms) : due_ms);
     }
@@ -135,16 +126,8 @@ static uint64_t timers_wait(const struct timers *t, const PGresult *r, uint64_t 
 
 static void fire_build(struct pg_job *job, struct pg_params *params)
 {
-    struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
-    if (t->late)
-        t->full_scan_ms = 0;
-    t->late = false;
-    t->resumed = loop_now_ms(t->keeper->loop) < t->full_scan_ms;
+    const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_int4(params, t->limit);
-    if (t->resumed)
-        pg_param_int8(params, t->resume_us - CLOCK_PG_EPOCH_US);
-    else
-        pg_param_null(params);
     pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
     ticks_bind_abilities(t->keeper->cipher, params);
     pg_param_int4(params, PACE_TIMERS_MS);
@@ -275,11 +258,6 @@ static uint64_t fire_committed(struct timers *t, const PGresult *r)
     bool more = !pg_is_null(r, last, FIRE_NEXT_US) && pg_get_int8(r, last, FIRE_NEXT_US) == 0;
     if (t->limit == 1 && (!more || --t->alone == 0))
         t->limit = FIRE_MAX;
-    t->resume_us = pg_get_time_us(r, last, FIRE_RESUME_AT);
-    if (t->resumed)
-        pg_periodic_wake(&t->fire, t->full_scan_ms);
-    else
-        t->full_scan_ms = loop_now_ms(t->keeper->loop) + FULL_SCAN_MS;
     slot_count(&t->keeper->slot.counters->timers_fired, (uint64_t)fired);
     pace_note_round(&t->pace, t->fire.began_ms, fired > 0, timers_wait_ms(r, FIRE_PROMPT_US) == 0);
     timers_wake(t, r);

@@ -12,7 +12,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FULL_DISK_INTERVAL_MS = 1000 };
+enum { FULL_DISK_INTERVAL_MS = 1000, OLD_SNAPSHOT_INTERVAL_MS = 60000 };
+
+/* The statement of a purge that searches from the start of an index. While an old snapshot is open,
+ * it frees no space and reads all that it has deleted, so it runs only once a minute. */
+#define PURGE_SQL(call) "select " call ", queen.snapshot_oldest_v1()"
 
 struct upkeep_task {
     const char *what;              /* for the log: "purged 7 hash rows" */
@@ -29,7 +33,8 @@ struct upkeep_task {
     struct pg_periodic periodic;
     struct pg_step step;
     char failure[64];
-    int64_t done; /* in this round */
+    int64_t done;            /* in this round */
+    int64_t oldest_snapshot; /* after the last round of a PURGE_SQL; 0 = none was old */
     struct upkeep_task *next;
 };
 
@@ -44,6 +49,15 @@ static void step_build(struct pg_job *job, struct pg_params *params)
     const struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, periodic.job);
     pg_param_int4(params, t->arguments[0]);
     pg_param_int4(params, t->arguments[1]);
+}
+
+/* Call it once at the end of a round. True if a snapshot was old after the last round already. */
+static bool round_note_snapshot(struct upkeep_task *t, const struct pg_outcome *outcome)
+{
+    int64_t last = t->oldest_snapshot;
+    bool known = outcome->status == PG_DONE && PQnfields(outcome->result) > 1;
+    t->oldest_snapshot = known ? pg_get_int8(outcome->result, 0, 1) : 0;
+    return last != 0 && last == t->oldest_snapshot;
 }
 
 static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -63,6 +77,9 @@ static uint64_t step_done(struct pg_job *job, const struct pg_outcome *outcome)
     bool rests = t->rest_ms > 0 && outcome->status == PG_DONE &&
                  clock_mono_ms() - t->periodic.began_ms < (uint64_t)t->arguments[1];
     uint64_t interval_ms = rests ? t->rest_ms : t->interval_ms;
+    if (round_note_snapshot(t, outcome) && !t->space->full &&
+        interval_ms < OLD_SNAPSHOT_INTERVAL_MS)
+        interval_ms = OLD_SNAPSHOT_INTERVAL_MS;
     return pg_periodic_every(&t->periodic, urgent ? FULL_DISK_INTERVAL_MS : interval_ms);
 }
 
@@ -103,13 +120,13 @@ static void upkeep_add_history(struct upkeep *u, const struct settings *s)
 static void upkeep_add_sqs(struct upkeep *u, const struct settings *s)
 {
     if (s->sqs)
-        upkeep_add(u,
-                   (struct upkeep_task){.what = "expired keys of FIFO queues deleted",
-                                        .statement = {.name = "sqs_keys_purge",
-                                                      .sql = "select queen.sqs_keys_purge_v1($1)"},
-                                        .arguments = {2000},
-                                        .interval_ms = 10000,
-                                        .routine = true});
+        upkeep_add(
+            u, (struct upkeep_task){.what = "expired keys of FIFO queues deleted",
+                                    .statement = {.name = "sqs_keys_purge",
+                                                  .sql = PURGE_SQL("queen.sqs_keys_purge_v1($1)")},
+                                    .arguments = {2000},
+                                    .interval_ms = 10000,
+                                    .routine = true});
 }
 
 /* The work list is kept short, and changed groups and clears reach all partitions. */
@@ -167,16 +184,17 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                 .arguments = {200},
                                 .interval_ms = 10000,
                                 .routine = true});
-    upkeep_add(u, (struct upkeep_task){
-                      .what = "jobs of removed groups and expired replays deleted",
-                      .statement = {.name = "jobs_purge", .sql = "select queen.jobs_purge_v1($1)"},
-                      .arguments = {10000},
-                      .interval_ms = (uint64_t)s->retention_interval_ms});
-    upkeep_add(u, (struct upkeep_task){.what = "unique keys checked",
-                                       .statement = {.name = "job_keys_purge",
-                                                     .sql = "select queen.job_keys_purge_v1($1)"},
-                                       .arguments = {200},
+    upkeep_add(u, (struct upkeep_task){.what = "jobs of removed groups and expired replays deleted",
+                                       .statement = {.name = "jobs_purge",
+                                                     .sql = PURGE_SQL("queen.jobs_purge_v1($1)")},
+                                       .arguments = {10000},
                                        .interval_ms = (uint64_t)s->retention_interval_ms});
+    upkeep_add(u,
+               (struct upkeep_task){.what = "unique keys checked",
+                                    .statement = {.name = "job_keys_purge",
+                                                  .sql = PURGE_SQL("queen.job_keys_purge_v1($1)")},
+                                    .arguments = {200},
+                                    .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u, (struct upkeep_task){
                       .what = "segments past their retention deleted",
                       .statement = {.name = "retention_expired",
@@ -199,7 +217,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
     upkeep_add(u, (struct upkeep_task){
                       .what = "outcomes of transactions forgotten",
                       .statement = {.name = "request_outcomes_purge",
-                                    .sql = "select queen.request_outcomes_purge_v1($1, $2)"},
+                                    .sql = PURGE_SQL("queen.request_outcomes_purge_v1($1, $2)")},
                       .arguments = {10000, (int32_t)(s->request_id_window_s > twice_s
                                                          ? s->request_id_window_s
                                                          : twice_s)},

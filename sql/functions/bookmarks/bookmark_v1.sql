@@ -12,7 +12,7 @@ as $$
 declare
     c_saved constant text[] := nullif(current_setting('queen.bookmark_' || p_name, true), '');
 begin
-    if now() - c_saved[4]::timestamptz between interval '0' and interval '1 minute' then
+    if now() - c_saved[4]::timestamptz between interval '0' and queen.bookmark_lifetime_v1() then
         place := c_saved[1];
         snapshot := c_saved[2];
         own_xid := c_saved[3];

@@ -20,15 +20,22 @@ declare
     v_due_at timestamptz;
     v_old queen.job_keys;
     v_kept queen.job_keys;
+    v_generation bigint; -- of the new row
     v_state text;
     v_awaited_since timestamptz;
 begin
-    insert into queen.job_keys as k (digest, queue, hash, txn, message_id, claimed_at, due_at, check_at)
-    values (c_digest, p_queue, p_hash, p_txn, p_message_id, clock_timestamp(), p_due_at, now() + interval '1 minute')
-    on conflict (digest) do update set hash = k.hash where false;
-    if not found then
-        select * into v_old from queen.job_keys k where k.digest = c_digest;
-    end if;
+    loop
+        v_old := queen.job_key_lock_v1(c_digest);
+        exit when v_old.digest is not null;
+        insert into queen.job_keys as k (digest, queue, hash, txn, message_id, claimed_at, due_at, check_at)
+        values (c_digest, p_queue, p_hash, p_txn, p_message_id, clock_timestamp(), p_due_at,
+                now() + interval '1 minute')
+        on conflict do nothing returning k.generation into v_generation;
+        continue when not found;
+        -- A row that was made and claimed again since the look-up causes no conflict.
+        exit when queen.job_key_row_v1(c_digest, p_below => v_generation) is null;
+        delete from queen.job_keys k where k.digest = c_digest and k.generation = v_generation;
+    end loop;
     -- A claim that began later may have got the lock first.
     v_due_at := p_due_at + (clock_timestamp() - now());
     if v_old.digest is not null then
@@ -44,7 +51,8 @@ begin
         when 'waiting' then
             update queen.job_keys k
             set hash = v_kept.hash, txn = v_kept.txn, message_id = v_kept.message_id, claimed_at = v_kept.claimed_at, due_at = v_kept.due_at
-            where k.digest = c_digest and v_old.digest is null; -- the new row must not point to a job that will not come
+            where k.digest = c_digest and k.generation = v_generation
+              and v_old.digest is null; -- the new row must not point to a job that will not come
             return v_kept;
         when 'passed' then
             delete from queen.job_keys k where k.ctid = (select x.ctid from queen.job_keys x where x.digest = v_kept.digest for update skip locked);
@@ -68,8 +76,9 @@ begin
         end if;
     end if;
     update queen.job_keys k
-    set hash = p_hash, txn = p_txn, message_id = p_message_id, claimed_at = clock_timestamp(), due_at = p_due_at, awaited_since = v_awaited_since
-    where k.digest = c_digest;
+    set hash = p_hash, txn = p_txn, message_id = p_message_id, claimed_at = clock_timestamp(), due_at = p_due_at, awaited_since = v_awaited_since,
+        generation = queen.generation_now_v1()
+    where k.digest = c_digest and k.generation = v_old.generation;
     return null;
 end
 $$;

@@ -11,10 +11,13 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     v record;
+    v_generation bigint;
 begin
     for v in select queen.job_key_digest_v1(u.queue, u.key) as digest, u.id from unnest(p_queues, p_keys, p_message_ids) as u (queue, key, id) order by 1
     loop
-        update queen.job_keys k set awaited_since = '-infinity' where k.digest = v.digest and k.message_id = v.id;
+        v_generation := (queen.job_key_lock_v1(v.digest)).generation;
+        update queen.job_keys k set awaited_since = '-infinity'
+        where k.digest = v.digest and k.generation = v_generation and k.message_id = v.id;
     end loop;
 exception when lock_not_available then
     null;

@@ -14,7 +14,7 @@ declare
 begin
     for v_key in
         select k.* from (select distinct * from unnest(p_digests, p_message_ids) as u (digest, id)) as u
-        left join queen.job_keys k on k.digest = u.digest and k.message_id = u.id
+        left join lateral queen.job_key_row_v1(u.digest) as k on k.message_id = u.id
         order by k.queue
     loop
         perform from queen.log_timers_waiting_v1(v_key.queue, null, v_key.hash) as w

@@ -9,7 +9,7 @@
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
 --             after the last tick, so no transaction id is used twice, even if the clock was set back.
--- Tables:     schedules (insert, update), those of log_queue_create_v1, system_state (read)
+-- Tables:     schedules (insert, update, delete), those of log_queue_create_v1, system_state (read)
 -- Locks, in order: the row of schedules, a new queues row
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
                                                  p_partition text, p_payload bytea, p_first_at timestamptz,
@@ -21,6 +21,7 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_old queen.schedules;
+    v_new queen.schedules;
     v_after timestamptz;
     v_next timestamptz;
 begin
@@ -39,7 +40,6 @@ begin
             exit when v_next <= v_after;
         end if;
         if v_old.key is not null then
-            return query
             update queen.schedules s
             set cron = p_cron, timezone = p_timezone, every_seconds = p_every_seconds, partition = p_partition,
                 payload = p_payload, next_at = v_next, updated_at = clock_timestamp(), cron_syntax = p_cron_syntax,
@@ -47,15 +47,21 @@ begin
                 skips_overlap = p_skips_overlap,
                 last_job_id = case when p_skips_overlap and p_partition = 'Default' then s.last_job_id end
             where s.queue = p_queue and s.key = p_key
-            returning s.*;
+            returning s.* into v_new;
         else
-            return query
             insert into queen.schedules as s (queue, key, cron, timezone, every_seconds, partition, payload, next_at, cron_syntax, skips_overlap)
             values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload, v_next, p_cron_syntax, p_skips_overlap)
             on conflict do nothing
-            returning s.*;
+            returning s.* into v_new;
+            continue when not found;
+            -- A schedule that was made and has ticked since the look-up causes no conflict.
+            delete from queen.schedules s
+            where s.queue = p_queue and s.key = p_key and s.generation = v_new.generation
+              and exists (select from queen.schedules x
+                          where x.queue = p_queue and x.key = p_key and x.generation < v_new.generation);
+            continue when found;
         end if;
-        continue when not found;
+        return next v_new;
         perform queen.log_queue_create_v1(array[p_queue], true);
         exit;
     end loop;

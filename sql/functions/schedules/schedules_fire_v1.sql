@@ -24,6 +24,7 @@ as $$
 declare
     c_envelope constant bytea := '\x01'; -- app/log/cipher.h
     c_need_key constant int[] := array(select n + 1 from queen.queues_need_key_among_v1(p_queues) as n);
+    c_generation constant bigint := queen.generation_now_v1();
     v_ordinals int[];
     v_places tid[];
     v_watched int[];
@@ -42,7 +43,7 @@ begin
                 select case when o.why is null then p_ticks[t.i] else s.last_tick_at end, s.skipped + (o.why is not null)::int,
                        case when o.why is null then s.skipped_at else p_ticks[t.i] end, coalesce(o.why, s.skip_reason)
                 from (select queen.schedule_overlap_v1(s.last_job_id) as why offset 0) as o),
-            attempts = 0, last_error = null, retry_at = null, awaits_key = false
+            attempts = 0, last_error = null, retry_at = null, awaits_key = false, generation = c_generation
         from unnest(v_ordinals, v_places) as t (i, place)
         where s.ctid = t.place
           and (t.i <> all (c_need_key) or p_payloads[t.i] is not null or substr(s.payload, 1, 1) = c_envelope)
@@ -68,7 +69,7 @@ begin
         set last_job_id = (select queen.job_id_v1(p.id, queen.job_search_v1(p.id, p_hashes[u.i], p.last_offset - cardinality(p_hashes), p.last_offset))
                            from queen.queues q, queen.log_partition_named_v1(q.id, queen.job_partition_name_v1()) as p where q.name = p_queues[u.i])
         from unnest(v_watched) as u (i)
-        where s.queue = p_queues[u.i] and s.key = p_keys[u.i];
+        where s.queue = p_queues[u.i] and s.key = p_keys[u.i] and s.generation = c_generation;
     end if;
 end
 $$;

@@ -13,11 +13,13 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
-    v_first timestamptz := (select s.visible_at from queen.schedules s
-                            where s.visible_at between coalesce(p_from, '-infinity') and c_now + p_ahead_ms * interval '1 ms'
-                              and s.cron_syntax <= p_cron_syntax
-                            order by s.visible_at limit 1);
+    c_until constant timestamptz := c_now + p_ahead_ms * interval '1 ms';
+    v_first timestamptz := queen.schedules_first_v1(c_until);
 begin
+    if v_first is not null then
+        select s.visible_at into v_first from queen.schedules s
+        where s.visible_at between v_first and c_until and s.cron_syntax <= p_cron_syntax order by s.visible_at limit 1;
+    end if;
     if p_has_key then
         v_first := least(v_first, (select s.next_at from queen.schedules s where s.awaits_key and s.cron_syntax <= p_cron_syntax
                                    order by s.next_at limit 1));

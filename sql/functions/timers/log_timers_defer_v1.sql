@@ -16,7 +16,7 @@ as $$
         visible_at = queen.log_timers_retry_at_v1(t.attempts)
     from (select x.queue, x.timer_key
           from queen.log_timers x
-          where x.visible_at <= now()
+          where x.visible_at between (select (queen.timers_first_v1(now())).visible_at) and now()
           order by x.visible_at, x.updated_at, x.message_id limit 1
           for update skip locked) as d
     where t.queue = d.queue and t.timer_key = d.timer_key;

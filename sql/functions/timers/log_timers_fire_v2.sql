@@ -2,14 +2,14 @@
 -- transaction: every timer delivers once, whoever fires and whenever it dies.
 --
 -- Parameters: p_limit     most timers
---             p_from      resume_at of the last call, to pass over the old versions of fired timers; NULL = from the
---                         first. A timer that commits over a second late may lie before it, so pass NULL regularly.
+--             p_from      unused; keepers up to 0.8.0 pass the last resume_at
 --             p_ahead_ms  how far to look for the next timer; NULL = no limit
 --             p_queue     fire only the timers of this queue; NULL = of all
 --             p_pace_ms   how long the caller may pause for the sake of a larger batch
 -- Returns:    the rows of log_timers_store_v1 for the timers that were fired, and one with NULL as queue: how many were, and in how
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
---             and resume_at. prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1).
+--             and resume_at, which only those keepers read.
+--             prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1).
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
 --             they were set. After a full batch, half of the session's next one goes to other queues in turn.
 --             They share the bytes too, and chance decides which large timer goes first.
@@ -36,14 +36,12 @@ declare
     v_flows_at timestamptz := case when p_queue is null and p_limit > 1 then queen.flows_step_v1(p_pace_ms > 0) end;
     v_now constant timestamptz := clock_timestamp(); -- the index on visible_at serves no volatile function
     v_until constant timestamptz := coalesce(v_now + p_ahead_ms * interval '1 ms', '9999-01-01');
-    v_first constant timestamptz := (select t.visible_at from queen.log_timers t
-                                     where t.visible_at between coalesce(p_from, '-infinity') and v_until
-                                     order by t.visible_at limit 1);
-    v_next timestamptz := v_first;
+    v_first constant queen.timer_position := queen.timers_first_v1(v_until);
+    v_next timestamptz := v_first.visible_at;
     v_prompt timestamptz;
     c_turn constant text := current_setting('queen.timers_turn', true); -- '' unless the last batch was full; then '<' and p_below
     v_below text := coalesce(substr(c_turn, 2), '');
-    v_others text[] := '{}';
+    v_others queen.timer_position[] := '{}';
     v_queues text[];
     v_partitions text[];
     v_counts int[];
@@ -60,13 +58,13 @@ begin
         v_next := null;
     elsif v_next <= v_now then
         if c_turn <> '' and p_limit > 1 and p_queue is null then
-            select * into v_below, v_others from queen.timers_turn_v1(v_below, p_limit / 2, v_first, v_now);
+            select * into v_below, v_others from queen.timers_turn_v2(v_below, p_limit / 2, v_first, v_now);
         end if;
         with few as (
             select s.place
             from (select t.place, t.size, sum(t.size) over (order by t.rank, random() rows unbounded preceding) as upto
-                  from unnest(v_others || p_queue) as u (queue),
-                       queen.timers_take_v1(u.queue, v_first, v_now,
+                  from (select h.queue, h as head from unnest(v_others) as h union all select p_queue, v_first) as u,
+                       queen.timers_take_v2(u.queue, u.head, v_now,
                                             case when v_others = '{}' then p_limit
                                                  when u.queue is null then p_limit / 2
                                                  else p_limit / 2 / cardinality(v_others) end) as t) as s
@@ -95,8 +93,7 @@ begin
               from segments g) as s,
              (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash)
               from taken where digest is not null) as r;
-        select t.visible_at into v_next from queen.log_timers t
-        where t.visible_at between v_first and v_until order by t.visible_at limit 1;
+        v_next := (queen.timers_next_v1(null, v_first, v_until)).visible_at;
         perform set_config('queen.timers_turn', case when v_next <= v_now then '<' || v_below else '' end, false);
     end if;
 
@@ -135,7 +132,7 @@ begin
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
            (select greatest(ceil(extract(epoch from n.at - clock_timestamp()) * 1000000), 0)::bigint
             from (select least(v_next, v_flows_at)) as n (at) where n.at is not null),
-           least(coalesce(v_next, v_first), v_now - interval '1 second'),
+           v_now,
            (select greatest(ceil(extract(epoch from v_prompt - clock_timestamp()) * 1000000), 0)::bigint
             where v_prompt is not null),
            null::uuid, null::bigint;
