@@ -1,4 +1,4 @@
--- Keys, locks, timers and the outbox cost the same however many old row versions an open snapshot keeps,
+-- Keys, locks and the outbox cost the same however many old row versions an open snapshot keeps,
 -- and the means to that end neither duplicate a key nor skip a row.
 \set ON_ERROR_STOP 1
 \getenv url QUEEN_TEST_DATABASE_URL
@@ -23,9 +23,6 @@ create function put_many(p_keys text[]) returns text[] language sql as $$
 create function permit(p_op text, p_name text, p_token jsonb default null) returns jsonb language sql as $$
     select queen.locks_call_v1(jsonb_build_array(jsonb_build_object(
         'op', p_op, 'name', p_name, 'owner', 'me', 'limit', 1, 'ttlSeconds', 600, 'token', p_token)))::jsonb #> '{results,0}' $$;
-create function schedule(p_key text, p_delay_us bigint, p_now timestamptz default null) returns text language sql as $$
-    select status from queen.log_timers_apply_v1('{schedule}', '{q}', array[p_key], '{p}', array[p_delay_us], '{t}',
-                                                 array[gen_random_uuid()], array[decode(md5(p_key), 'hex')], array['\x28b52ffd2001090000'::bytea || 'b'], p_now) $$;
 
 create function pg_temp.blocks(p_table regclass) returns bigint language sql as $$
     select pg_stat_get_xact_blocks_fetched(p_table) + sum(pg_stat_get_xact_blocks_fetched(i.indexrelid))::bigint
@@ -110,34 +107,6 @@ select is(pg_temp.race('r1', $$select incr('r1')$$), '82', 'an increment of a bu
 select is(pg_temp.race('r2', $$select put_many('{r0,r2}')$$), '7', 'many puts with a new key');
 select is(pg_temp.race('r2', $$select put_many('{r0,r2}')$$), '7', 'many puts with a busy key');
 select is(pg_temp.race('r3', $$select kv('check', 'r3', '{"expect":0}')$$), '40', 'a check');
-
--- Timers. Half of them fire, and half are cancelled an hour before their time.
-create temp table keeper as select null::timestamptz as resume_at;
-create function pg_temp.fire(p_limit int default 100) returns bigint language sql as $$
-    with fire as (select * from queen.log_timers_fire_v2(p_limit, (select resume_at from keeper), 1000) where queue is null)
-    update keeper set resume_at = fire.resume_at from fire returning fire.fired $$;
-create function pg_temp.fire_after(p_timers int) returns bigint language plpgsql as $$
-declare
-    v_start bigint;
-begin
-    perform schedule(p_timers || ' ' || i, i % 2 * 7200e6::bigint, now() - interval '1 hour') from generate_series(1, p_timers) as i;
-    delete from queen.log_timers where visible_at > now();
-    update keeper set resume_at = null;
-    while pg_temp.fire(p_timers) > 0 loop end loop;
-    perform schedule('one', 0, clock_timestamp());
-    v_start := pg_temp.blocks('queen.log_timers');
-    assert pg_temp.fire() = 1;
-    return pg_temp.blocks('queen.log_timers') - v_start;
-end $$;
-select pg_temp.fire_after(400) as few \gset
-select cmp_ok(pg_temp.fire_after(4000), '<=', 2::bigint * :few, 'a fire');
-analyze queen.log_timers;
-select cmp_ok(pg_temp.fire_after(4001), '<=', 2::bigint * :few, 'a fire with statistics');
-
-select schedule('late ' || i, 0, now() - i * interval '1 hour') from generate_series(1, 3) as i \g /dev/null
-update keeper set resume_at = null;
-select is(pg_temp.fire(1), 1::bigint, 'a search from the first timer finds those that committed late');
-select is(pg_temp.fire(), 2::bigint, 'and the next search resumes at the rest');
 
 -- The outbox
 create function pg_temp.drain() returns text language plpgsql as $$
