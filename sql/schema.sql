@@ -730,22 +730,22 @@ create index message_trace_names_trace on message_trace_names (trace_id);
 
 -- A message that is due later. It is ready to be stored, so firing needs only SQL.
 create table queen.log_timers (
-    queue text collate "C" not null,  -- stored name; the queue need not exist yet
+    queue text collate "C" not null,               -- stored name; the queue need not exist yet
     timer_key text collate "C" not null,
     partition text not null,
     deliver_at timestamptz not null,
-    visible_at timestamptz not null,  -- deliver_at, or later after a failure to fire; infinity = its flow holds it
-    txn bytea not null,               -- the transaction id
+    visible_at timestamptz not null,               -- deliver_at, or later after a failure to fire; infinity = its flow holds it
+    txn bytea not null,                            -- the transaction id
     message_id uuid not null,
-    hash bytea not null,              -- of the transaction id, 16 bytes
-    blob bytea not null,              -- a segment with this one message
-    attempts int not null default 0,  -- failures to fire
+    hash bytea not null,                           -- of the transaction id, 16 bytes
+    blob bytea not null,                           -- a segment with this one message
+    attempts int not null default 0,               -- failures to fire
     last_error text,
     created_at timestamptz not null,
     updated_at timestamptz not null,
-    push_digest bytea,                -- if a push with a delay made it: the key of the receipt that its fire leaves
-    undelayed boolean,                -- true = a unique job without a time, whose fire leaves no receipt
-    in_flow boolean,                  -- true = it has a row in flow_jobs
+    push_digest bytea,                             -- if a push with a delay made it: the key of the receipt that its fire leaves
+    undelayed boolean,                             -- true = a unique job without a time, whose fire leaves no receipt
+    in_flow boolean,                               -- true = it has a row in flow_jobs
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     primary key (queue, timer_key)
 );
@@ -754,6 +754,7 @@ create index log_timers_pushed on log_timers (queue, hash) where push_digest is 
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
 create index log_timers_written on log_timers (written_by, visible_at) where written_by is not null;
+create trigger log_timers_copied before insert on log_timers for each row when (new.written_by <> pg_current_xact_id()) execute function writer_note();
 create trigger log_timers_moved_up before update on log_timers for each row when ((row(new.visible_at, new.updated_at, new.message_id) < row(old.visible_at, old.updated_at, old.message_id))) execute function writer_note();
 
 -- An ended attempt of a job, or the end of one whose row is deleted (functions/job_history/README.md).
@@ -810,26 +811,26 @@ create index push_receipts_expiry on push_receipts (kept_until);
 -- A message that recurs. schedules_fire_v1 advances the row in the transaction that stores the tick,
 -- if the row is still the version that the keeper read.
 create table queen.schedules (
-    queue text collate "C" not null,            -- stored name
+    queue text collate "C" not null,               -- stored name
     key text collate "C" not null,
     cron text,
     timezone text,
     every_seconds int,
     partition text not null,
-    payload bytea not null,                     -- as in a segment: perhaps encrypted, and with its attributes
-    next_at timestamptz not null,               -- the oldest tick that is not pushed yet
+    payload bytea not null,                        -- as in a segment: perhaps encrypted, and with its attributes
+    next_at timestamptz not null,                  -- the oldest tick that is not pushed yet
     last_tick_at timestamptz,
-    attempts int not null default 0,            -- failures to push that tick
+    attempts int not null default 0,               -- failures to push that tick
     last_error text,
     retry_at timestamptz,
-    awaits_key boolean not null default false,  -- a keeper without the encryption key put it off; one with the key need not wait
+    awaits_key boolean not null default false,     -- a keeper without the encryption key put it off; one with the key need not wait
     visible_at timestamptz not null generated always as (greatest(next_at, retry_at)) stored,
     created_at timestamptz not null default clock_timestamp(),
     updated_at timestamptz not null default clock_timestamp(),
-    paused boolean not null default false,      -- no keeper finds it, because its retry_at is infinity
-    cron_syntax smallint not null default 1,    -- the version of the grammar that cron needs; older keepers pass over it
+    paused boolean not null default false,         -- no keeper finds it, because its retry_at is infinity
+    cron_syntax smallint not null default 1,       -- the version of the grammar that cron needs; older keepers pass over it
     skips_overlap boolean not null default false,
-    last_job_id uuid,                           -- of the last tick that was pushed
+    last_job_id uuid,                              -- of the last tick that was pushed
     skipped bigint not null default 0,
     skipped_at timestamptz,
     skip_reason text,

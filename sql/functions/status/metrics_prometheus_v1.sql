@@ -6,8 +6,8 @@
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
 --             the outbox are counted up to 10,000.
 --             Only a group that had ready jobs and a worker is checked again, so that its alert is not a minute late.
--- Tables:     stats, queue_metrics_minute, queues, log_timers, schedules, kv, outbox, pg_stat_activity,
---             pg_prepared_xacts, those of schedules_blocked_v1 and why_no_worker_v1 (read)
+-- Tables:     stats, queue_metrics_minute, queues, pg_stat_activity,
+--             pg_prepared_xacts, those of metrics_overdue_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -84,22 +84,7 @@ as $$
         join queen.queues q on q.id = (e.value ->> 'queue')::uuid
         where s.topic = 'jobs'
     ), late (what, number, seconds) as (
-        select 'timers', count(*), coalesce(extract(epoch from now() - min(t.visible_at)), 0)
-        from ((select x.visible_at from queen.log_timers x
-               where x.visible_at between (select (queen.timers_first_v1(now())).visible_at) and now()
-               order by x.visible_at limit 10000)
-              union all
-              (select x.visible_at from queen.schedules x
-               where x.visible_at between (select queen.schedules_first_v1(now())) and now()
-               order by x.visible_at limit 10000)
-              order by 1 limit 10000) as t
-        union all
-        select 'keys', count(*), coalesce(extract(epoch from now() - min(k.expires_at)), 0)
-        from (select x.expires_at from queen.kv x where x.expires_at <= now() and not x.deleted order by x.expires_at limit 10000) as k
-        union all
-        select 'outbox', count(*), queen.seconds_since_v1(min(o.pushed_at))
-        from (select x.pushed_at from queen.outbox x where x.id >= (select queen.outbox_first_id_v1())
-              order by x.id limit 10000) as o
+        select * from queen.metrics_overdue_v1()
     ), samples (family, labels, value) as (
         select v.family, '{scope="cluster"' || v.result || '}', v.value
         from (select queen.json_number_v1(s.value, 'ack_items') as acks, queen.json_number_v1(s.value, 'ack_failed') as failed, s.value as c
