@@ -3115,6 +3115,7 @@ paths:
       summary: Cancel or run all jobs in a state
       description: >-
         cancel takes the states scheduled, held, ready and retrying. run takes scheduled, held, retrying and dead. Jobs that are pushed after the call has begun are left alone.
+        Scheduled jobs that are run still wait for their flows.
         Jobs that delayedProcessing holds are cancelled for one group. They count as skipped in a run, and in a cancel that names none of several groups.
         It commits in steps of up to 1,000 jobs, so after an error some may have changed. Send it again for the rest.
       tags: [Jobs]
@@ -3266,7 +3267,7 @@ paths:
       summary: Run a scheduled, held, retrying or dead job now
       description: >-
         A dead job is replayed only to its group. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
-        A held job is released, even above its concurrency.
+        A scheduled or held job of a flow is released, even above its concurrency. A dead one with flow.strict becomes held.
         A ready job stays as it is. So does one that delayedProcessing holds, with a warning. A running, completed or cancelled job gets 409 with its state.
       tags: [Jobs]
       x-access: read-write
@@ -6215,7 +6216,7 @@ components:
         state: {$ref: '#/components/schemas/JobState'}
         attempts: {type: [integer, 'null'], description: Deliveries so far. null for a completed job without a history.}
         lastError: {type: [string, 'null']}
-        runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due. A held job has it only during its own delay.'}
+        runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due.'}
         startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
         worker: {$ref: '#/components/schemas/JobWorker'}

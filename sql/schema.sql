@@ -369,9 +369,9 @@ create type queen.job_lease as (
 create table queen.flow_jobs (
     message_id uuid not null,
     key text collate "C" not null,                       -- stored name
-    state text collate "C" not null,                     -- held, open, failed or cooling
+    state text collate "C" not null,                     -- held, open, failed, replaced or cooling
     kind smallint not null,                              -- 0 = only a key, 1 = with concurrency, 2 = with after
-    due_at timestamptz not null,                         -- deliver_at of its timer
+    due_at timestamptz not null,                         -- its turn: deliver_at of its timer, or the push of a strict job with after
     concurrency int,                                     -- this and the next two are as pushed
     cooldown_seconds double precision,
     after text,
@@ -387,17 +387,27 @@ create table queen.flow_jobs (
     replayed_at timestamptz,
     check_at timestamptz,                                -- when its retry is due
     unfinished_in bigint[],                              -- once it has failed in a group: the groups that have not completed it
+    is_strict boolean,                                   -- flow.strict
+    deliver_at timestamptz,                              -- its own time, if due_at is a fixed turn
+    job_id text collate "C",                             -- its transaction id, if timer_key is not that; a replay has that of its original
+    undelayed boolean,                                   -- true = it was pushed without a time, and has not been moved
+    replaced boolean,                                    -- true = a later job stands for it, so its failure does not count
+    replaces uuid[],                                     -- the rows that its push has marked as replaced
+    replay_partition_id uuid,                            -- this and the next two are of the dead letter that a strict replay repeats
+    replay_offset bigint,
+    replay_created_at timestamptz,
     listed_at timestamptz not null default '-infinity',  -- when it was last settled, which orders a key's resting rows
     primary key (message_id)
 );
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
+create index flow_jobs_failed_ids on flow_jobs (md5((key || queue) || coalesce(job_id, timer_key))) where state = 'failed';
 create index flow_jobs_failures on flow_jobs (uuid_hash(message_id)) where watch = 'failed';
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
-create index flow_jobs_held on flow_jobs (queue, due_at, message_id) where state = 'held' and kind > 0;
 create index flow_jobs_held_keys on flow_jobs (queue, key, kind, due_at) where state = 'held' and kind > 0;
 create index flow_jobs_key on flow_jobs (key, state, kind, due_at, message_id) where key is not null;
 create index flow_jobs_listed on flow_jobs (watch, partition_id, "offset") where watch <> 'failed';
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
+create index flow_jobs_replays on flow_jobs (replayed_for, replay_offset) where replayed_for is not null and partition_id is null;
 create index flow_jobs_resting on flow_jobs (key, listed_at) where watch = 'rest';
 create trigger flow_job_changed after insert or delete or update on flow_jobs for each row execute function flow_job_changed_v1();
 
@@ -734,7 +744,7 @@ create table queen.log_timers (
     timer_key text collate "C" not null,
     partition text not null,
     deliver_at timestamptz not null,
-    visible_at timestamptz not null,               -- deliver_at, or later after a failure to fire; infinity = its flow holds it
+    visible_at timestamptz not null,               -- deliver_at, or later after a failure to fire; infinity = its flow must release it
     txn bytea not null,                            -- the transaction id
     message_id uuid not null,
     hash bytea not null,                           -- of the transaction id, 16 bytes
@@ -746,10 +756,12 @@ create table queen.log_timers (
     push_digest bytea,                             -- if a push with a delay made it: the key of the receipt that its fire leaves
     undelayed boolean,                             -- true = a unique job without a time, whose fire leaves no receipt
     in_flow boolean,                               -- true = it has a row in flow_jobs
+    reopens boolean,                               -- true = a replay for one group, whose fire stores no message (timers_reopen_v1)
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
+create index log_timers_held on log_timers (queue, deliver_at, message_id) where not isfinite(visible_at);
 create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
@@ -1390,4 +1402,14 @@ create type queen.timer_position as (
     updated_at timestamptz,
     message_id uuid,
     queue text collate "C"
+);
+
+-- A dead job that opens again for one group. hash and blob are of its copy.
+create type queen.job_replay as (
+    group_id bigint,
+    partition_id uuid,
+    "offset" bigint,
+    created_at timestamptz,
+    hash bytea,
+    blob bytea
 );

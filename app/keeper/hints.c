@@ -87,12 +87,17 @@ static void hints_heard(void *owner, const struct wake_record *records, size_t c
     hints_pass(owner, records, count);
 }
 
+void hints_wake_queue(struct hints *h, uint64_t queue)
+{
+    const struct wake_record record = {.queue = queue};
+    board_doubt(h->keeper->shm, (struct board_key){.queue = queue});
+    hints_pass(h, &record, 1);
+    hosts_tell(h->hosts, &record, 1);
+}
+
 void hints_wake_all(struct hints *h)
 {
-    const struct wake_record everything = {0};
-    board_doubt(h->keeper->shm, (struct board_key){0});
-    hints_pass(h, &everything, 1);
-    hosts_tell(h->hosts, &everything, 1);
+    hints_wake_queue(h, 0);
 }
 
 void hints_wake_noted(struct hints *h)

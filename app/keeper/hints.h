@@ -13,6 +13,8 @@ struct hints;
 struct hints *hints_new(struct keeper *keeper, struct err *err);
 /* Tells every waiting poll, on all hosts, that anything may have changed. */
 void hints_wake_all(struct hints *hints);
+/* The same for one queue, by the hash of its stored name. */
+void hints_wake_queue(struct hints *hints, uint64_t queue);
 /* Tells the ready board and the other hosts of messages that were stored up to the offset `last`.
  * Call hints_wake_noted() after the last partition: it wakes the polls of this host. */
 void hints_note_push(struct hints *hints, struct slice queue, struct slice partition,

@@ -138,12 +138,17 @@ static void timers_wake(struct timers *t, const PGresult *r)
     if (t->everything)
         hints_wake_all(t->hints);
     t->everything = false;
-    for (int row = 0; row < PQntuples(r); row++)
-        if (!pg_is_null(r, row, FIRE_QUEUE))
-            hints_note_push(t->hints, pg_get_bytes(r, row, FIRE_QUEUE),
-                            pg_get_bytes(r, row, FIRE_PARTITION),
+    for (int row = 0; row < PQntuples(r); row++) {
+        if (pg_is_null(r, row, FIRE_QUEUE))
+            continue;
+        struct slice queue = pg_get_bytes(r, row, FIRE_QUEUE);
+        if (pg_get_int8(r, row, FIRE_FIRED) == 0) /* replays have opened old jobs */
+            hints_wake_queue(t->hints, table_hash(queue, (struct slice){0}));
+        else
+            hints_note_push(t->hints, queue, pg_get_bytes(r, row, FIRE_PARTITION),
                             pg_get_uuid(r, row, FIRE_PARTITION_ID), pg_get_int8(r, row, FIRE_LAST),
                             (size_t)pg_get_int8(r, row, FIRE_FIRED));
+    }
     hints_wake_noted(t->hints);
 }
 

@@ -454,6 +454,11 @@ const REFUSED_JOBS = [
     },
 ].map((exception) => ({ releases: ['6036d3ea'], ...exception }));
 
+const DELAYED_IN_FLOWS = [
+    { file: 'jobs/flow_reports', test: 'shows held jobs apart from scheduled ones and timers', error: '[…]+ 2, + 2 - 3, - 1[…]' },
+    { file: 'jobs/move', test: 'keeps the flow, and changes the order in it', error: "[…]+ 'scheduled' - 'held'[…]" },
+].map((exception) => ({ releases: ['6036d3ea'], corrects: 'A job of a flow was held before its own time.', ...exception }));
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -466,4 +471,4 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...REFUSED_JOBS, ...OLDER_HOSTS];
+export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...OLDER_HOSTS];

@@ -79,7 +79,8 @@ static int replay_done(struct job_call *call, int64_t replayed, struct buf *body
     struct job_action *action = TABLE_OWNER(call, struct job_action, find.call);
     if (replayed > 0) {
         audit_done(call->admin.audit, 0);
-        return action_answer(action, SLICE_LITERAL("ready"), true, body);
+        return action_answer(action, slice_of(job_replay_is_held(call) ? "held" : "ready"), true,
+                             body);
     }
     action->letter_missed = true;
     job_call_resolve(&call->admin);

@@ -8,10 +8,11 @@
 #include "worker/push/push_types.h"
 
 PG_STATEMENT(letters_statement, "job_letters",
-             "select " DLQ_LETTER_SQL ", partition_id, \"offset\", before"
+             "select " DLQ_LETTER_SQL ", partition_id, \"offset\", before,"
+             " queen.dlq_is_held_v1(id, p_for_group => true)"
              " from queen.job_letters_v1($1, $2, $3, $4, $5, $6)",
              PG_UUID, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL, PG_INT8);
-enum { LETTERS_PARTITION = LETTER_COLUMNS, LETTERS_OFFSET, LETTERS_BEFORE };
+enum { LETTERS_PARTITION = LETTER_COLUMNS, LETTERS_OFFSET, LETTERS_BEFORE, LETTERS_HELD };
 
 PG_STATEMENT(store_statement, "job_replay",
              "select queen.dlq_retry_step_v1(" STORE_FRAMES_ARGS ","
@@ -22,6 +23,7 @@ struct job_replay {
     struct job_call *call;
     int (*done)(struct job_call *call, int64_t replayed, struct buf *body);
     bool one;
+    bool held;                /* some job waits for its flow */
     struct uuid partition_id; /* with offset: where the next step starts */
     int64_t offset;
     int64_t before_us; /* later dead letters are left alone; 0 = not known yet */
@@ -78,7 +80,7 @@ static int store_render(struct admin_call *admin, const PGresult *r, struct buf 
         replay->partition_id = replay->last_partition_id;
         replay->offset = replay->last_offset;
         audit_step(admin->audit, (int64_t)replay->count);
-        job_call_wake(replay->call, false, 0);
+        job_call_wake(replay->call, replay->held, 0);
         if (replay->one)
             return replay->done(replay->call, replay->replayed, body);
         admin->midway = true;
@@ -101,6 +103,7 @@ static void letters_pack(struct job_replay *replay, const PGresult *r)
         replay->ids[row] = pg_get_uuid(r, row, LETTER_ID);
         replay->segments[row] = (struct store_segment){.list = copy, .count = 1};
         replay->last_partition_id = pg_get_uuid(r, row, LETTERS_PARTITION);
+        replay->held |= pg_get_bool(r, row, LETTERS_HELD);
         replay->last_offset = pg_get_int8(r, row, LETTERS_OFFSET);
     }
 }
@@ -126,6 +129,11 @@ static int letters_render(struct admin_call *admin, const PGresult *r, struct bu
     admin->fail = store_fail;
     admin_call_next(admin, &store_statement, store_build, store_render);
     return 0;
+}
+
+bool job_replay_is_held(const struct job_call *call)
+{
+    return call->replay->held;
 }
 
 void job_replay_start(struct job_call *call, const struct uuid *partition_id, int64_t offset,

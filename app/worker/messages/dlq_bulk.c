@@ -16,12 +16,20 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
-    "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups"
+    "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups,"
+    " queen.dlq_is_held_v1(l.id, p_for_group => $10)"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
     DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
 
-enum { PLAN_PARTITION = LETTER_COLUMNS, PLAN_REPLAYABLE, PLAN_UNREADABLE, PLAN_UPTO, PLAN_GROUPS };
+enum {
+    PLAN_PARTITION = LETTER_COLUMNS,
+    PLAN_REPLAYABLE,
+    PLAN_UNREADABLE,
+    PLAN_UPTO,
+    PLAN_GROUPS,
+    PLAN_HELD
+};
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
              "select queen.dlq_replay_step_v2(" STORE_FRAMES_ARGS ","
@@ -114,7 +122,27 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
     return bulk_answer(bulk, body);
 }
 
-/* The plan lists the dead letters that are pushed first, grouped by partition. */
+static void bulk_add_copy(struct bulk *bulk, const PGresult *r, int row)
+{
+    struct admin_call *admin = &bulk->admin;
+    struct arena *arena = request_arena(admin->r);
+    bulk->ids[bulk->copy_count] = pg_get_uuid(r, row, LETTER_ID);
+    struct store_message *copy = &bulk->copies[bulk->copy_count++];
+    *copy = dlq_replay_message(admin->w, arena, admin->text[DLQ_FILTER_QUEUE], r, row);
+    if (bulk->keep_id)
+        dlq_replay_keep_id(copy, arena, r, row);
+    struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
+    size_t n = bulk->segment_count;
+    if (n == 0 || bulk->only_failed_group || pg_get_bool(r, row, PLAN_HELD) ||
+        !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
+        bulk->partition_ids[n] = partition_id;
+        bulk->segments[bulk->segment_count++].list = copy;
+    }
+    bulk->segments[bulk->segment_count - 1].count++;
+}
+
+/* The plan lists the dead letters that are pushed first, grouped by partition. The step wants the
+ * copies that wait for a flow behind the others. */
 static void bulk_gather(struct bulk *bulk, const PGresult *r)
 {
     struct admin_call *admin = &bulk->admin;
@@ -124,22 +152,14 @@ static void bulk_gather(struct bulk *bulk, const PGresult *r)
     bulk->segments = arena_zarray(arena, bulk->letter_count, sizeof *bulk->segments);
     bulk->partition_ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->partition_ids);
     for (int row = 1; row < PQntuples(r); row++) {
-        bulk->ids[row - 1] = pg_get_uuid(r, row, LETTER_ID);
         if (pg_is_null(r, row, LETTER_PAYLOAD))
-            continue;
-        struct store_message *copy = &bulk->copies[bulk->copy_count++];
-        *copy = dlq_replay_message(admin->w, arena, admin->text[DLQ_FILTER_QUEUE], r, row);
-        if (bulk->keep_id)
-            dlq_replay_keep_id(copy, arena, r, row);
-        struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
-        size_t n = bulk->segment_count;
-        if (n == 0 || bulk->only_failed_group ||
-            !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
-            bulk->partition_ids[n] = partition_id;
-            bulk->segments[bulk->segment_count++].list = copy;
-        }
-        bulk->segments[bulk->segment_count - 1].count++;
+            bulk->ids[row - 1] = pg_get_uuid(r, row, LETTER_ID);
+        else if (!pg_get_bool(r, row, PLAN_HELD))
+            bulk_add_copy(bulk, r, row);
     }
+    for (int row = 1; row < PQntuples(r); row++)
+        if (!pg_is_null(r, row, LETTER_PAYLOAD) && pg_get_bool(r, row, PLAN_HELD))
+            bulk_add_copy(bulk, r, row);
 }
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body)

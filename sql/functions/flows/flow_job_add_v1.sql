@@ -1,19 +1,45 @@
 -- flow_job_add_v1: inserts the row of a timer that was just stored with a flow.
 --
--- Tables:     flow_jobs (insert)
--- Locks:      the caller holds the timer
-create or replace function queen.flow_job_add_v1(p_push queen.timer_push)
+-- Algorithm:  the job replaces its key's failures with the same queue and id. Dead letters lead to those that the
+--             step has not noticed yet. If the job turns out to be a duplicate, flow_jobs_retract_v1 undoes both.
+-- Tables:     flow_jobs (insert, update), queues, log_catalog, log_dlq (read)
+-- Locks:      those failures; the caller holds the timer
+create or replace function queen.flow_job_add_v1(p_push queen.timer_push, p_pushed_at timestamptz default now())
 returns void
 language plpgsql
 as $$
 declare
     c_key constant text := queen.name_stored_v1(queen.name_tenant_v1(p_push.queue), p_push.flow ->> 'key');
-    c_kind constant int := queen.flow_kind_v1(p_push.flow);
+    c_id constant text := convert_from(p_push.txn, 'UTF8');
+    c_has_fixed_turn constant boolean := queen.flow_has_fixed_turn_v1(p_push.flow);
+    c_is_released constant boolean := not p_push.flow ?| '{concurrency,after}' and p_push.deliver_at <= now();
+    v_failures uuid[] := '{}';
 begin
-    insert into queen.flow_jobs (message_id, key, state, kind, due_at, concurrency, cooldown_seconds, after, queue,
-                                 timer_key)
-    values (p_push.message_id, c_key, case when c_kind = 0 and p_push.deliver_at <= now() then 'open' else 'held' end,
-            c_kind, p_push.deliver_at, (p_push.flow -> 'concurrency')::int,
-            round((p_push.flow -> 'cooldownSeconds')::numeric, 6), p_push.flow ->> 'after', p_push.queue, p_push.key);
+    if c_id <> p_push.message_id::text then -- an id that the broker has made is new
+        v_failures := array(
+            select f.message_id
+            from (select x.* from queen.flow_jobs x
+                  where x.state = 'failed'
+                    and md5(x.key || x.queue || coalesce(x.job_id, x.timer_key)) = md5(c_key || p_push.queue || c_id)
+                  union all
+                  select x.*
+                  from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k,
+                       queen.dlq_of_address_v1(k.id, p_push.txn) as d, queen.flow_job_of_letter_v1(d.id) as x
+                  where q.name = p_push.queue collate "default" and x.replaced is not true
+                  offset 0) as f
+            where f.key = c_key and f.queue = p_push.queue);
+    end if;
+    if v_failures <> '{}' then
+        perform queen.flow_jobs_replace_v1(v_failures, p_replaced => true);
+    end if;
+    insert into queen.flow_jobs (message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
+                                 is_strict, queue, timer_key, job_id, undelayed, replaces)
+    values (p_push.message_id, c_key, case when c_is_released then 'open' else 'held' end,
+            queen.flow_kind_v1(p_push.flow),
+            case when c_has_fixed_turn then p_pushed_at else p_push.deliver_at end,
+            case when c_has_fixed_turn then p_push.deliver_at end,
+            (p_push.flow -> 'concurrency')::int, round((p_push.flow -> 'cooldownSeconds')::numeric, 6),
+            p_push.flow ->> 'after', (p_push.flow ->> 'strict')::boolean, p_push.queue, p_push.key,
+            nullif(c_id, p_push.key), p_push.undelayed, nullif(v_failures, '{}'));
 end
 $$;

@@ -13,8 +13,7 @@ declare
         (select t.timer_key from queen.log_timers t
          where t.queue = p_queue collate "C" and t.visible_at <= c_now and t.in_flow order by t.visible_at)
         union all
-        (select t.timer_key from queen.log_timers t
-         where t.queue = p_queue collate "C" and t.visible_at >= 'infinity' order by t.visible_at)
+        select t.timer_key collate "C" from queen.timers_held_v1(p_queue, p_limit) as t
         limit p_limit);
     c_tids constant tid[] := array(
         select t.tid

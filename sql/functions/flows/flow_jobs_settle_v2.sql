@@ -20,7 +20,7 @@ begin
     with judged as materialized (
         select p.tid, p.job, e.ended_at, e.cools_until, p.unfinished_in, p.retry_at as check_at,
                case when p.progress = 'completed' then case when e.cools_until is not null then 'cooling' end
-                    when p.progress = 'failed' and (p.job).state = 'failed'
+                    when p.progress = 'failed' and (p.job).watch = 'failed'
                          then case when queen.flow_failure_is_kept_v1(p.job, c_now) then 'failed' end
                     when p.progress in ('new', 'retry', 'failed') then p.progress
                     when (p.job).watch in ('place', 'crowd', 'final') then (p.job).watch
@@ -44,7 +44,10 @@ begin
         delete from queen.flow_jobs f where f.ctid = any (array(select c.tid from changed c where c.watch is null))
     ), updated as (
         update queen.flow_jobs f
-        set state = case when c.ended_at is null then 'open' else c.watch end, watch = c.watch,
+        set state = case when c.ended_at is null then 'open'
+                         when c.watch = 'failed' and f.replaced then 'replaced'
+                         else c.watch end,
+            watch = c.watch,
             listed_at = clock_timestamp(), ended_at = c.ended_at, cools_until = c.cools_until, check_at = c.check_at,
             unfinished_in = c.unfinished_in
         from changed c where f.ctid = c.tid and c.watch is not null

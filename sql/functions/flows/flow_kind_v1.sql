@@ -1,4 +1,4 @@
--- flow_kind_v1: the column `kind` for the flow of a push. It is 0 without a flow too.
+-- flow_kind_v1: the column `kind` for the flow of a push, or for an array of its field names.
 create or replace function queen.flow_kind_v1(p_flow jsonb)
 returns int
 language sql immutable

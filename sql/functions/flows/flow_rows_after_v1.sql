@@ -1,4 +1,4 @@
--- flow_rows_after_v1: the rows that follow one row in flow_rows_v1.
+-- flow_rows_after_v1: the rows that follow one row in flow_rows_v2.
 --
 -- Tables:     flow_jobs (read)
 -- Locks:      none

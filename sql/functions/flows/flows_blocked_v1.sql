@@ -33,7 +33,7 @@ begin
         v_from := v_key || chr(1);
         -- If any job is blocked, the last one is.
         if (select queen.flow_is_blocked_v1(f) from queen.flow_jobs f
-            where f.key = v_key and f.state = 'held' and f.kind = 2
+            where f.key = v_key and f.state = 'held' and f.kind = queen.flow_kind_v1('["after"]')
               and (f.queue = p_queue and f.after = 'completed') is true
             order by f.due_at desc, f.message_id desc limit 1) then
             keys := keys + 1;

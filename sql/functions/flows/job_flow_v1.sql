@@ -20,7 +20,7 @@ begin
     end if;
     return json_strip_nulls(json_build_object('flow', json_build_object(
         'key', queen.name_plain_v1(v_job.key), 'concurrency', v_job.concurrency,
-        'cooldownSeconds', v_job.cooldown_seconds, 'after', v_job.after,
+        'cooldownSeconds', v_job.cooldown_seconds, 'after', v_job.after, 'strict', nullif(v_job.is_strict, false),
         'waitsFor', case when p_state <> 'held' then null when v_job.after is null then 'place'
                          when queen.flow_is_blocked_v1(v_job) then 'failure' else 'jobs' end)));
 end

@@ -9,10 +9,13 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 set enable_sort = off set enable_incremental_sort = off
 as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
 begin
-    -- The array keeps the queue in the order, so that only log_timers_queue_due can serve it.
+    -- The array keeps the queue in the order. Unlike timers_held_v1, this reads only the index log_timers_held.
     return (select count(*)
-            from (select from queen.log_timers t where t.queue = any (array[p_queue]) and t.visible_at >= 'infinity'
-                  order by t.queue, t.visible_at limit p_limit) as h);
+            from (select from queen.log_timers t
+                  where t.queue = any (array[p_queue]) and queen.timer_is_held_v1(t.visible_at, t.deliver_at, c_now)
+                  order by t.queue, t.deliver_at limit p_limit) as h);
 end
 $$;

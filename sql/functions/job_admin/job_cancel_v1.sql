@@ -14,29 +14,29 @@ returns bigint
 language plpgsql
 as $$
 declare
-    c_places constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
+    c_tids constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
     c_states constant text[] := case when p_state is not null then array[p_state]
                                      when p_running and queen.job_cursor_is_v1(p_partition_id, p_group.consumer_group) then '{ready,retrying,running}'
                                      else '{ready,retrying}' end;
-    v_places tid[];
+    v_tids tid[];
     v_at record;
     v_now timestamptz;
     v_updated bigint;
     v_inserted bigint := 0;
 begin
-    if c_places is null and p_group.id <> 0 then
+    if c_tids is null and p_group.id <> 0 then
         return 0;
     end if;
     v_now := clock_timestamp();
     v_at := queen.job_position_v1(p_group, p_partition_id, v_now);
-    v_places := array(select j.ctid from queen.log_jobs j where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) = any (c_states));
+    v_tids := array(select j.ctid from queen.log_jobs j where j.ctid = any (c_tids) and queen.job_state_v1(j, v_now) = any (c_states));
     perform queen.job_attempt_add_v1((select q from queen.queues q where q.id = p_group.queue_id), j,
                                      case when j.due_at < v_now then 'expired' else 'cancelled' end)
-    from queen.log_jobs j where j.ctid = any (v_places) and (j.leased_at is not null) is true;
+    from queen.log_jobs j where j.ctid = any (v_tids) and (j.leased_at is not null) is true;
     update queen.log_jobs j
     set due_at = 'infinity', leased_at = null, ended_at = v_now, renews = null,
         worker_id = case when queen.job_state_v1(j, v_now) <> 'running' then j.worker_id end
-    where j.ctid = any (v_places);
+    where j.ctid = any (v_tids);
     get diagnostics v_updated = row_count;
     perform queen.retry_tallies_void_v1(p_group.id) where v_updated > 0;
     if p_state is distinct from 'retrying' and queen.job_cursor_is_v1(p_partition_id, p_group.consumer_group) then

@@ -21,7 +21,8 @@ declare
 begin
     perform queen.await_standby_v1();
     if p_source = 'timer' then
-        select t.* into changed, fired from queen.job_timers_change_v1(p_action, p_queue_id, p_ids, p_numbers) as t;
+        select t.* into changed, fired
+        from queen.job_timers_change_v1(p_action, p_queue_id, p_ids, p_numbers, p_state) as t;
         return;
     end if;
     fired := 0;

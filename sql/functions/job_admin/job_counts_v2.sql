@@ -43,11 +43,13 @@ begin
           from (select x.id from queen.log_active_v1(p_queue_id) as x where x.id <> all (v_cut.ids) offset 0) as a,
                queen.partition_load_v2(a.id, c_name, false) as p) as l;
 
-    select coalesce(sum(s.cancelled), 0) as cancelled, coalesce(sum(g.cancelled), 0) as gone_cancelled, coalesce(sum(g.open), 0) as gone_open
+    select coalesce(sum(s.cancelled), 0) as cancelled, coalesce(sum(g.cancelled), 0) as gone_cancelled, coalesce(sum(g.open), 0) as gone_open,
+           coalesce(sum(r.held), 0) as held
     into v_rows
     from queen.job_group_partitions_v1(c_group) as u (id)
     cross join lateral queen.job_position_v1(c_group, u.id, c_now) as p
     cross join lateral (select count(*) as cancelled from queen.jobs_cancelled_v1(c_group.id, u.id, p.first)) as s
+    cross join lateral (select count(*) as held from queen.job_held_replays_v1(c_group.id, u.id, p.first)) as r
     cross join lateral (select count(*) filter (where j.due_at = 'infinity') as cancelled, count(*) filter (where j.due_at < 'infinity') as open
                         from queen.log_jobs j
                         where j.group_id = c_group.id and j.partition_id = u.id and j."offset" < p.first and j.blob is not null) as g;
@@ -63,7 +65,7 @@ begin
     end if;
     dead := v_dead.letters;
     completed := completed + v_rows.gone_open - v_rows.cancelled - v_dead.stored;
-    cancelled := v_rows.cancelled + v_rows.gone_cancelled - v_dead.marked
+    cancelled := v_rows.cancelled + v_rows.gone_cancelled - v_dead.marked - v_rows.held
                + (select count(*) from queen.cancelled_timers t where t.queue_id = p_queue_id);
 end
 $$;

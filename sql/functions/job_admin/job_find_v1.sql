@@ -36,6 +36,19 @@ begin
         return;
     end if;
 
+    -- A held replay has another key, and so has a job of a flow whose id was taken.
+    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at) into source, id, number
+    from (select x.* from queen.log_timers x
+          where x.queue = c_queue collate "C" and x.hash between p_hash and p_hash and x.push_digest is not null
+          order by x.hash offset 0) as t
+    where p_offset is null and t.in_flow and p_partition in ('', t.partition)
+      and (select coalesce(f.replayed_for, p_group.id) from queen.flow_jobs f where f.message_id = t.message_id)
+          = p_group.id
+    limit 1;
+    if found then
+        return;
+    end if;
+
     select 'log', j.partition_id, j."offset" into source, id, number
     from (select x.* from unnest(c_only) as u (id), queen.job_row_v1(p_group.id, u.id, p_offset) as x
           union all

@@ -21,6 +21,7 @@ declare
     c_group constant queen.log_groups := queen.job_group_v1(c_queue.id, p_group);
     c_jobs constant uuid := queen.job_partition_of_v1(c_queue.id);
     c_passed constant bigint := (queen.job_position_v1(c_group, c_jobs, c_now)).committed;
+    c_limited constant int := queen.flow_kind_v1('["concurrency"]');
     v_woken text[];
     v_open tid[];
     v_key text := '';
@@ -57,9 +58,10 @@ begin
             where q.due_at <= c_soon and q.queue <> ''
             limit c_most));
         v_open := array(select f.ctid from queen.flow_jobs f where f.key = v_key and f.state = 'open'
-                        order by f.kind, f.due_at, f.message_id limit case v_kind when 1 then c_most else 1 end);
+                        order by f.kind, f.due_at, f.message_id
+                        limit case v_kind when c_limited then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
-            or (v_kind = 1 and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))
+            or (v_kind = c_limited and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))
             or exists (select from queen.flow_jobs_progress_v2(v_open, c_now) as p
                        where p.progress in ('completed', 'failed')) then
             return true;

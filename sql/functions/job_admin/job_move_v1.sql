@@ -3,7 +3,7 @@
 -- Parameters: p_source, p_id, p_number  its place
 --             p_at, p_delay_us  the time is the later of p_at, written as in a place, and the end of the delay
 -- Returns:    state  afterwards, or NULL if it has left that place
--- Tables:     log_timers, flow_jobs (update), those of job_run_v1
+-- Tables:     those of job_timer_move_v1 and job_run_v1
 -- Locks, in order: its timer, its row of flow_jobs; or those of job_run_v1
 create or replace function queen.job_move_v1(p_queue_id uuid, p_group text, p_source text, p_id uuid, p_number bigint,
                                              p_at bigint, p_delay_us bigint, out changed boolean, out state text)
@@ -16,7 +16,6 @@ declare
     c_now constant timestamptz := clock_timestamp();
     c_at constant timestamptz := greatest(queen.job_time_v1(p_at), c_now + p_delay_us * interval '1 microsecond');
     v_timer record;
-    v_key text;
 begin
     changed := false;
     if p_source = 'log' then
@@ -24,23 +23,16 @@ begin
         perform queen.flow_offsets_settle_v1(p_id, array[p_number], array[p_number]);
     elsif p_source = 'timer' then
         select t.* into v_timer from queen.job_timer_v1(p_queue_id, p_id, p_number) as k
-        cross join lateral (select x.ctid as place, x.message_id, x.in_flow from queen.log_timers x
+        cross join lateral (select x.ctid as tid, x.message_id, x.in_flow from queen.log_timers x
                             where x.queue = k.queue and x.timer_key = k.timer_key limit 1 for update) as t
         where t.message_id = p_id;
         if not found then
             return;
-        elsif v_timer.in_flow then
-            update queen.flow_jobs f set due_at = c_at where f.message_id = p_id and (f.state = 'held') is true
-            returning f.key into v_key;
-            if not found then
-                state := 'ready'; -- its key has released it
-                return;
-            end if;
+        elsif v_timer.in_flow and (select f.state from queen.flow_jobs f where f.message_id = p_id) = 'open' then
+            state := 'ready'; -- its key has released it
+            return;
         end if;
-        update queen.log_timers t
-        set deliver_at = c_at, visible_at = case when t.visible_at = 'infinity' then t.visible_at else c_at end,
-            updated_at = c_now
-        where t.ctid = v_timer.place;
+        perform queen.job_timer_move_v1(v_timer.tid, c_at);
         changed := true;
         p_number := queen.job_number_v1(c_at);
     end if;

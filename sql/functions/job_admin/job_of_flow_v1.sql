@@ -14,7 +14,7 @@ declare
     c_order constant text[] := '{running, retrying, ready, scheduled, held, dead, cancelled, completed}';
     c_queue_id constant uuid := (select q.id from queen.queues q where q.name = p_job.queue collate "default");
     v_id uuid := case when p_job."offset" is null then p_job.message_id else p_job.partition_id end;
-    c_number constant bigint := coalesce(p_job."offset", queen.job_number_v1(p_job.due_at));
+    c_number constant bigint := coalesce(p_job."offset", queen.job_number_v1(coalesce(p_job.deliver_at, p_job.due_at)));
     v_shown record;
 begin
     source := case when p_job."offset" is not null then 'log' when p_job.state = 'failed' then 'cancelled'
@@ -42,7 +42,7 @@ begin
             queen.job_flow_v1('cancelled', p_job.message_id, null, null));
     end if;
     if blob is null and txn is null then
-        select 'log', convert_to(p_job.timer_key, 'UTF8') into source, txn;
+        select 'log', convert_to(coalesce(p_job.job_id, p_job.timer_key), 'UTF8') into source, txn;
     end if;
     status := queen.json_extend_v1(
         json_build_object('queue', queen.name_plain_v1(p_job.queue), 'consumerGroup', v_shown.consumer_group),

@@ -56,6 +56,8 @@ begin
         v_found := array(
             select o from queen.jobs_cancelled_v1(p_group.id, p_partition_id, coalesce(p_after + 1, 0)) as o
             where (select (j."offset" >= v_at.first or j.blob is not null) and not queen.job_is_filed_v1(j, p_group.consumer_group)
+                          and (j.reason is distinct from 'replayed'
+                               or not exists (select from queen.job_held_replays_v1(p_group.id, p_partition_id, o, o)))
                    from queen.job_row_v1(p_group.id, p_partition_id, o) as j)
             limit p_limit);
     elsif c_back then

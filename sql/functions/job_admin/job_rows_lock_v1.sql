@@ -14,8 +14,8 @@ begin
     if not found then
         return null;
     end if;
-    return array(select j.place from (select o from unnest(p_offsets) as o order by o) as u
-                 cross join lateral (select x.ctid as place from queen.log_jobs x
+    return array(select j.tid from (select o from unnest(p_offsets) as o order by o) as u
+                 cross join lateral (select x.ctid as tid from queen.log_jobs x
                                      where x.group_id = p_group.id and x.partition_id = p_partition_id and x."offset" = u.o
                                      limit 1 for update) as j);
 end

@@ -9,17 +9,17 @@ returns bigint
 language plpgsql
 as $$
 declare
-    c_places constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
+    c_tids constant tid[] := queen.job_rows_lock_v1(p_group, p_partition_id, p_offsets);
     v_now timestamptz;
     v_rows bigint;
 begin
-    if c_places is null then
+    if c_tids is null then
         return 0;
     end if;
     v_now := clock_timestamp();
     p_at := greatest(p_at, v_now - interval '1 microsecond');
     update queen.log_jobs j set due_at = p_at
-    where j.ctid = any (c_places) and queen.job_state_v1(j, v_now) = 'retrying';
+    where j.ctid = any (c_tids) and queen.job_state_v1(j, v_now) = 'retrying';
     get diagnostics v_rows = row_count;
     if v_rows > 0 then
         perform queen.retry_tallies_void_v1(p_group.id);

@@ -23,7 +23,8 @@ declare
 begin
     can_cancel := false;
     if p_source in ('timer', 'cancelled') then
-        select case when isfinite(t.visible_at) then 'scheduled' else 'held' end, 0, t.last_error,
+        select case when queen.timer_is_held_v1(t.visible_at, t.deliver_at, p_now) then 'held' else 'scheduled' end,
+               0, t.last_error,
                case when isfinite(t.visible_at) then t.visible_at when t.deliver_at > p_now then t.deliver_at end,
                t.partition
         into state, attempts, last_error, run_at, partition

@@ -1,7 +1,7 @@
 -- job_timer_places_v1: the next timers of a queue, by their own time.
 --
 -- Parameters: p_state  scheduled, held, or waiting for both; the others as of job_places_v1
--- Tables:     queues, log_timers, flow_jobs (read)
+-- Tables:     queues, log_timers (read)
 -- Locks:      none
 create or replace function queen.job_timer_places_v1(p_queue_id uuid, p_state text, p_id uuid, p_number bigint,
                                                      p_limit int, p_partition text)
@@ -16,20 +16,20 @@ declare
 begin
     if p_state = 'held' then
         return query
-        select f.message_id, f.due_at from queen.flow_jobs f
-        where f.queue = c_queue and f.state = 'held' and f.kind > 0 and (f.due_at, f.message_id) > (c_at, c_id)
-          and p_partition in ('', 'Default')
-        order by f.due_at, f.message_id limit p_limit;
+        select t.message_id, t.deliver_at
+        from queen.timers_held_v1(c_queue, p_limit, p_after_at => c_at, p_after_id => c_id) as t
+        where p_partition in ('', 'Default');
     elsif p_state = 'scheduled' and queen.timers_are_sparse_v1(c_queue) then
         return query
-        select t.message_id, t.deliver_at from queen.timers_timed_v1(c_queue) as t
+        select t.message_id, t.deliver_at from queen.timers_scheduled_v1(c_queue) as t
         where (t.deliver_at, t.message_id) > (c_at, c_id) and p_partition in ('', t.partition)
         order by t.deliver_at, t.message_id limit p_limit;
     else
         return query
         select t.message_id, t.deliver_at from queen.log_timers t
         where t.queue = c_queue and t.deliver_at <= 'infinity' and (t.deliver_at, t.message_id) > (c_at, c_id)
-          and p_partition in ('', t.partition) and (p_state = 'waiting' or isfinite(t.visible_at))
+          and p_partition in ('', t.partition)
+          and (p_state = 'waiting' or not queen.timer_is_held_v1(t.visible_at, t.deliver_at))
         order by t.deliver_at, t.message_id limit p_limit;
     end if;
 end

@@ -5,6 +5,7 @@
 --             p_request_id .. p_suspect_offsets  as of log_push_multi_v1
 -- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone (no such letter)
 --             off: of the message, or of the one that is there. letter_id and message_id identify an earlier copy.
+--             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the original.
 -- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone, the push is undone.
 --             A repeated call finds its message under its request id. Copies are shared only within the letter's own partition,
 --             and a receipt answers one call.
@@ -22,14 +23,34 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
+    c_digest constant bytea := queen.push_digest_v1('Default', 'dlq:' || p_id);
     v_target constant uuid := (select p.id from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p
                                where q.name = p_queue);
     v_origin bigint; -- NULL if the dead letter is not in the target partition
     v_push queen.push_result;
 begin
+    if p_retry then -- the first try may have left a held replay
+        select 'moved', f.replay_offset into result, off from queen.flow_jobs f
+        where f.message_id = (
+            select t.message_id from queen.log_timers_pushed_v1(p_queue, p_hash) as t where t.push_digest = c_digest
+            union all
+            select r.message_id from queen.push_receipt_v1(p_queue, c_digest, now()) as r
+            limit 1);
+        if found then
+            perform queen.await_standby_v1();
+            return;
+        end if;
+    end if;
     if p_partition = '' then
         select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
+    end if;
+    if p_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
+        select 'moved', d."offset" into result, off from queen.log_dlq d where d.id = p_id for update;
+        if found and queen.dlq_is_held_v1(p_id, p_for_group => false) then
+            perform queen.dlq_hold_v1(p_id, p_hash, p_blob, p_for_group => false, p_queue => p_queue);
+            return;
+        end if;
     end if;
     select queen.dlq_origin_v1(v_target, d."offset"), queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
     into v_origin, off

@@ -5,8 +5,10 @@
 --             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
 -- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication is skipped.
+--             The copies of strict jobs come last, each as a segment of its own, and wait for their flows.
 -- Tables:     log_dlq (delete); those of log_allocate_v1 and dlq_copies_add_v1
--- Locks, in order: log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows, those of dlq_copies_add_v1
+-- Locks, in order: those of dlq_flows_lock_v1,
+--             log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows, those of dlq_copies_add_v1
 create or replace function queen.dlq_replay_step_v2(p_ids uuid[], p_message_ids uuid[], p_partition_ids uuid[],
                                                     p_counts int[], p_hashes bytea[], p_blobs bytea[])
 returns boolean
@@ -15,15 +17,30 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
+    c_has_strict constant boolean := queen.dlq_flows_lock_v1(p_ids);
+    c_partition_ids constant uuid[] := array(select distinct unnest(p_partition_ids));
+    v_held uuid[];
+    v_segments int := cardinality(p_counts);
     v_partitions bigint;
     v_letters bigint;
     v_copies queen.dlq_copies[];
 begin
-    v_partitions := cardinality(queen.log_partitions_lock_v1(p_partition_ids, true));
+    v_partitions := cardinality(queen.log_partitions_lock_v1(c_partition_ids, true));
     perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
     get diagnostics v_letters = row_count;
-    if v_partitions < cardinality(p_partition_ids) or v_letters < cardinality(p_ids) then
+    if v_partitions < cardinality(c_partition_ids) or v_letters < cardinality(p_ids) then
         return false;
+    end if;
+    if c_has_strict then
+        v_held := array(select u.id from unnest(p_ids[:cardinality(p_message_ids)]) as u (id)
+                        where queen.dlq_is_held_v1(u.id, p_for_group => false));
+        v_segments := v_segments - cardinality(v_held);
+        p_message_ids := trim_array(p_message_ids, cardinality(v_held));
+        if v_held && p_ids[:cardinality(p_message_ids)] or v_segments < 0 or 1 < any (p_counts[v_segments + 1:]) then
+            raise exception 'upgrade this host to replay jobs with flow.strict together' using errcode = '22023';
+        end if;
+        perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)
+        from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash, blob);
     end if;
     v_copies := array(
         select (d.partition_id,
@@ -33,7 +50,8 @@ begin
         from unnest(p_message_ids) with ordinality as u (message_id, place)
         cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d);
     perform queen.dlq_delete_v1(p_ids, 'replayed');
-    perform from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, null);
+    perform from queen.log_allocate_v1(p_partition_ids[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
+                                       p_blobs[:v_segments], null);
     perform queen.dlq_copies_add_v1(v_copies);
     return true;
 end

@@ -53,7 +53,7 @@ begin
     perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
     for v in
         select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, o.flow,
-               u.hash, u.blob
+               o.pushed_at, u.hash, u.blob
         from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
         cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
         order by o.queue collate "C", o.transaction_id collate "C", o.id
@@ -66,7 +66,7 @@ begin
                                                case when queen.flow_kind_v1(v.flow) > 0 then v.deliver_at
                                                     else greatest(v.deliver_at, now()) end,
                                                convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
-                                               false, v.undelayed, v.flow)) is not null;
+                                               false, v.undelayed, v.flow), v.pushed_at) is not null;
         end loop;
     end loop;
     delete from queen.outbox o where o.id = any (p_ids);

@@ -15,8 +15,9 @@ as $$
         union all
         select coalesce(substring(k.namespace from '^(.*)/'), queen.tenant_default_v1()), 'key', 0 from queen.kv k where not k.deleted
         union all
-        select queen.name_tenant_v1(t.queue), case when isfinite(t.visible_at) then 'timer' end,
-               (t.visible_at = 'infinity')::int
+        select queen.name_tenant_v1(t.queue),
+               case when not queen.timer_is_held_v1(t.visible_at, t.deliver_at) then 'timer' end,
+               queen.timer_is_held_v1(t.visible_at, t.deliver_at)::int
         from queen.log_timers t
         union all
         select queen.name_tenant_v1(s.queue), 'timer', 0 from queen.schedules s

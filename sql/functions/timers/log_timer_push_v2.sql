@@ -4,10 +4,11 @@
 --             NULL if a timer for another partition, or one that was not pushed, has the key
 -- Algorithm:  the insert waits for a fire of that key, and locks a timer that stays. So the look-ups that follow it
 --             find the first message either in log_timers or in push_receipts.
---             An undelayed one is left to the caller's probe.
+--             An undelayed one is left to the caller's probe. An undelayed job of a flow may wait beside others with
+--             its id. Its key is then its message id.
 -- Tables:     log_timers (read, insert, delete), those of push_receipt_v1, push_fired_is_held_v1 and flow_job_add_v1
 -- Locks:      the log_timers row
-create or replace function queen.log_timer_push_v2(p_push queen.timer_push)
+create or replace function queen.log_timer_push_v2(p_push queen.timer_push, p_pushed_at timestamptz default now())
 returns uuid
 language plpgsql
 as $$
@@ -19,14 +20,7 @@ declare
     v_now timestamptz;
     v_queue_id uuid;
 begin
-    insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
-                                       created_at, updated_at, push_digest, undelayed, in_flow)
-    values (p_push.queue, p_push.key, p_push.partition, p_push.deliver_at,
-            case when queen.flow_kind_v1(p_push.flow) > 0 then 'infinity' else p_push.deliver_at end,
-            p_push.txn, p_push.message_id, p_push.hash, p_push.blob, now(), now(), c_digest, p_push.undelayed,
-            nullif(p_push.flow is not null, false))
-    on conflict (queue, timer_key) do update set attempts = t.attempts where false;
-    v_inserted := found;
+    v_inserted := queen.push_timer_insert_v1(p_push, c_digest);
     v_now := clock_timestamp();
     select r.message_id, r.fired_at, r.queue_id into v_first, v_fired_at, v_queue_id
     from queen.push_receipt_v1(p_push.queue, c_digest, v_now) as r
@@ -35,13 +29,20 @@ begin
         v_first := case when not queen.push_fired_is_held_v1(v_queue_id, p_push.queue, p_push.partition, p_push.hash,
                                                              v_fired_at) then v_first end;
     end if;
+    if v_first is null and p_push.undelayed and p_push.flow is not null and p_push.key <> p_push.message_id::text then
+        v_first := queen.push_flow_original_v1(p_push, v_now);
+        if v_first is null and not v_inserted then
+            p_push.key := p_push.message_id;
+            v_inserted := queen.push_timer_insert_v1(p_push, queen.push_digest_v1(p_push.partition, p_push.key));
+        end if;
+    end if;
     if v_inserted and v_first is not null then
         delete from queen.log_timers t
         where t.queue = p_push.queue collate "C" and t.timer_key = p_push.key collate "C";
     elsif v_inserted then
         v_first := p_push.message_id;
         if p_push.flow is not null then
-            perform queen.flow_job_add_v1(p_push);
+            perform queen.flow_job_add_v1(p_push, p_pushed_at);
         end if;
     elsif v_first is null then
         -- A condition on push_digest would admit the index log_timers_pushed, which would read all timers of the queue.

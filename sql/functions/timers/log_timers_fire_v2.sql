@@ -10,6 +10,7 @@
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
 --             and resume_at, which only those keepers read.
 --             prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1).
+--             A row that has fired 0 names a partition in which timers_reopen_v1 has opened jobs.
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
 --             they were set. After a full batch, half of the session's next one goes to other queues in turn.
 --             They share the bytes too, and chance decides which large timer goes first.
@@ -23,7 +24,7 @@
 -- Tables:     log_timers (delete), flow_jobs (update), queues, system_state (read), those of flows_step_v1,
 --             log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: those of flows_step_v1, log_timers rows (never waiting), those of log_timers_store_v1,
---             those of push_receipts_add_v1
+--             those of timers_reopen_v1 and push_receipts_add_v1
 create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
                                                     p_queue text default null, p_pace_ms int default 0)
 returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz, prompt_us bigint,
@@ -53,6 +54,7 @@ declare
     v_undelayed bytea[];
     v_flows jsonb; -- by {queue,partition}: the ids of the segment's messages, with null for one without a flow
     v_ids jsonb;
+    v_reopening queen.log_timers[];
 begin
     if v_next is not null and not queen.switch_is_on_v1('timers_fire_enabled') then
         v_next := null;
@@ -73,25 +75,27 @@ begin
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key, queen.spread_partition_v1(t.queue, t.partition, t.hash) as partition,
                       t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
-                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow
+                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow,
+                      t.reopens is true as reopens, case when t.reopens then t end as timer
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,
                    string_agg(k.blob, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob,
                    bool_or(k.in_flow) as has_flows
-            from taken k
+            from taken k where not k.reopens
             group by k.queue, k.partition
         )
         select s.*, r.*
         into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_flows,
-             v_receipt_queues, v_digests, v_message_ids, v_undelayed
+             v_receipt_queues, v_digests, v_message_ids, v_undelayed, v_reopening
         from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob),
                      jsonb_object_agg(array[g.queue, g.partition]::text, array(
                          select case when k.in_flow then k.message_id end from taken k
-                         where k.queue = g.queue and k.partition = g.partition
+                         where k.queue = g.queue and k.partition = g.partition and not k.reopens
                          order by k.deliver_at, k.updated_at, k.message_id, k.timer_key)) filter (where g.has_flows)
               from segments g) as s,
-             (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash)
+             (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash),
+                     array_agg(timer) filter (where reopens)
               from taken where digest is not null) as r;
         v_next := (queen.timers_next_v1(null, v_first, v_until)).visible_at;
         perform set_config('queen.timers_turn', case when v_next <= v_now then '<' || v_below else '' end, false);
@@ -109,6 +113,13 @@ begin
                 v_flows_at := least(v_flows_at, v_now + interval '100 ms');
             end if;
         end loop;
+    end if;
+    if v_reopening is not null then
+        return query
+        select r.queue, queen.job_partition_name_v1(), 0::bigint, null::bigint, null::timestamptz, null::bigint,
+               r.partition_id, r.last_offset
+        from queen.timers_reopen_v1(v_reopening) as r;
+        v_flows_at := least(v_flows_at, v_now + interval '100 ms');
     end if;
     if v_digests is not null then
         perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed);

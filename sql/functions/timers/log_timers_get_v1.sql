@@ -14,7 +14,7 @@ begin
     return query
     select t.timer_key, t.partition, t.deliver_at, t.txn, t.message_id, t.attempts, t.last_error, t.created_at, t.updated_at, t.blob, 0
     from queen.log_timers t
-    where t.queue = p_queue and t.timer_key = p_key and (isfinite(t.visible_at) or t.deliver_at > now());
+    where t.queue = p_queue and t.timer_key = p_key and not queen.timer_is_held_v1(t.visible_at, t.deliver_at);
     if not found and starts_with(p_key, 'retry:') then
         return query select * from queen.queue_timers_v1(p_queue, p_key, '', 1);
     end if;

@@ -6,7 +6,8 @@
 --             p_held     messages whose undelayed original was delivered and not completed at their push
 -- Returns:    a row for each such timer: its segment and item, and the place of the message that it repeats.
 --             fired: that message had a delay. postponers: as of push_postponers_v1; none = it was deleted.
--- Tables:     log_timers, flow_jobs (delete), those of push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
+-- Tables:     log_timers (delete), those of flow_jobs_retract_v1,
+--             push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
 -- Locks:      the caller holds the timers
 create or replace function queen.push_repeats_settle_v1(p_queues text[], p_partitions text[], p_hashes bytea[],
                                                         p_probes queen.push_result[], p_overdue uuid[] default '{}',
@@ -40,10 +41,8 @@ begin
     ), dropped as (
         delete from queen.log_timers t where t.ctid = any (array(select r.place from repeats r where r.postponers = '{}'))
         returning t.message_id, t.in_flow
-    ), forgotten as (
-        delete from queen.flow_jobs f
-        where f.message_id = any (array(select d.message_id from dropped d where d.in_flow))
     )
-    select r.ordinal, r.item, r.message_id, r.partition_id, r.off, r.fired, r.postponers from repeats r;
+    select r.ordinal, r.item, r.message_id, r.partition_id, r.off, r.fired, r.postponers
+    from repeats r, queen.flow_jobs_retract_v1((select array_agg(d.message_id) from dropped d where d.in_flow));
 end
 $$;

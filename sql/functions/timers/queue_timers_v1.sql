@@ -15,7 +15,8 @@ as $$
      from (select x.* from queen.timers_by_key_v1(p_queue, p_after) as x where p_key = ''
            union all
            select x.* from queen.log_timers x
-           where p_key <> '' and x.queue = p_queue and x.timer_key = p_key and isfinite(x.visible_at)) as t
+           where p_key <> '' and x.queue = p_queue and x.timer_key = p_key
+             and not queen.timer_is_held_v1(x.visible_at, x.deliver_at)) as t
      where t.timer_key > p_after
      limit p_limit)
     union all

@@ -31,14 +31,14 @@ describe('reports on flows', { concurrency: 3 }, () => {
         await push(queue, 'd', flow, { delaySeconds: HOUR });
         await push(queue, 't', undefined, { delaySeconds: HOUR });
         const first = await take(queue, 'a'), all = (await jobs.list()).json;
-        assert.deepEqual([all.counts.held, all.counts.scheduled], [3, 1]);
+        assert.deepEqual([all.counts.held, all.counts.scheduled], [2, 2]);
         const waiting = { ...flow, waitsFor: 'place' };
         assert.deepEqual(all.jobs.map((job) => [job.data, job.state, job.flow, job.runAt !== null]), [['a', 'running', flow, false],
-            ['t', 'scheduled', undefined, true], ['b', 'held', waiting, false], ['c', 'held', waiting, false], ['d', 'held', waiting, true]]);
-        const page = (await jobs.list({ state: 'held', limit: 2 })).json;
-        assert.deepEqual([ids(page), ids((await jobs.list({ state: 'held', after: page.nextAfter })).json)], [['b', 'c'], ['d']]);
-        assert.equal((await read(`resources/queues/${queue}/depth`)).held, 3);
-        assert.deepEqual((await read(`resources/timers?queue=${queue}`)).timers.map((timer) => timer.timerKey), ['t']);
+            ['d', 'scheduled', flow, true], ['t', 'scheduled', undefined, true], ['b', 'held', waiting, false], ['c', 'held', waiting, false]]);
+        const page = (await jobs.list({ state: 'held', limit: 1 })).json;
+        assert.deepEqual([ids(page), ids((await jobs.list({ state: 'held', after: page.nextAfter })).json)], [['b'], ['c']]);
+        assert.equal((await read(`resources/queues/${queue}/depth`)).held, 2);
+        assert.deepEqual((await read(`resources/timers?queue=${queue}`)).timers.map((timer) => timer.timerKey), ['d', 't']);
         assert.deepEqual([(await read(`timers/${queue}/b`)).found, (await read(`timers/${queue}/d`)).found], [false, true]);
 
         const waited = jobs.get('b', { wait: true, timeout: 30000 });

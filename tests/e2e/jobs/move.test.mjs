@@ -53,7 +53,7 @@ describe('moving a job', () => {
             { transactionId: 'c', flow: last }, { transactionId: 'd', flow: last }]);
         await move('a', SOON);
         const first = await take();
-        for (const [id, delaySeconds] of [['b', 0], ['c', 3600]]) assert.deepEqual(outcome(await move(id, { delaySeconds })), [200, 'held']);
+        for (const [id, delaySeconds] of [['b', 0], ['c', 3600]]) assert.deepEqual(outcome(await move(id, { delaySeconds })), [200, delaySeconds ? 'scheduled' : 'held']);
         await quiet(c.instance);
         assert.deepEqual((await jobs.get('b')).json.flow, { key, concurrency: 1, waitsFor: 'place' });
         await ack(first, 'completed');

@@ -12,7 +12,8 @@ export async function settledFlow(instance, key) {
         perform queen.flows_step_v1(false) from generate_series(1, 8);
     end $$`);
     return JSON.parse(await instance.psql(
-        `select coalesce(json_object_agg(timer_key, state), '{}') from queen.flow_jobs where queen.name_plain_v1(key) = '${key}'`));
+        `select coalesce(json_object_agg(coalesce(job_id, timer_key), state), '{}') from queen.flow_jobs
+         where state <> 'replaced' and queen.name_plain_v1(key) = '${key}'`));
 }
 
 /** Locks a held job as a cancel does. @type {(queue: string, id: string) => string} */

@@ -1,0 +1,2 @@
+-- follows the functions
+drop index queen.flow_jobs_held;
