@@ -642,7 +642,7 @@ create table queen.outbox (
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
-create index outbox_flow on outbox ((flow ->> 'key') collate "C") where flow is not null;
+create index outbox_flow on outbox ((flow ->> 'key') collate "C", id) where flow is not null;
 create index outbox_pushed_by on outbox (pushed_by) where pushed_by is not null;
 create constraint trigger outbox_renumber after insert on outbox deferrable initially deferred for each row execute function outbox_renumber();
 

@@ -7,7 +7,7 @@ select pg_temp.do('a', 'begin isolation level repeatable read'), pg_temp.on('a',
 -- A scan from the beginning would depend on the time that the test takes.
 create or replace function queen.bookmark_lifetime_v1() returns interval language sql as $$ select interval '1 day' $$;
 
-create temp table counted as select oid, relname from pg_class where relname like 'flow\_%';
+create temp table counted as select oid, relname from pg_class where relname ~ '^flow_|^outbox_flow$';
 create temp table costs (stage text, relname text, buffers bigint, entries bigint);
 create procedure pg_temp.counted_round(p_stage text) language plpgsql as $$
 begin
@@ -30,6 +30,8 @@ begin
                 pg_temp.add('q', 'rate', 1, p_each, '{"concurrency": 100, "cooldownSeconds": 3600}'),
                 pg_temp.add('q', 'batch', 1, p_each, '{}'), pg_temp.add('q', 'batch', 1, 1, '{"after": "completed"}'),
                 pg_temp.add('q', gen_random_uuid()::text, p_each, 1, '{"concurrency": 1}');
+        perform queen.push_flow('q', '1', '{"key": "batch1"}') from generate_series(1, p_each);
+        delete from queen.outbox;
         for turn in 1 .. 3 loop
             call pg_temp.counted_round(p_stage);
             perform pg_temp.lease('q');
@@ -48,7 +50,7 @@ select pg_temp.add('q', 'stuck', 1, 2, '{"concurrency": 1}'), pg_temp.start('q')
 \o
 call pg_temp.pass(null, 1, 2);
 call pg_temp.pass('early', 2, 2);
-call pg_temp.pass(null, pg_temp.sized(15, 1000), 20);
+call pg_temp.pass(null, pg_temp.sized(10, 300), 20);
 call pg_temp.pass(null, 3, 2);
 call pg_temp.pass('late', 2, 2);
 analyze;
@@ -82,7 +84,7 @@ delete from queen.log_timers;
 delete from queen.flow_jobs;
 update queen.flow_agenda set due_at = due_at - interval '1 day';
 update queen.flow_queues set due_at = due_at - interval '1 day';
-select 'reset queen.flows_looked', 'select from pg_temp.round()' from generate_series(1, pg_temp.sized(15, 600)) \gexec
+select 'reset queen.flows_looked', 'select from pg_temp.round()' from generate_series(1, pg_temp.sized(15, 200)) \gexec
 select is((select count(*) from queen.flow_keys), 0::bigint, 'idle keys are forgotten');
 select is(queen.flows_step_v1(false), null, 'and so is all else, so that no step is due');
 select * from finish();

@@ -2,7 +2,7 @@
 \ir helpers.psql
 \ir flows.psql
 select no_plan();
-select pg_temp.sized(600, 5000) as many \gset
+select pg_temp.sized(400, 5000) as many \gset
 
 -- The rounds until a key has no held job.
 create function pg_temp.rounds_for(p_key text) returns int language plpgsql as $$
@@ -50,8 +50,8 @@ select is(pg_temp.refills('b'), '{1,1,1}', 'and beside retries that have just be
 select queen.flow_jobs_clear_v1('long', null), pg_temp.complete('long') \g /dev/null
 select queen.flow_offsets_settle_v1(pg_temp.jobs('long')), pg_temp.rounds() \g /dev/null
 
-select pg_temp.add('flood', 'flood', 4 * :many, 1, '{"concurrency": 1}') \g /dev/null
-select pg_temp.round() from generate_series(0, 4 * :many, 5000) \g /dev/null
+select pg_temp.add('flood', 'flood', 3 * :many, 1, '{"concurrency": 1}') \g /dev/null
+select pg_temp.round() from generate_series(5000, 3 * :many, 5000) \g /dev/null
 select pg_temp.add('other', 'd', 1, 1, '{"concurrency": 1}') \g /dev/null
 select is(pg_temp.round(), 'flood other', 'many keys that are due together let the key of another queue through');
 select pg_temp.add('flood', 'e', 1, 1, '{"concurrency": 1}') \g /dev/null

@@ -22,13 +22,8 @@ as $$
         where j.fits
         union all
         select h.message_id, h.queue, h.timer_key,
-               greatest(case when h.deliver_at > p_now then h.deliver_at end, (
-                select p_now + interval '50 ms' from queen.outbox b
-                where b.flow is not null and (b.flow ->> 'key') collate "C" = queen.name_plain_v1(h.key)
-                  and (not b.flow ? 'after'
-                       or h.due_at >= case when queen.flow_has_fixed_turn_v1(b.flow) then b.pushed_at
-                                           else b.deliver_at end)
-                  and queen.name_tenant_v1(b.queue) = queen.name_tenant_v1(h.key) limit 1))
+               case when h.deliver_at > p_now then h.deliver_at
+                    when queen.flow_awaits_outbox_v1(row(h.*)) then p_now + interval '50 ms' end
         from queen.flow_held_v1(p_key, p_with => 'after', p_limit => 1) as h
         where case when places.concurrency is null and p_key.open = 0 and p_key.delayed = 0 and h.due_at <= p_now
                    then not queen.flow_is_blocked_v1(row(h.*)) end
