@@ -18,7 +18,7 @@ end $$;
 select is(queen.flows_step_v1(false), null, 'without flows, no step is due');
 select cmp_ok(pg_temp.buffers('select queen.flows_step_v1(false)'), '<=', 8::numeric, 'and it reads next to nothing');
 
-create function pg_temp.grow(p_by int) returns void language plpgsql as $$
+create procedure pg_temp.grow(p_by int) language plpgsql as $$
 begin
     perform pg_temp.add('busy', 'busy', 1, 2 * p_by, '{"concurrency": 10}');
     perform pg_temp.add('long', p_by || 'limited', p_by, 2, '{"concurrency": 1}');
@@ -26,7 +26,10 @@ begin
     perform pg_temp.add('unread', 'unread', 1, p_by, '{}');
     perform pg_temp.add('failed', 'busy', 1, p_by, '{"concurrency": 10}');
     perform queen.flow_jobs_clear_v1('failed', null);
-    perform pg_temp.start('long'), pg_temp.start('busy');
+    call pg_temp.committed_rounds();
+    perform pg_temp.lease('long'), pg_temp.lease('busy');
+    call pg_temp.committed_rounds();
+    call pg_temp.committed_rounds();
 end $$;
 create temp table costs (size int, idle numeric, busy numeric);
 -- Both rounds read the first page of each list, which has the jobs of the busy key.
@@ -44,10 +47,10 @@ end $$;
 select pg_temp.job_queue(q) from unnest('{busy,long,unread,failed,album,final,flood,other}'::text[]) as q;
 -- The plans are made on nearly empty tables.
 select pg_temp.add('busy', 'busy', 1, 50, '{"concurrency": 10}'), pg_temp.start('busy');
-select pg_temp.grow(200);
+call pg_temp.grow(200);
 vacuum queen.flow_jobs, queen.flow_changes, queen.flow_arrivals, queen.flow_agenda, queen.log_timers;
 select pg_temp.measure(1);
-select pg_temp.grow(1800);
+call pg_temp.grow(1800);
 vacuum queen.flow_jobs, queen.flow_changes, queen.flow_arrivals, queen.flow_agenda, queen.log_timers;
 select pg_temp.measure(10);
 \o
@@ -74,7 +77,8 @@ select pg_temp.rounds(), pg_temp.add('plain', '', 1, 500, null), pg_temp.round()
 select pg_temp.add('other', 'third', 1, 1, '{"concurrency": 1}') \g /dev/null
 select is(pg_temp.round(), 'other plain', 'a flood of timers lets a flow through');
 
-select pg_temp.complete('long'), pg_temp.rounds() \g /dev/null
+select pg_temp.complete('long') \g /dev/null
+call pg_temp.committed_rounds();
 select is((select count(*) from queen.flow_jobs where queue = 'long' and state = 'held'), 0::bigint,
           'the pages reach every key');
 select * from finish();

@@ -56,7 +56,7 @@ select pg_temp.add('other', 'd', 1, 1, '{"concurrency": 1}') \g /dev/null
 select is(pg_temp.round(), 'flood other', 'many keys that are due together let the key of another queue through');
 select pg_temp.add('flood', 'e', 1, 1, '{"concurrency": 1}') \g /dev/null
 select is(pg_temp.rounds_for('e1'), 1, 'and a later key of their own queue');
-select pg_temp.rounds(), pg_temp.rounds(), pg_temp.rounds() \g /dev/null
+call pg_temp.committed_rounds();
 select is(queen.job_held_v1('flood', null), 0::bigint, 'all of them get their turn');
 
 -- The rows that a round reads to fill one place of a full key.
