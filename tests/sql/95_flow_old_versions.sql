@@ -78,6 +78,25 @@ select pg_temp.add('q', 'raced', 1, 1, '{}'), queen.flows_release_v2('{raced1}',
 select is(pg_temp.states('raced1'), 'held open', 'a release sees a member that is not counted yet');
 select is_empty('select * from pg_temp.miscounted()', 'every key''s counts agree with its jobs');
 
+-- Only its wake-up ends a cooldown, so that must outlast a lock.
+\o /dev/null
+select pg_temp.add('q', 'locked', 1, 2, '{"concurrency": 1, "cooldownSeconds": 3600}'), pg_temp.start('q');
+select pg_temp.complete('q', 4), pg_temp.rounds();
+update queen.flow_jobs set cools_until = now() where key = 'locked1' and state = 'cooling';
+select pg_temp.do('b', 'begin');
+select pg_temp.on('b', $$select key from queen.flow_jobs where key = 'locked1' and state = 'cooling' for update$$);
+select pg_temp.round(), pg_temp.do('b', 'commit'), pg_sleep(0.05), pg_temp.round(); -- the pause before the next try
+\o
+select is(pg_temp.states('locked1'), 'open', 'a cooldown ends although its row was locked at that time');
+
+-- As in an upgrade, the jobs are older than the trigger.
+drop trigger flow_job_changed on queen.flow_jobs;
+truncate queen.flow_changes, queen.flow_arrivals, queen.flow_keys, queen.flow_lists, queen.flow_agenda, queen.flow_queues;
+\ir ../../sql/functions/flows/flow_job_changed_v1.sql
+select is_empty('select * from pg_temp.miscounted()', 'the jobs from before the trigger are counted');
+select pg_temp.complete('q'), pg_temp.rounds() \g /dev/null
+select is(pg_temp.states('stuck1'), 'open', 'and their ends are found');
+
 select pg_temp.do('a', 'commit') \g /dev/null
 create or replace function queen.flow_idle_time_v1() returns interval language sql as $$ select interval '1 us' $$;
 delete from queen.log_timers;
