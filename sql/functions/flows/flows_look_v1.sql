@@ -48,7 +48,7 @@ begin
                     v_list, p_backwards => v_list.watch <> 'new',
                     p_within => case v_list.watch when 'new' then queen.flow_passed_v1(v_list.partition_id)
                                 else '(,)' end,
-                    p_limit => greatest(v_turn.likely / v_turn.sharers, v_turn.likely / 10));
+                    p_limit => v_turn.likely / 10 + 2 * v_turn.likely / (v_turn.sharers + 1));
                 v_list.numbers := v_read.numbers;
                 v_tids := v_tids || v_read.tids;
             end if;
