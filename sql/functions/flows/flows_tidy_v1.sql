@@ -9,28 +9,17 @@ language plpgsql
 as $$
 declare
     c_before constant timestamptz := clock_timestamp() - queen.flow_idle_time_v1();
-    v_horizon int; -- the age of the oldest snapshot, in transactions
+    c_snapshot_age constant int := coalesce(age(nullif(queen.snapshot_oldest_v1(), 0)::text::xid), 0);
 begin
-    begin
-        select max(age(h.xid)) into v_horizon
-        from (select unnest(array[a.backend_xmin, a.backend_xid]) from pg_stat_activity a
-              where a.datname = current_database() or a.datname is null
-              union all
-              select s.xmin from pg_replication_slots s
-              union all
-              select p.transaction from pg_prepared_xacts p where p.database = current_database()) as h (xid);
-    exception when insufficient_privilege then
-        v_horizon := 0;
-    end;
     delete from queen.flow_queues q
     where q.ctid = any (array(
               select (select x.ctid from queen.flow_queues x where x.queue = e.queue and x.written_at = e.written_at)
               from queen.flow_queues_v1() as e where e.due_at is null and e.written_at < c_before))
-      and age(q.xmin) not between 0 and v_horizon;
+      and age(q.xmin) not between 0 and c_snapshot_age;
     delete from queen.flow_lists l
     where l.ctid = any (array(
               select (select x.ctid from queen.flow_lists x where x.name = e.name and x.written_at = e.written_at)
               from queen.flow_lists_v1() as e where isempty(e.numbers) and e.written_at < c_before))
-      and age(l.xmin) not between 0 and v_horizon;
+      and age(l.xmin) not between 0 and c_snapshot_age;
 end
 $$;
