@@ -7,11 +7,12 @@ returns trigger
 language plpgsql
 as $$
 declare
+    c_only_key constant int := queen.flow_kind_v1('[]');
     c_open constant int := (new.state = 'open' is true)::int - (old.state = 'open' is true)::int;
     c_cooling constant int := num_nonnulls(new.cools_until) - num_nonnulls(old.cools_until);
     c_resting constant int := (new.watch = 'rest' is true)::int - (old.watch = 'rest' is true)::int;
-    c_delayed constant int := ((new.state = 'held' and new.kind = 0) is true)::int
-                              - ((old.state = 'held' and old.kind = 0) is true)::int;
+    c_delayed constant int := ((new.state = 'held' and new.kind = c_only_key) is true)::int
+                              - ((old.state = 'held' and old.kind = c_only_key) is true)::int;
     c_check_at constant timestamptz := least(new.check_at, new.cools_until);
     v_number bigint;
 begin

@@ -14,9 +14,10 @@ as $$
     from (select k.* from unnest(p_keys) as u (key), queen.flow_key_v1(u.key) as k
           union all
           select c.key, null, c.open, c.cooling, c.resting, c.delayed,
-                 case c.held_kind when 1 then c.due_at end, case c.held_kind when 1 then c.message_id end,
-                 case c.held_kind when 2 then c.due_at end, case c.held_kind when 2 then c.message_id end,
-                 c.rests_since
-          from unnest(p_changes) as c) as p
+                 case when h.is_limited then c.due_at end, case when h.is_limited then c.message_id end,
+                 case when h.is_final then c.due_at end, case when h.is_final then c.message_id end, c.rests_since
+          from unnest(p_changes) as c,
+               lateral (select c.held_kind = queen.flow_kind_v1('["concurrency"]') as is_limited,
+                               c.held_kind = queen.flow_kind_v1('["after"]') as is_final) as h) as p
     group by p.key;
 $$;
