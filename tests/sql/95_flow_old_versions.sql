@@ -15,7 +15,8 @@ begin
     for sign in -1 .. 1 by 2 loop
         perform pg_temp.round() where sign = 1;
         insert into costs
-        select p_stage, relname, sign * pg_stat_get_xact_blocks_fetched(oid), sign * pg_stat_get_xact_tuples_returned(oid)
+        select p_stage, relname, sign * pg_stat_get_xact_blocks_fetched(oid),
+               sign * pg_stat_get_xact_tuples_returned(oid)
         from counted where p_stage is not null;
     end loop;
     commit;
@@ -26,7 +27,8 @@ create procedure pg_temp.pass(p_stage text, p_times int, p_each int) language pl
 declare c_id constant uuid := pg_temp.jobs('q');
 begin
     for i in 1 .. p_times loop
-        perform pg_temp.add('q', 'limited', 1, p_each, '{"concurrency": 15}'), pg_temp.add('q', 'member', 1, p_each, '{}'),
+        perform pg_temp.add('q', 'limited', 1, p_each, '{"concurrency": 15}'),
+                pg_temp.add('q', 'member', 1, p_each, '{}'),
                 pg_temp.add('q', 'rate', 1, p_each, '{"concurrency": 100, "cooldownSeconds": 3600}'),
                 pg_temp.add('q', 'batch', 1, p_each, '{}'), pg_temp.add('q', 'batch', 1, 1, '{"after": "completed"}'),
                 pg_temp.add('q', gen_random_uuid()::text, p_each, 1, '{"concurrency": 1}');
@@ -65,8 +67,9 @@ from totals e, totals l where e.stage = 'early' and l.stage <> 'early';
 
 -- A push that commits late lies before its key's floor.
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$
-    select count(queen.log_timer_push_v2(('q', 'slow', 'Default', now(), 'slow', queen.uuid_v7_v1(), pg_temp.hash('slow'),
-                                          'x,', false, true, '{"key": "late1", "concurrency": 1}')))::text$$) \g /dev/null
+    select count(queen.log_timer_push_v2((
+        'q', 'slow', 'Default', now(), 'slow', queen.uuid_v7_v1(), pg_temp.hash('slow'),
+        'x,', false, true, '{"key": "late1", "concurrency": 1}')))::text$$) \g /dev/null
 select pg_temp.add('q', 'late', 1, 2, '{"concurrency": 1}'), pg_temp.start('q') \g /dev/null
 select pg_temp.do('b', 'commit'), pg_temp.complete('q', 4) \g /dev/null
 select pg_temp.round() \g /dev/null
@@ -91,7 +94,8 @@ select is(pg_temp.states('locked1'), 'open', 'a cooldown ends although its row w
 
 -- As in an upgrade, the jobs are older than the trigger.
 drop trigger flow_job_changed on queen.flow_jobs;
-truncate queen.flow_changes, queen.flow_arrivals, queen.flow_keys, queen.flow_lists, queen.flow_agenda, queen.flow_queues;
+truncate queen.flow_changes, queen.flow_arrivals, queen.flow_keys, queen.flow_lists,
+         queen.flow_agenda, queen.flow_queues;
 \ir ../../sql/functions/flows/flow_job_changed_v1.sql
 select is_empty('select * from pg_temp.miscounted()', 'the jobs from before the trigger are counted');
 select pg_temp.complete('q'), pg_temp.rounds() \g /dev/null

@@ -37,7 +37,7 @@ select pg_temp.occupy('other', 'a'), pg_temp.occupy('other', 'b');
 select pg_temp.occupy('long', 'long', :many);
 select pg_temp.occupy('long', 'c');
 \o
-select is(pg_temp.refills('a'), '{1,1,1}', 'a free place is filled in one round, beside the long jobs of another queue');
+select is(pg_temp.refills('a'), '{1,1,1}', 'a free place is filled in one round, beside long jobs of another queue');
 select is(pg_temp.refills('c'), '{1,1,1}', 'and beside the older ones of its own queue');
 
 \o /dev/null
@@ -81,7 +81,8 @@ begin
     update costs set rows_read = rows_read + pg_temp.flow_rows_read() where (cools, places) = (p_cools, p_places);
 end $$;
 create function pg_temp.flow_rows_read() returns numeric language sql as $$
-    select sum(pg_stat_get_xact_tuples_returned(indexrelid)) from pg_index where indrelid = 'queen.flow_jobs'::regclass $$;
+    select sum(pg_stat_get_xact_tuples_returned(indexrelid)) from pg_index
+    where indrelid = 'queen.flow_jobs'::regclass $$;
 call pg_temp.measure(120, true);
 call pg_temp.measure(:many, true);
 select pg_temp.occupy('wide', 'f') \g /dev/null
