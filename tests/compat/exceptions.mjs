@@ -457,6 +457,10 @@ const REFUSED_JOBS = [
 const DELAYED_IN_FLOWS = [
     { file: 'jobs/flow_reports', test: 'shows held jobs apart from scheduled ones and timers', error: '[…]+ 2, + 2 - 3, - 1[…]' },
     { file: 'jobs/move', test: 'keeps the flow, and changes the order in it', error: "[…]+ 'scheduled' - 'held'[…]" },
+    {
+        file: 'system/job_model', test: 'agrees with the server on flows: registry and fusion on', error: 'seed […] the model expects […]', sometimes: true,
+        corrects: 'A job of a flow was held before its own time, a dead one was forgotten, and a held one was a duplicate beyond its window.',
+    },
 ].map((exception) => ({ releases: ['6036d3ea'], corrects: 'A job of a flow was held before its own time.', ...exception }));
 
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.

@@ -37,7 +37,8 @@ begin
               order by f."offset" desc limit queen.flow_count_limit_v1()) as j
         cross join lateral (select from queen.flow_jobs h
                             where h.queue = p_queue and h.key = j.key and h.state = 'held' and h.kind > 0
-                              and h.due_at <= now() and j.state = 'open' limit 1) as awaited
+                              and h.due_at <= now() and (h.deliver_at > now()) is not true
+                              and j.state = 'open' limit 1) as awaited
         cross join lateral (
             select c.consumer_group from queen.log_partition_v1(j.partition_id) as p
             left join lateral queen.log_cursors_v1(row(p.*)) as c on true

@@ -124,6 +124,27 @@ describe('the replay of a strict job', { concurrency: 4 }, () => {
         await only(other, 'a');
     });
 
+    it('from two requests at once runs each job once, and never two together', async () => {
+        const [f, running] = await deadBehindLock('abcd');
+        await Promise.all([f.jobs.all('run', 'dead'), post('/dlq/replay', { queue: f.queue }), f.ack(running)]);
+        for (const id of 'abcd') await f.ack(await only(f, id));
+        await f.is({});
+    });
+
+    it('frees its place if its group was removed while it was held', async () => {
+        const f = await flowKey(c.queen);
+        await f.push('ax', LOCK);
+        const [good, bad] = [await f.take('a', G), await f.take('a', H)];
+        await Promise.all([f.ack(good), f.ack(bad, 'dlq')]);
+        const running = await f.take('x', G);
+        await f.jobs.run('a', { consumerGroup: 'h' });
+        assert.equal((await f.jobs.get('a', { consumerGroup: 'g' })).json.state, 'completed');
+        await c.queen.request('DELETE', `/api/v1/consumer-groups/h/queues/${f.queue}`);
+        await f.push('y', LOCK);
+        await f.ack(running);
+        await only(f, 'y', G);
+    });
+
     it('reaches only its group, and mends only that failure', async () => {
         const f = await flowKey(c.queen);
         await f.push('ab', STEP);

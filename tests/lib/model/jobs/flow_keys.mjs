@@ -1,13 +1,17 @@
 // The model of flows: which jobs of each key are held, open and failed, and which must be released now.
 import { OPEN_STATES, stateOf } from './states.mjs';
 
-const inOrder = (a, b) => a.dueAt - b.dueAt || a.pushed - b.pushed;
+const inOrder = (a, b) => a.turnAt - b.turnAt || a.pushed - b.pushed;
 const hasOnlyKey = ({ flow }) => !flow.concurrency && !flow.after;
+const hasFixedTurn = ({ flow }) => flow.strict && flow.after;
+const SHORTEST_CANCEL_RECORD = 900;
 
 export class FlowKeys {
-    /* {id, body, flow, state, dueAt, pushed, endedAt, coolsUntil}. A released one has its log and offset, and `outcomes` by cursor.
-     * The states `completed` and `forgotten` are final, whatever happens to the job later. */
+    /* {id, body, flow, state, dueAt, turnAt, pushed, endedAt, coolsUntil}. A released one has its log and offset, and `outcomes` by cursor.
+     * A strict replay has `replay` until its release. A `replaced` one has failed, and a later member has its id.
+     * The states `completed`, `replaced` and `forgotten` are final, whatever happens to the job later. */
     members = [];
+    reopened = new Set(); // the keys with released replays that the walk has yet to wait for
 
     constructor(queue) {
         this.queue = queue;
@@ -15,7 +19,9 @@ export class FlowKeys {
 
     add({ id, body, flow, delaySeconds = 0 }) {
         const { queue } = this;
-        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now + delaySeconds, pushed: queue.nextEvent(), outcomes: new Map() });
+        for (const earlier of this.inState('failed', flow.key).filter((member) => member.id === id)) earlier.isReplaced = true;
+        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now + delaySeconds, turnAt: queue.now + (hasFixedTurn({ flow }) ? 0 : delaySeconds),
+            isDelayed: delaySeconds > 0, pushed: queue.nextEvent(), outcomes: new Map() });
     }
 
     /* Of one key, or of all. */
@@ -25,11 +31,11 @@ export class FlowKeys {
 
     /* The routes for jobs show these as scheduled. */
     get delayed() {
-        return this.inState('held').filter(hasOnlyKey);
+        return this.inState('held').filter((member) => !this.held.includes(member));
     }
 
     get held() {
-        return this.inState('held').filter((member) => !hasOnlyKey(member));
+        return this.inState('held').filter((member) => !hasOnlyKey(member) && member.dueAt <= this.queue.now);
     }
 
     /* Whether a job that only some groups have completed has lost its message, or has a cooldown that may count from then. */
@@ -44,8 +50,58 @@ export class FlowKeys {
         return after === 'completed' && this.inState('failed', key).some((other) => !other.flow.after || inOrder(other, member) < 0) ? 'failure' : 'jobs';
     }
 
-    drop(members) {
-        for (const member of members) Object.assign(member, { state: 'failed', endedAt: this.queue.now });
+    drop(members, isCancelled = false) {
+        for (const member of members) Object.assign(member, { state: 'failed', endedAt: this.queue.now, isCancelled });
+    }
+
+    move(member, delaySeconds) {
+        Object.assign(member, { dueAt: this.queue.now + delaySeconds, isMoved: true });
+        if (!hasFixedTurn(member)) Object.assign(member, { turnAt: member.dueAt, pushed: this.queue.nextEvent() });
+    }
+
+    /* Whether an undelayed push of its id is a duplicate of a member that has not reached the log. */
+    keepsId({ state, dueAt, isDelayed, isMoved }) {
+        const isInWindow = this.queue.now - dueAt < this.queue.options.dedupWindowSeconds;
+        return state === 'held' ? isDelayed || isInWindow : !isDelayed && !isMoved && isInWindow;
+    }
+
+    /* Makes the replay of a dead letter a held member, if its job is strict. row: what the release gives the group. */
+    holdsReplay({ cursor, message: { offset } }, row) {
+        const { queue } = this, dead = this.#at(cursor.log, offset);
+        if (this.inState('held').some(({ replay }) => replay?.cursor === cursor && replay.offset === offset)) return true;
+        if (!dead?.flow.strict || hasOnlyKey(dead)) return false;
+        const { id, body, flow, turnAt, pushed, outcomes } = dead;
+        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now, outcomes, replay: { cursor, offset, row },
+            ...flow.after ? { turnAt, pushed } : { turnAt: queue.now, pushed: queue.nextEvent() } });
+        if (offset >= cursor.log.start) cursor.rows.dropped.set(offset, queue.now);
+        dead.isReplaced = this.#lettersOf(dead).every((letter) => letter.cursor === cursor);
+        queue.saw('flow job: replayed as held');
+        return true;
+    }
+
+    /* Whether a look-up of the id may find a replay that has not been released. */
+    hasReplay(id) {
+        return this.members.some((member) => member.id === id && member.replay);
+    }
+
+    #at(log, offset) {
+        return this.members.find((member) => member.log === log && member.offset === offset && ['open', 'failed'].includes(member.state));
+    }
+
+    #lettersOf({ log, offset }) {
+        return this.queue.deadLetters.letters.filter(({ cursor, message }) => cursor.log === log && message.offset === offset);
+    }
+
+    #reopen(member) {
+        const { cursor: { log, rows }, offset, row } = member.replay, { now } = this.queue, earlier = this.#at(log, offset);
+        if (earlier) {
+            member.outcomes = earlier.outcomes;
+            Object.assign(earlier, { state: 'replaced', coolsUntil: earlier.state === 'open' ? 0 : earlier.coolsUntil });
+        }
+        rows.add(offset, { ...row, dueAt: now, copiedAt: now });
+        Object.assign(member, { log, offset, replay: null });
+        this.reopened.add(member.flow.key);
+        this.observe();
     }
 
     /* Follows the released jobs. removedBy: what has just happened, if that ends jobs without completing them. */
@@ -60,6 +116,7 @@ export class FlowKeys {
             queue.saw(`flow job: ${state === 'failed' ? failure : state}${member.state === 'failed' ? ' after a failure' : ''}`);
             Object.assign(member, { state, endedAt: queue.now, coolsUntil: queue.now + (member.flow.cooldownSeconds ?? 0) });
         }
+        for (const member of this.inState('failed').filter(({ isReplaced }) => isReplaced)) member.state = 'replaced';
     }
 
     static #outcome({ offset, outcomes }, cursor, removedBy) {
@@ -80,6 +137,7 @@ export class FlowKeys {
                 const { after, concurrency } = member.flow;
                 this.queue.saw(`flow released: ${after ? `after ${after}` : concurrency ? 'into a place' : 'with only a key'}${member.hasWaited ? ', later' : ''}`);
                 member.state = 'open';
+                if (member.replay) this.#reopen(member);
             }
             this.#forgetFailures(key);
         }
@@ -96,8 +154,11 @@ export class FlowKeys {
             if (open + cooling < limited.flow.concurrency) return limited;
             queue.saw(`flow held: by ${open < limited.flow.concurrency ? 'a cooldown' : 'its limit'}`);
         }
-        const final = due.find(({ flow }) => flow.after);
-        if (!final) return undefined;
+        const final = held.find(({ flow }) => flow.after);
+        if (!due.includes(final)) {
+            if (due.some(({ flow }) => flow.after)) queue.saw('flow held: by a delayed strict job');
+            return undefined;
+        }
         const waits = open > 0 || held.some(({ flow }) => !flow.after);
         if (!waits && this.waitsFor(final) !== 'failure') return final;
         queue.saw(`flow held: by ${waits ? 'other jobs' : 'a failure'}`);
@@ -108,8 +169,15 @@ export class FlowKeys {
         const { now, options: { retentionEnabled, completedRetentionSeconds } } = this.queue;
         if (!retentionEnabled || !completedRetentionSeconds || [...this.inState('held', key), ...this.inState('open', key)].some(({ flow }) => flow.after)) return;
         for (const member of this.inState('failed', key).filter(({ endedAt }) => now - endedAt >= completedRetentionSeconds)) {
-            member.state = 'forgotten';
-            this.queue.saw('flow job: forgotten');
+            if (!this.#isShown(member)) member.state = 'forgotten';
+            this.queue.saw(`flow job: ${member.state === 'failed' ? 'still failed after its retention' : 'forgotten'}`);
         }
+    }
+
+    /* As dead or cancelled, by the routes for jobs. */
+    #isShown(member) {
+        const { queue } = this, { log, offset, isCancelled, endedAt } = member;
+        if (!log) return isCancelled && queue.now - endedAt < Math.max(queue.options.dedupWindowSeconds, SHORTEST_CANCEL_RECORD);
+        return this.#lettersOf(member).length > 0 || queue.cursorsOn(log).some((cursor) => stateOf(cursor, offset) === 'cancelled');
     }
 }

@@ -66,6 +66,7 @@ export class JobQueueModel extends QueueModel {
 
     /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. outcome: of the jobs of flows that it passes. */
     seek(cursors, targetOf, outcome = 'skipped') {
+        if (this.keys.held.some(({ replay }) => cursors.includes(replay?.cursor))) throw new Unspecified('a seek while a replay is held');
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
@@ -149,16 +150,18 @@ export class JobQueueModel extends QueueModel {
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
     replay(letters) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
-        for (const { cursor: { rows }, message: { offset } } of letters) {
+        for (const letter of [...letters].sort((a, b) => a.message.offset - b.message.offset)) {
+            const { cursor: { rows }, message: { offset } } = letter;
             rows.renamed.add(offset);
-            if ((rows.all.get(offset)?.dueAt ?? Infinity) === Infinity) rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
+            if (rows.all.get(offset)?.dueAt < Infinity || this.keys.holdsReplay(letter, { id: undefined })) continue;
+            rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
         }
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => !letters.includes(letter));
     }
 
     /* The dead job keeps its id. */
     runDead({ cursor, message: { offset } }) {
-        cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
+        if (!this.keys.holdsReplay({ cursor, message: { offset } })) cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }
 

@@ -8,10 +8,8 @@ const STATES = ['held', 'open', 'failed'];
 const expectedOf = (t, key) => Object.fromEntries(STATES.map((state) => [state, t.model.keys.inState(state, key).map(({ id }) => id).sort()]));
 
 /* A replay for one group has a new id, and takes the place of its original. */
-function idOf({ model }, key, { transactionId, offset }) {
-    const isReplayed = (member) => member.flow.key === key && member.offset === offset && model.cursorsOn(member.log).some(({ rows }) => rows.renamed.has(offset));
-    return (transactionId?.startsWith('dlq:') && model.keys.members.find(isReplayed)?.id) || transactionId;
-}
+export const idOf = ({ model }, { transactionId, data }) => (
+    (transactionId?.startsWith('dlq:') && model.keys.members.find(({ body }) => body === data)?.id) || transactionId);
 
 /* Waits until a key has the model's jobs in each state, with the open ones in the log, and returns those. */
 export async function awaitKey(t, key) {
@@ -19,7 +17,7 @@ export async function awaitKey(t, key) {
     const agrees = async () => {
         for (const state of STATES) {
             lists[state] = await t.call('GET', `/flows/${key}?state=${state}&limit=1000`);
-            shown[state] = lists[state].jobs.map((job) => idOf(t, key, job) + (state === 'open' && job.offset === null ? ' unstored' : '')).sort();
+            shown[state] = lists[state].jobs.map((job) => idOf(t, job) + (state === 'open' && job.offset === null ? ' unstored' : '')).sort();
         }
         return isDeepStrictEqual(shown, expected);
     };
@@ -43,7 +41,7 @@ export function storeReleased({ model }, messages) {
 export async function followReleases(t, delayed) {
     const { model, walk } = t, released = model.keys.release(), { end } = model.target(model.jobs), open = [];
     for (const key of new Set(model.keys.members.map(({ flow }) => flow.key))) {
-        if (!isDeepStrictEqual(walk.shownKeys.get(key), expectedOf(t, key))) open.push(...await awaitKey(t, key));
+        if (model.keys.reopened.delete(key) || !isDeepStrictEqual(walk.shownKeys.get(key), expectedOf(t, key))) open.push(...await awaitKey(t, key));
     }
     const jobOf = ({ id }) => open.find(({ transactionId }) => transactionId === id);
     const stored = Array.from({ length: released.length + (delayed ? 1 : 0) }, (_, i) => released.find((member) => jobOf(member).offset === end + i) ?? delayed);

@@ -4,7 +4,7 @@ import { query } from '../../queen.mjs';
 import { until } from '../../wait.mjs';
 import { HOUR } from '../options.mjs';
 import { GROUPS } from '../tenant.mjs';
-import { awaitKey, followReleases, storeReleased } from './releases.mjs';
+import { awaitKey, followReleases, idOf, storeReleased } from './releases.mjs';
 import { ack, completeAll, liveDeliveries, pop } from './steps_consume.mjs';
 import { someMessage, wasRefused } from './steps_produce.mjs';
 
@@ -58,7 +58,7 @@ export function pushFlow(t) {
     return add(t, Array.from({ length: 1 + random.below(3) }, () => {
         // Hours pass at once, so a delayed job with only a key would race with the others for a place.
         const flow = random.pick(shape), mayWait = flow.concurrency || flow.after || !shape.some(({ concurrency }) => concurrency);
-        return newMember(t, { key, ...flow }, mayWait && random.chance(0.12) ? HOUR / 2 : undefined);
+        return newMember(t, { key, ...flow, ...number % 2 === 1 && { strict: true } }, mayWait && random.chance(0.12) ? HOUR / 2 : undefined);
     }));
 }
 
@@ -70,13 +70,21 @@ export async function pushToNewKey(t) {
 
 /* A producer's repeat is a duplicate in every state of its job, and leaves the key as it is. */
 export async function repeatFlow(t) {
-    const { jobs, keys, now } = t.model;
-    const member = t.random.pick(keys.members.filter(({ id, state, dueAt }) => dueAt <= now && (state === 'held' || jobs.isDuplicate(id))));
+    const { jobs, keys } = t.model;
+    const member = t.random.pick(keys.members.filter((one) => !keys.hasReplay(one.id) && (one.log ? jobs.isDuplicate(one.id) : keys.keepsId(one))));
     if (!member || !takesFlows(t)) return false;
     const answer = await t.request('POST', '/push', { items: [itemOf(t, member)] });
     if (wasRefused(t, answer, 1, 0)) return false;
     t.expect(`repeat of the ${member.state} ${member.id}`, answer.json[0]?.status, 'duplicate');
     return awaitKey(t, member.flow.key);
+}
+
+/* The id of a job that failed before its release is free after its dedup window, or at once if it had a delay. The new job replaces the failure. */
+export async function addAgain(t) {
+    const { keys } = t.model, member = t.random.pick(keys.inState('failed').filter((one) => !one.log && !one.replay && !keys.keepsId(one)));
+    if (!member || !takesFlows(t)) return false;
+    await add(t, [{ ...newMember(t, member.flow), id: member.id }]);
+    t.model.saw('flow job: added again');
 }
 
 /* A member adds another with its ack, so an `after` job must go on waiting. */
@@ -109,26 +117,26 @@ export async function advanceFlow(t) {
 
 /* A run releases the job, also above its limit or before its condition. */
 export async function actOnHeld(t) {
-    const { keys } = t.model, member = t.random.pick(keys.inState('held')), action = t.random.pick(['run', 'cancel']);
+    const { keys } = t.model, member = t.random.pick(keys.inState('held').filter(({ replay }) => !replay)), action = t.random.pick(['run', 'cancel']);
     if (!member) return false;
     t.expect(`${action} held ${member.id}`, (await t.call('POST', `/jobs/${t.queue}/${member.id}/${action}`, {})).changed, true);
     t.model.saw(`held job: ${action}`);
-    if (action === 'cancel') return keys.drop([member]);
+    if (action === 'cancel') return keys.drop([member], true);
     member.state = 'open';
     return storeReleased(t, [member]);
 }
 
 /* A moved job waits for its new time, and then for its key. Those behind it move up. */
 export async function moveHeld(t) {
-    const { model } = t, member = t.random.pick(model.keys.held);
+    const { model } = t, member = t.random.pick(model.keys.inState('held').filter(({ replay, flow }) => !replay && (flow.concurrency || flow.after)));
     if (!member) return false;
     t.expect(`move held ${member.id}`, (await t.call('POST', `/jobs/${t.queue}/${member.id}/move`, { delaySeconds: HOUR / 2 })).changed, true);
-    Object.assign(member, { dueAt: model.now + HOUR / 2, pushed: model.nextEvent() });
+    model.keys.move(member, HOUR / 2);
 }
 
 export async function listHeld(t) {
     const { keys } = t.model, { jobs } = await t.call('GET', `/jobs/${t.queue}${query({ consumerGroup: t.random.pick(GROUPS), state: 'held', limit: 1000 })}`);
-    t.expect('held jobs', Object.fromEntries(jobs.map(({ transactionId, state, data, flow }) => [transactionId, [state, data, flow]])),
+    t.expect('held jobs', Object.fromEntries(jobs.map((job) => [idOf(t, job), [job.state, job.data, job.flow]])),
         Object.fromEntries(keys.held.map((member) => [member.id, ['held', member.body, { ...member.flow, waitsFor: keys.waitsFor(member) }]])));
 }
 

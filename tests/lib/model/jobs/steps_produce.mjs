@@ -42,7 +42,7 @@ export function pushAgain(t) {
 /** The id of an earlier job, after its dedup window. A key or schedule would take the new job for its own. @param {Tenant} t */
 export function reuseId(t) {
     const { jobs: log, firstJob, keyed, ticked } = t.model, message = someMessage(t, log);
-    const free = log.messages.slice(firstJob).filter(({ id }) => !log.isDuplicate(id) && id !== keyed?.id && id !== ticked?.id);
+    const free = log.messages.slice(firstJob).filter(({ id }) => !log.isDuplicate(id) && !t.model.keys.hasReplay(id) && id !== keyed?.id && id !== ticked?.id);
     return message.log === log && free.length > 0 && push(t, [{ ...message, id: t.random.pick(free.slice(-20)).id }]);
 }
 

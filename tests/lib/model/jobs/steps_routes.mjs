@@ -39,7 +39,7 @@ function someJob(t, states) {
 function offsetToSend({ cursor, id, offset }) {
     if (!(cursor instanceof JobCursor)) return undefined;
     const hasRival = cursor.log.copies(id).some((other) => other !== offset && OPEN_STATES.includes(stateOf(cursor, other)));
-    return hasRival || mayBeHidden(cursor, id, offset) || jobOfId(cursor, id) !== offset ? offset : undefined;
+    return hasRival || cursor.queue.keys.hasReplay(id) || mayBeHidden(cursor, id, offset) || jobOfId(cursor, id) !== offset ? offset : undefined;
 }
 
 /* change: what the call does to the model. */

@@ -21,7 +21,7 @@ export async function lookUp(t) {
     const { model, random } = t, cursor = random.pick(model.cursorsOn(model.jobs)), { log, rows } = cursor;
     const ids = log.messages.slice(model.firstJob).map(({ id }) => id), reused = ids.filter((id, i) => ids.indexOf(id) < i);
     const id = random.pick(random.pick([ids, ids.slice(-15), reused.slice(-5)]));
-    if (!id || log.copies(id).some((offset) => rows.renamed.has(offset))) return false;
+    if (!id || model.keys.hasReplay(id) || log.copies(id).some((offset) => rows.renamed.has(offset))) return false;
     if (reused.includes(id) && rows.inState('ready').some((row) => row.id === id)) throw new Unspecified('a reused id, one of whose jobs is ready again');
     const offset = jobOfId(cursor, id), state = offset === undefined ? 'gone' : stateOf(cursor, offset);
     if (mayBeHidden(cursor, id, offset)) throw new Unspecified('a reused id of an old job');
