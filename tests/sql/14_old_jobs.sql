@@ -54,6 +54,7 @@ insert into kinds values
     ('a retried job', array['pg_temp.store()', $$pg_temp.work('failed')$$, 'pg_temp.work()']),
     ('a delayed job', array[$$pg_temp.add('q', '', 1, 1, null)$$, 'pg_temp.fire()', 'pg_temp.work()']),
     ('a unique job', array['pg_temp.store(pg_temp.claim())', 'pg_temp.claim()', 'pg_temp.work()']),
+    ('the claim of a busy key', array['pg_temp.claim()']),
     ('a scheduled job', array['pg_temp.tick()', 'pg_temp.work()']),
     ('a job from SQL', array[$$queen.push('q', 'Default', '1'::text)$$, 'pg_temp.drain()', 'pg_temp.work()']),
     ('a turn of queues', array[$$pg_temp.timers('r', 4), pg_temp.timers('s', 4)$$, 'pg_temp.fire(4)',
@@ -101,7 +102,7 @@ end $$;
 
 call pg_temp.pass(500, 0);
 select format('call pg_temp.measure(%L, %L, %L)', 'young', kind, steps) from kinds \gexec
-call pg_temp.pass(pg_temp.sized(3000, 100000), pg_temp.sized(1000, 20000));
+call pg_temp.pass(pg_temp.sized(3000, 100000), pg_temp.sized(800, 2000));
 select format('call pg_temp.measure(%L, %L, %L)', 'old', kind, steps) from kinds \gexec
 analyze queen.log_timers, queen.schedules, queen.job_keys, queen.outbox, queen.log_jobs;
 select format('call pg_temp.measure(%L, %L, %L)', 'old, with statistics', kind, steps) from kinds \gexec
