@@ -1,11 +1,13 @@
 // What why and the metrics say about jobs that wait for another queue, for a failure, or until they expire.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { LIST_POLLS, NamedTimers, SCRAPE } from '../../lib/internals/named_timers.mjs';
 import { runSegmentExpiry } from '../../lib/internals/segments.mjs';
 import { hasListPoll, passTime } from '../../lib/internals/workers.mjs';
 import { ackOf, HOUR, jobQueue, jobRoutes } from '../../lib/jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { finish } from '../ctl/program.mjs';
 
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 1 };
@@ -129,5 +131,22 @@ describe('no_worker under an age limit of 40 seconds', () => {
         await c.queen.configure(queue, { paused: false });
         await passTime(c.instance, queue, 70);
         assert.equal(await isReported(queue), false);
+    });
+});
+
+describe('the name of the other queue', () => {
+    const secured = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant' } });
+
+    it('is shown to its tenant, but not to a token that is confined to this queue', async () => {
+        const claims = { role: 'admin', tenant: randomUUID() }, admin = bearer(await sign(claims));
+        const why = (token) => secured.queen.get('/api/v1/resources/queues/mine/why', token);
+        for (const [queue, paused] of [['secret', true], ['mine', false]]) {
+            await secured.queen.post('/api/v1/configure', { queue, options: { profile: 'jobs', paused } }, admin);
+            await secured.queen.post('/api/v1/push', { items: [{ queue, payload: 1, flow: { key: 'k', concurrency: 1 } }] }, admin);
+        }
+        await until(async () => (await why(admin)).json.findings.some(({ queue }) => queue === 'secret'), 'the finding');
+        const { text } = await why(bearer(await sign({ ...claims, queues: ['mine'] })));
+        assert.match(text, /in another queue, which is paused/);
+        assert.doesNotMatch(text, /secret/);
     });
 });
