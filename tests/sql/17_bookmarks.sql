@@ -31,8 +31,9 @@ create function public.agrees(p_upto timestamptz) returns text language sql as $
                 (select p from due where (p).visible_at <= p_upto order by p limit 1)
             and queen.schedules_first_v1(p_upto) is not distinct from
                 (select min(visible_at) from queen.schedules where visible_at <= p_upto)
-            and (queen.timers_turn_v2('', 10, queen.timer_position_v1(now()), now())).heads
-                = array(select distinct on (queue) p from due order by queue desc, p))::text $$;
+            and (queen.timers_turn_v2('', 10, now())).heads
+                = array(select distinct on (queue) p from due
+                        where queue <> (select queue from due order by p limit 1) order by queue desc, p))::text $$;
 
 -- Three sessions write, search, commit and roll back at random. Each has its own keys, so none waits.
 create function pg_temp.walk(p_steps int) returns int language plpgsql as $$
@@ -60,6 +61,21 @@ end $$;
 select setseed(0.5) \g /dev/null
 select is(pg_temp.walk(pg_temp.sized(1200, 30000)), null, 'no search misses a row, whenever its writer commits');
 select pg_temp.do(name, 'rollback') from pids \g /dev/null
+
+-- More queues than the bookmark of turns keeps, while it lasts and when it is made.
+truncate queen.log_timers;
+select write('flood', 'k', '2019-01-01'), queen.timers_turn_v2('', 50, now()) \g /dev/null
+select count(write('many' || n, 'k', '2020-01-01')) from generate_series(1, 300) as n \g /dev/null
+create temp view served as
+with recursive turns (n, below, heads) as (
+    select 0, '', null::queen.timer_position[]
+    union all
+    select n + 1, t.* from turns, queen.timers_turn_v2(below, 50, now()) as t where n < 6
+) select count(distinct h.queue) from turns, unnest(heads) as h;
+select is(count, 300::bigint, 'each of many new queues gets its turn') from served;
+select is((queen.bookmark_v1('timer_queues')).place, null, 'and the bookmark stays small');
+reset queen.bookmark_timer_queues;
+select is(count, 300::bigint, 'so it does in a new session') from served;
 
 -- Session a has found no row, and stops before its insert. Meanwhile the row is made, and moves to another generation.
 create function public.stop() returns trigger language plpgsql as $$

@@ -60,7 +60,7 @@ begin
         v_next := null;
     elsif v_next <= v_now then
         if c_turn <> '' and p_limit > 1 and p_queue is null then
-            select * into v_below, v_others from queen.timers_turn_v2(v_below, p_limit / 2, v_first, v_now);
+            select * into v_below, v_others from queen.timers_turn_v2(v_below, p_limit / 2, v_now);
         end if;
         with few as (
             select s.place
