@@ -1,8 +1,8 @@
 -- flow_job_add_v1: inserts the row of a timer that was just stored with a flow.
 --
--- Algorithm:  the job replaces its key's failures with the same queue and id. Dead letters lead to those that the
---             step has not noticed yet. If the job turns out to be a duplicate, flow_jobs_retract_v1 undoes both.
--- Tables:     flow_jobs (insert, update), queues, log_catalog, log_dlq (read)
+-- Algorithm:  the job replaces its key's failures with the same queue and id.
+--             If the job turns out to be a duplicate, flow_jobs_retract_v1 undoes both.
+-- Tables:     flow_jobs (insert, update), those of flow_failures_of_id_v1
 -- Locks:      those failures; the caller holds the timer
 create or replace function queen.flow_job_add_v1(p_push queen.timer_push, p_pushed_at timestamptz default now())
 returns void
@@ -16,18 +16,7 @@ declare
     v_failures uuid[] := '{}';
 begin
     if c_id <> p_push.message_id::text then -- an id that the broker has made is new
-        v_failures := array(
-            select f.message_id
-            from (select x.* from queen.flow_jobs x
-                  where x.state = 'failed'
-                    and md5(x.key || x.queue || coalesce(x.job_id, x.timer_key)) = md5(c_key || p_push.queue || c_id)
-                  union all
-                  select x.*
-                  from queen.queues q, queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k,
-                       queen.dlq_of_address_v1(k.id, p_push.txn) as d, queen.flow_job_of_letter_v1(d.id) as x
-                  where q.name = p_push.queue collate "default" and x.replaced is not true
-                  offset 0) as f
-            where f.key = c_key and f.queue = p_push.queue);
+        v_failures := queen.flow_failures_of_id_v1(c_key, p_push.queue, c_id);
     end if;
     if v_failures <> '{}' then
         perform queen.flow_jobs_replace_v1(v_failures, p_replaced => true);
