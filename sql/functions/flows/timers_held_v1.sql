@@ -8,7 +8,6 @@ create or replace function queen.timers_held_v1(p_queue text, p_limit bigint,
                                                 p_after_id uuid default '00000000-0000-0000-0000-000000000000')
 returns table (timer_key text, message_id uuid, deliver_at timestamptz)
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off
 set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
