@@ -75,7 +75,7 @@ describe('the Node package', () => {
     });
 
     it("waits for a token only within the request's time limit", async () => {
-        const broker = new Broker(context.instance.url, () => new Promise(() => {}));
+        const broker = new Broker(context.instance.url, () => new Promise(() => {}), async () => new Response('{}'));
         await assert.rejects(broker.request('GET', 'workers', undefined, { seconds: 0.01 }), { name: 'TimeoutError' });
     });
 

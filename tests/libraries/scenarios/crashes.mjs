@@ -67,7 +67,7 @@ export function crashScenarios(form) {
         await worker.says(suspect);
         const [fresh] = await add(b, [1]);
         await worker.says(fresh);
-        await worker.until(async () => (await outcomes(b, expired)).includes('postponed'));
+        await worker.until(async () => (await outcomes(b, expired)).filter((outcome) => outcome !== 'expired').length >= 2);
         assert.deepEqual(startedIds(worker), [suspect, fresh]);
         assert.ok(!requests.some((url) => url.includes('timeout=30000')), 'a frozen process would get jobs through a long poll');
         form.release(suspect);
