@@ -49,7 +49,8 @@ begin
         v_dice := random();
         if v_dice < 0.4 then
             perform pg_temp.on(v_session, format('select write(%L, %L, %L)', floor(2 * random()), v_session,
-                                                 case when v_dice < 0.2 then v_at when v_dice < 0.3 then 'infinity' end));
+                                                 case when v_dice < 0.2 then v_at
+                                                      when v_dice < 0.3 then 'infinity' end));
         elsif v_dice < 0.65 then
             perform pg_temp.do(v_session, case when v_dice < 0.6 then 'commit' else 'rollback' end || '; begin');
         elsif pg_temp.on(v_session, format('select agrees(%L)', v_at)) <> 'true' then
