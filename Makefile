@@ -52,7 +52,7 @@ help:
 	@echo 'make install      install under PREFIX (/usr/local) and DESTDIR; make deb; make test-package, test-systemd'
 	@echo 'make packages     the job libraries for Node and Python, in build/packages; needs npm and PyPI'
 	@echo 'make test         a test of each main feature, within five minutes: the files of tests/pool/quick.txt'
-	@echo 'make test-all     adds the linters and all other unit, SQL, HTTP, library, browser, deployment and crash tests'
+	@echo 'make test-all     adds the linters and all other unit, SQL, HTTP, library, browser, deployment and crash tests; needs PyPI'
 	@echo 'make test-release adds third-party clients, failover, packages, released tests, sanitized HTTP tests, other'
 	@echo '                  PostgreSQL versions, the container, systemd and arm64; needs root'
 	@echo '  None runs fuzz, test-debian, bench or the whole soak. tests/README.md lists these, and each part as a target.'
@@ -150,6 +150,7 @@ test: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
 	@$(POOL) $@
 test-slow test-all test-extended: deps
+	@deploy/install-dependencies.sh libraries
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
 

@@ -45,7 +45,7 @@ copy_bare_root() {
     mv -T "$work/new" "$2"
 }
 
-# update_root ROOT: gives it HEAD with its history, and this machine's way to the npm registry.
+# update_root ROOT: gives it HEAD with its history, and this machine's way to the npm registry and PyPI.
 update_root() {
     local file
     git init -q "$1$CLONE"
@@ -57,7 +57,9 @@ update_root() {
     for file in /etc/ssl/certs/ca-certificates.crt "$(npm config get cafile)" "${NODE_EXTRA_CA_CERTS:-}"; do
         [ ! -f "$file" ] || cat "$file"
     done >"$1/root/npm-ca.pem"
-    [ ! -s "$1/root/npm-ca.pem" ] || echo cafile=/root/npm-ca.pem >>"$1/root/.npmrc"
+    [ -s "$1/root/npm-ca.pem" ] || return 0
+    echo cafile=/root/npm-ca.pem >>"$1/root/.npmrc"
+    printf '[global]\ncert = /root/npm-ca.pem\n' >"$1/etc/pip.conf"
 }
 
 [ "$(id -u)" -eq 0 ] || die 'make test-debian needs root, for debootstrap and chroot'

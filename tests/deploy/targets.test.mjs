@@ -37,14 +37,14 @@ describe('the selection of tests', () => {
     const missing = (names, from) => names.filter((name) => !from.includes(name));
 
     it('puts every file but the guards on loads, and the linters into test-all, and each of these into either test or test-slow', () => {
-        const files = ['e2e', 'deploy', 'chaos', 'dashboard', 'bench'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
-        assert.deepEqual(missing([...files, lint[0], 'build-address-undefined/unit/shm_test'], all).sort(), guards);
+        const files = ['e2e', 'deploy', 'chaos', 'dashboard', 'bench', 'libraries'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
+        assert.deepEqual(missing([...files, lint[0], 'tests/clients/library_worker.test.mjs', 'build-address-undefined/unit/shm_test'], all).sort(), guards);
         assert.deepEqual([...quick, ...slow].sort(), [...new Set(all)].sort());
     });
 
     it('adds the real clients, the failover and the package to test-slow in test-extended, each once', () => {
         const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh'];
-        assert.deepEqual([...extended].sort(), [...slow, ...added].sort());
+        assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
     });
 
     it('gives the other versions of PostgreSQL only SQL tests of plans and row counts', () => {

@@ -69,6 +69,11 @@ function sqlJobs(suite) {
 }
 
 /** @type {() => Job[]} */
+const clientJobs = () => nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES }));
+/** @type {(job: Job) => boolean} */
+const testsOurPackages = (job) => job.name.startsWith('tests/clients/library_');
+
+/** @type {() => Job[]} */
 const allTests = () => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-instances', 'libraries', 'test-dashboard', 'test-deploy', 'test-chaos', 'bench-smoke']
     .flatMap((suite) => SUITES[suite](suite));
 
@@ -76,11 +81,11 @@ const allTests = () => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-i
 export const SUITES = {
     'test': () => allTests().filter(isQuick),
     'test-slow': () => SUITES['test-all']('').filter((job) => !isQuick(job)),
-    'test-all': () => [...SUITES.lint('lint'), ...allTests()],
+    'test-all': () => [...SUITES.lint('lint'), ...allTests(), ...clientJobs().filter(testsOurPackages)],
     'test-extended': () => [
         PACKAGE,
         ...SUITES['test-slow'](''),
-        ...nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES })),
+        ...clientJobs().filter((job) => !testsOurPackages(job)),
         ...nodeJobs(testsIn('tests/failover'), 'test-failover'),
     ],
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
