@@ -40,6 +40,7 @@ describe('monitoring', () => {
         await c.queen.configure('sms', { profile: 'jobs' });
         await c.queen.push('sms', ['a']);
         await passTime(c.instance, 'sms', 70);
+        await c.queen.pushItems([1, 2].map((payload) => ({ queue: 'sms', payload, flow: { key: 'k', concurrency: 1 } })));
         await c.queen.push('orders', ['a', 'b', 'c']);
         await c.queen.push('odrers', ['a']);
         await (await c.queen.take('orders', ['a'], { consumerGroup: 'bill"ing', batch: 1 })).ack([['a', 'dlq']]);
