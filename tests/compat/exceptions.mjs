@@ -455,6 +455,11 @@ const REFUSED_JOBS = [
 ].map((exception) => ({ releases: ['6036d3ea'], ...exception }));
 
 const DELAYED_IN_FLOWS = [
+    ...[
+        ['push gives its flow to lines, items and copies, unless an item has its own', '[…]cooldownSeconds: 0.25[…]'],
+        ['clear and delete announce the held jobs that they remove', '[…]Timers: 2.[…]'],
+        ['work --until-empty leaves a key that waits for a retry, a time, another queue or a pause', '[…]1, + 2 - 3[…]'],
+    ].map(([test, error]) => ({ file: 'ctl/flows', test, error })),
     { file: 'jobs/flow_reports', test: 'shows held jobs apart from scheduled ones and timers', error: '[…]+ 2, + 2 - 3, - 1[…]' },
     { file: 'jobs/move', test: 'keeps the flow, and changes the order in it', error: "[…]+ 'scheduled' - 'held'[…]" },
     {

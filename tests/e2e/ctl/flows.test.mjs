@@ -20,8 +20,8 @@ describe('queenctl with flows', { concurrency: 3 }, () => {
         const listing = (await ctl(['jobs', queue, '--json'])).out;
         await push(queue, JSON.stringify([{ payload: 2 }, { payload: 3, flow: own }]), '--items', ...options, '2m');
         await push(queue, listing, '--items', '--new-ids', ...options, '3');
-        const limited = (cooldownSeconds) => ({ key, concurrency: 2, cooldownSeconds, waitsFor: 'place' });
-        assert.deepEqual((await list(queue)).jobs.map(({ flow }) => flow), [limited(0.25), limited(120), { ...own, waitsFor: 'jobs' }, limited(3)]);
+        const limited = (cooldownSeconds) => ({ key, concurrency: 2, cooldownSeconds });
+        assert.deepEqual((await list(queue)).jobs.map(({ flow }) => flow), [limited(0.25), limited(120), own, limited(3)]);
         assert.match((await ctl(['push', queue, '--items', '--new-ids'], { input: listing, warns: true })).err, /does not join the flow/);
     });
 
@@ -36,7 +36,8 @@ describe('queenctl with flows', { concurrency: 3 }, () => {
 
     it('clear and delete announce the held jobs that they remove', async () => {
         const queue = await jobQueue(c.queen, []);
-        await push(queue, '1\n2', '--flow', unique(), '--after', 'ended', '--delay', '1h');
+        await push(queue, '0', '--flow', queue, '--concurrency', '1', '--delay', '1h');
+        await push(queue, '1\n2', '--flow', queue, '--after', 'ended');
         for (const args of ['delete --dry-run', 'clear --dry-run', 'clear --yes --partition Default']) {
             const { out, err } = await ctl([...args.split(' '), queue, '--json']);
             assert.match(err, /Held jobs of flows that go too: 2\./);
@@ -60,8 +61,8 @@ describe('queenctl with flows', { concurrency: 3 }, () => {
         await push(paused, '4', '--flow', key);
         await push(queue, '5', '--flow', key, '--after', 'ended');
         await work([queue, paused], 'false');
-        const { retrying, held } = (await list(queue)).counts;
-        assert.deepEqual([retrying, held], [1, 3]);
+        const { retrying, held, scheduled } = (await list(queue)).counts;
+        assert.deepEqual([retrying, held, scheduled], [1, 2, 1]);
     });
 
     it('work --until-empty ends if a gateway forbids the depth', async (t) => {
