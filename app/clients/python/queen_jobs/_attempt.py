@@ -102,7 +102,7 @@ class Attempt:
             return begun
         if handler_loop:
             self._request_loop = asyncio.get_running_loop()
-            return await asyncio.wrap_future(handler_loop.start(lambda: self._run_in_worker(begun, handler_loop)))
+            return await handler_loop.start(lambda: self._run_in_worker(begun, handler_loop))
         rest = self._run_guarded(begun)
         return in_thread(lambda: run_in_own_loop(rest)).result() if self._broker.blocks else await asyncio.create_task(rest)
 

@@ -6,7 +6,7 @@ import threading
 import time
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any
 
 from ._loop_guard import LoopGuard, use_daemon_threads
@@ -26,6 +26,7 @@ class HandlerLoop:
         self._guard = LoopGuard(self.loop, enabled=contain)
         self.seen_at = time.monotonic()  # When the loop last showed that it is not blocked.
         self._context = contextvars.copy_context()
+        self._starts: list[Callable[[], Coroutine[Any, Any, None]]] = []
         self._open = self.loop.create_future()
         self._sentinel = self.loop.create_task(self._stay_open())
 
@@ -47,22 +48,39 @@ class HandlerLoop:
             await asyncio.wait([future], timeout=PULSE_SECONDS)
         future.result()
 
-    def start(self, call: Callable[[], Coroutine[Any, Any, T]]) -> Future[T]:
-        """Any thread may call it. The call must not raise."""
-        result: Future[T] = Future()
-        result.set_running_or_notify_cancel()
+    def start(self, call: Callable[[], Coroutine[Any, Any, T]]) -> asyncio.Future[T]:
+        """For the request loop. The call must not raise. A batch crosses over at once, because each wake-up hands over the GIL."""
+        caller = asyncio.get_running_loop()
+        result: asyncio.Future[T] = caller.create_future()
+
+        def deliver(value: T) -> None:
+            if not result.done():
+                result.set_result(value)
 
         async def run() -> None:
             self.seen_at = time.monotonic()
             self._guard.cover_current_task()
-            result.set_result(await call())
+            value = await call()
+            _post(caller, lambda: deliver(value))
 
-        def create() -> None:
-            _handler_tasks.add(task := self.loop.create_task(run()))
-            task.add_done_callback(_handler_tasks.discard)
-
-        self.loop.call_soon_threadsafe(create, context=self._context.copy())
+        if not self._starts:
+            caller.call_soon(self._hand_over)
+        self._starts.append(run)
         return result
+
+    def _hand_over(self) -> None:
+        def create_tasks() -> None:
+            for run in starts:
+                _handler_tasks.add(task := self.loop.create_task(run()))
+                task.add_done_callback(_handler_tasks.discard)
+
+        starts, self._starts = self._starts, []
+        _post(self.loop, lambda: self._context.copy().run(create_tasks))
+
+
+def _post(loop: asyncio.AbstractEventLoop, call: Callable[[], None]) -> None:
+    with suppress(RuntimeError):  # The loop is closed.
+        loop.call_soon_threadsafe(call)
 
 
 class _RequestLoop(asyncio.SelectorEventLoop):

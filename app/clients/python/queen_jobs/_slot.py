@@ -36,6 +36,10 @@ class Slot:
     def is_unfinished(self) -> bool:
         return not (self.outcome.done() or (self.attempt and self.attempt.ended))
 
+    @property
+    def is_between_threads(self) -> bool:
+        return self.attempt is not None and not self.outcome.done() and (self.attempt.ended or self.started_at is None)
+
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():
             self.outcome.set_result(outcome)

@@ -25,6 +25,7 @@ from ._suspects import Suspects
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
+GATHER_ROUNDS = 20  # While jobs are on their way to or from another thread.
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
 EMPTY_POLL_SECONDS = 0.5  # The least time for an empty poll, which a broker in maintenance answers at once.
 IDLE_POLL_SECONDS = 1  # A long poll that breaks later than this may have met a balancer's limit.
@@ -209,18 +210,12 @@ class Worker:
         self._spawn(self._run(slot))
 
     async def _run(self, slot: Slot) -> None:
-        message, limit = slot.message, self._options.timeout_seconds
-        attempt = self._spawn(self._attempt(slot))
-        while not slot.outcome.done():
-            left = limit if slot.started_at is None else slot.started_at + limit - time.monotonic()
-            if left <= 0:
-                late = f"the job ran longer than timeout_seconds, {limit}"
-                slot.interrupt(Outcome("failed", error=TimeoutError(late)), late)
-            await asyncio.wait([slot.outcome], timeout=left if left > 0 else None)
+        message, attempt = slot.message, self._spawn(self._attempt(slot))
+        self._time(slot)
+        outcome = await slot.outcome
         if slot.attempt and not attempt.done():
             self._interrupted.add(slot)
             attempt.add_done_callback(lambda _: self._interrupted.remove(slot))
-        outcome = slot.outcome.result()
         if self._handler_loop.is_closing() and slot.started_at and outcome == Outcome("retry"):
             return self._slots.remove(slot)  # The job may have ended the loop. As after a crash, its lease must expire to count that.
         finished = self._finished.setdefault(message["consumerGroup"], [])
@@ -230,6 +225,16 @@ class Worker:
         if (error := outcome.take_error()) is not None:
             log.error("The job %s of %s failed in attempt %d", message["transactionId"], message["queue"], message["deliveryAttempt"],
                       exc_info=(type(error), error, error.__traceback__))
+
+    def _time(self, slot: Slot) -> None:
+        """The timeout counts from the handler's start, which a blocked loop can delay."""
+        limit = self._options.timeout_seconds
+        if (left := limit if slot.started_at is None else slot.started_at + limit - time.monotonic()) > 0:
+            timer = asyncio.get_running_loop().call_later(left, self._time, slot)
+            slot.outcome.add_done_callback(lambda _: timer.cancel())
+        else:
+            late = f"the job ran longer than timeout_seconds, {limit}"
+            slot.interrupt(Outcome("failed", error=TimeoutError(late)), late)
 
     async def _attempt(self, slot: Slot) -> None:
         if slot is self._suspects.current:
@@ -251,9 +256,15 @@ class Worker:
             outcome = Outcome("retry")
         slot.end(outcome)
 
-    async def _ack(self, group: str) -> None:
-        if len(self._finished[group]) < len(self._slots):
+    async def _gather(self, finished: list[tuple[Slot, Ack]]) -> None:
+        for _ in range(GATHER_ROUNDS if len(finished) < len(self._slots) else 0):
             await asyncio.sleep(GATHER_SECONDS)
+            if not any(slot.is_between_threads for slot in self._slots):
+                break
+        await asyncio.sleep(0)  # An outcome takes one turn to become an ack.
+
+    async def _ack(self, group: str) -> None:
+        await self._gather(self._finished[group])
         async with self._ack_requests:
             finished = self._finished.pop(group)
             free = sum(not slot.later and slot not in self._hung() for slot, _ in finished) if self._may_fetch() else 0
