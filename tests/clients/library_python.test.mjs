@@ -32,7 +32,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
         assert.equal((await tests.ended).code, 0, tests.err);
     }
 
-    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client']) it(`passes ${module}.py`, (t) => unittest(t, module));
+    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
     it('passes test_eager_tasks.py', async (t) => {
         const recent = await recentPython();

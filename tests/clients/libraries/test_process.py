@@ -50,3 +50,12 @@ class Programs(Case):
 
     def test_works_under_gevent(self):
         self.check(["completed"], 0, "jobs.work({queue: lambda _: stop.set()}, stop=stop)", "from gevent import monkey; monkey.patch_all()")
+
+    def test_a_second_signal_ends_the_grace(self):
+        self.check(["postponed"], 0, """
+            import signal
+            def handle(payload, job):
+                for number in signal.SIGTERM, signal.SIGINT:
+                    os.kill(os.getpid(), number)
+                job.signal.wait()
+            jobs.work({queue: handle}, concurrency=1)""")
