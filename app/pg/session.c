@@ -47,6 +47,7 @@ bool session_commit_level_is_explicit(const PGconn *pg)
  *
  * pooled: a pooler gives its clients process ids of its own.
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
+ * DateStyle: bookmarks keep times as text, which the server cannot read back in every style.
  * idle_session_timeout: a lane keeps its first connection, however quiet it is.
  * jit: compiling costs more than any of our statements takes.
  * queen.jobs: the functions of 0.7.0 deliver no jobs without it, and a host may start on them.
@@ -58,6 +59,7 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
                " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
                " not pooled and %s < %d, pg_backend_pid(),"
                " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
+               " set_config('DateStyle', 'ISO', pooled),"
                " set_config('client_min_messages', 'warning', pooled),"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
                " set_config('idle_session_timeout', '0', pooled),"
