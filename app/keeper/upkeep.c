@@ -129,6 +129,23 @@ static void upkeep_add_sqs(struct upkeep *u, const struct settings *s)
                                     .routine = true});
 }
 
+/* An age limit decides whether a job runs, so it does not rest with the purge. */
+static void upkeep_add_jobs(struct upkeep *u, const struct settings *s)
+{
+    upkeep_add(u, (struct upkeep_task){
+                      .what = "rows of old jobs and removed groups deleted",
+                      .statement = {.name = "jobs_purge",
+                                    .sql = PURGE_SQL("queen.jobs_purge_v1($1, p_copies => false)")},
+                      .arguments = {10000},
+                      .interval_ms = (uint64_t)s->retention_interval_ms});
+    upkeep_add(u,
+               (struct upkeep_task){.what = "expired replays deleted",
+                                    .statement = {.name = "job_copies_expire",
+                                                  .sql = "select queen.job_copies_expire_v1($1)"},
+                                    .arguments = {10000},
+                                    .interval_ms = (uint64_t)s->retention_interval_ms});
+}
+
 /* The work list is kept short, and changed groups and clears reach all partitions. */
 static void upkeep_add_work(struct upkeep *u)
 {
@@ -184,11 +201,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                 .arguments = {200},
                                 .interval_ms = 10000,
                                 .routine = true});
-    upkeep_add(u, (struct upkeep_task){.what = "jobs of removed groups and expired replays deleted",
-                                       .statement = {.name = "jobs_purge",
-                                                     .sql = PURGE_SQL("queen.jobs_purge_v1($1)")},
-                                       .arguments = {10000},
-                                       .interval_ms = (uint64_t)s->retention_interval_ms});
+    upkeep_add_jobs(u, s);
     upkeep_add(u,
                (struct upkeep_task){.what = "unique keys checked",
                                     .statement = {.name = "job_keys_purge",

@@ -1,13 +1,12 @@
--- jobs_purge_v1: one bounded step of deleting the rows of removed groups, and the copies that have reached their queue's age limit.
--- It also deletes old cancelled timers, and the cancelled copies and rows of group 0 whose messages are gone, and calls job_letters_sweep_v1
--- and job_attempts_purge_v1.
+-- jobs_purge_v1: one bounded step of deleting the rows of removed groups, old cancelled timers, and the rows of group 0
+-- whose messages are gone. It also calls job_letters_sweep_v1 and job_attempts_purge_v1.
 --
+-- Parameters: p_copies  call job_copies_expire_v1 too, which keepers up to 0.8.0 do not call themselves
 -- Returns:    rows deleted
--- Algorithm:  it steps through the groups that have rows. A copy's age counts from when it was made, because a replay of an old
---             dead letter must still be delivered.
+-- Algorithm:  it steps through the groups that have rows.
 -- Tables:     log_jobs, cancelled_timers (delete), log_groups, queues, log_partitions (read)
 -- Locks:      those rows FOR UPDATE SKIP LOCKED
-create or replace function queen.jobs_purge_v1(p_max_rows int)
+create or replace function queen.jobs_purge_v1(p_max_rows int, p_copies boolean default true)
 returns bigint
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -16,8 +15,6 @@ set enable_sort = off
 as $$
 declare
     v_group_id bigint := 0;
-    v_aged timestamptz;         -- copies from before have reached the limit
-    v_forgotten timestamptz;    -- the same for cancellations
     v_rows bigint;
     v_total bigint;
 begin
@@ -38,27 +35,18 @@ begin
     while v_total < p_max_rows loop
         select j.group_id into v_group_id from queen.log_jobs j where j.group_id > v_group_id order by j.group_id limit 1;
         exit when not found;
-        select now() - queen.job_age_limit_v1(q), now() - queen.job_cancel_kept_v1(q)
-        into v_aged, v_forgotten
-        from queen.log_groups g join queen.queues q on q.id = g.queue_id where g.id = v_group_id;
-        if not found then
-            delete from queen.log_jobs j
-            where j.ctid = any (array(select x.ctid from queen.log_jobs x where x.group_id = v_group_id
-                                      limit p_max_rows for update skip locked));
-        else
-            delete from queen.log_jobs j
-            where j.ctid = any (array(select x.ctid from queen.log_jobs x
-                                      where x.group_id = v_group_id and x.copied_at < greatest(v_aged, v_forgotten)
-                                        and (x.copied_at < v_aged
-                                             or (x.due_at = 'infinity' and x.ended_at < v_forgotten
-                                                 and not exists (select from queen.log_partition_v1(x.partition_id) as p
-                                                                 where x."offset" between p.log_start and p.last_offset)))
-                                      order by x.copied_at limit p_max_rows for update skip locked));
-        end if;
+        continue when exists (select from queen.log_groups g join queen.queues q on q.id = g.queue_id
+                              where g.id = v_group_id);
+        delete from queen.log_jobs j
+        where j.ctid = any (array(select x.ctid from queen.log_jobs x where x.group_id = v_group_id
+                                  limit p_max_rows for update skip locked));
         get diagnostics v_rows = row_count;
         perform queen.retry_tallies_void_v1(v_group_id) where v_rows > 0;
         v_total := v_total + v_rows;
     end loop;
+    if p_copies then
+        v_total := v_total + queen.job_copies_expire_v1(p_max_rows);
+    end if;
     return v_total + queen.job_letters_sweep_v1(p_max_rows) + queen.job_attempts_purge_v1(p_max_rows);
 end
 $$;
