@@ -6,7 +6,7 @@ import { Queen } from '../../lib/queen.mjs';
 
 it('a database with the DateStyle "SQL, YMD" delivers a delayed message from SQL', async (t) => {
     const server = await startPostgres();
-    let instance, queen;
+    let instance = null, queen = null;
     t.after(async () => {
         queen?.close();
         await instance?.stop();
