@@ -389,6 +389,7 @@ create table queen.flow_jobs (
     unfinished_in bigint[],                              -- once it has failed in a group: the groups that have not completed it
     is_strict boolean,                                   -- flow.strict
     deliver_at timestamptz,                              -- its own time, if due_at is a fixed turn
+    turn_id uuid,                                        -- orders it instead of message_id, if it has kept the turn of another message
     job_id text collate "C",                             -- its transaction id, if timer_key is not that; a replay has that of its original
     undelayed boolean,                                   -- true = it was pushed without a time, and has not been moved
     replaced boolean,                                    -- true = a later job stands for it, so its failure does not count
@@ -404,11 +405,11 @@ create index flow_jobs_failed_ids on flow_jobs (md5((key || queue) || coalesce(j
 create index flow_jobs_failures on flow_jobs (uuid_hash(message_id)) where watch = 'failed';
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
 create index flow_jobs_held_keys on flow_jobs (queue, key, kind, due_at) where state = 'held' and kind > 0;
-create index flow_jobs_key on flow_jobs (key, state, kind, due_at, message_id) where key is not null;
 create index flow_jobs_listed on flow_jobs (watch, partition_id, "offset") where watch <> 'failed';
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
 create index flow_jobs_replays on flow_jobs (replayed_for, replay_offset) where replayed_for is not null and partition_id is null;
 create index flow_jobs_resting on flow_jobs (key, listed_at) where watch = 'rest';
+create index flow_jobs_turns on flow_jobs (key, state, kind, due_at, coalesce(turn_id, message_id)) include (turn_id, message_id) where key is not null;
 create trigger flow_job_changed after insert or delete or update on flow_jobs for each row execute function flow_job_changed_v1();
 
 -- The offsets that seeks have skipped for a group, in a partition with flows. It is written under the cursor's lock.
@@ -453,7 +454,7 @@ create table queen.flow_changes (
     delayed int not null default 0,
     held_kind smallint,           -- its kind, if it is held. The next three can lower the key's floors.
     due_at timestamptz,
-    message_id uuid,
+    message_id uuid,              -- or the turn_id of a held job
     rests_since timestamptz,
     check_at timestamptz,         -- when the job must be settled
     queue text collate "C",

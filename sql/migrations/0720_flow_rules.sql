@@ -3,6 +3,7 @@ alter table queen.log_timers add column reopens boolean;
 alter table queen.flow_jobs
     add column is_strict boolean,
     add column deliver_at timestamptz,
+    add column turn_id uuid,
     add column job_id text collate "C",
     add column undelayed boolean,
     add column replaced boolean,

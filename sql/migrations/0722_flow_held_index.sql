@@ -1,2 +1,2 @@
 -- follows the functions
-drop index queen.flow_jobs_held;
+drop index queen.flow_jobs_held, queen.flow_jobs_key;

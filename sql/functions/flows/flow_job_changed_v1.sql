@@ -22,7 +22,8 @@ begin
         insert into queen.flow_changes (key, open, cooling, resting, delayed, held_kind, due_at, message_id,
                                         rests_since, check_at, queue)
         values (coalesce(new.key, old.key), c_open, c_cooling, c_resting, c_delayed,
-                case when new.state = 'held' then new.kind end, new.due_at, new.message_id,
+                case when new.state = 'held' then new.kind end, new.due_at,
+                coalesce(case when new.state = 'held' then new.turn_id end, new.message_id),
                 case when new.watch = 'rest' then new.listed_at end, c_check_at, new.queue);
     end if;
     if new.watch <> 'cooling' and (new.watch, new.partition_id, new."offset", new.message_id)

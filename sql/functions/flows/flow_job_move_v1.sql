@@ -14,6 +14,7 @@ declare
 begin
     update queen.flow_jobs f
     set message_id = p_timer.message_id, state = 'held', undelayed = null,
+        turn_id = case when f.deliver_at is not null then coalesce(f.turn_id, f.message_id) end,
         due_at = case when f.deliver_at is null then p_timer.deliver_at else f.due_at end,
         deliver_at = case when f.deliver_at is not null then p_timer.deliver_at end
     where f.message_id = p_message_id

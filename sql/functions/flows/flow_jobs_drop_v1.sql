@@ -12,7 +12,7 @@ begin
     with dropped as (
         update queen.flow_jobs f set state = 'failed', watch = 'failed', ended_at = now()
         where f.message_id = any (p_message_ids)
-        returning f.queue, f.message_id, f.due_at, f.undelayed,
+        returning f.queue, f.message_id, coalesce(f.deliver_at, f.due_at) as due_at, f.undelayed,
                   queen.push_digest_v1('Default', coalesce(f.job_id, f.timer_key)) as digest
     )
     insert into queen.push_receipts (queue_id, digest, message_id, delivered_at, kept_until)

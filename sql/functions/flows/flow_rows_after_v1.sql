@@ -9,6 +9,6 @@ set enable_sort = off set enable_incremental_sort = off
 as $$
     select f.* from queen.flow_jobs f
     where f.key = p_from.key and f.state = p_from.state
-      and (f.kind, f.due_at, f.message_id) > (p_from.kind, p_from.due_at, p_from.message_id)
-    order by f.kind, f.due_at, f.message_id limit p_limit;
+      and (f.kind, f.due_at, coalesce(f.turn_id, f.message_id)) > (p_from.kind, p_from.due_at, p_from.turn_id)
+    order by f.kind, f.due_at, coalesce(f.turn_id, f.message_id) limit p_limit;
 $$;

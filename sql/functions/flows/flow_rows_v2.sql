@@ -11,5 +11,5 @@ as $$
     select f.* from queen.flow_jobs f
     where f.key = p_key collate "C" and f.state = p_state collate "C"
       and f.kind >= queen.flow_kind_v1(case when p_only_after then '["after"]'::jsonb end)
-    order by f.kind, f.due_at, f.message_id limit p_limit;
+    order by f.kind, f.due_at, coalesce(f.turn_id, f.message_id) limit p_limit;
 $$;

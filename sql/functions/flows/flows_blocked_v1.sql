@@ -35,7 +35,7 @@ begin
         if (select queen.flow_is_blocked_v1(f) from queen.flow_jobs f
             where f.key = v_key and f.state = 'held' and f.kind = queen.flow_kind_v1('["after"]')
               and (f.queue = p_queue and f.after = 'completed') is true
-            order by f.due_at desc, f.message_id desc limit 1) then
+            order by f.due_at desc, coalesce(f.turn_id, f.message_id) desc limit 1) then
             keys := keys + 1;
             if (since <= v_failed_at) is not true then
                 select queen.name_plain_v1(v_key), v_failed_at into flow_key, since;

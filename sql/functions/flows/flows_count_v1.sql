@@ -33,7 +33,7 @@ begin
     with counted as materialized (
         select k.key, k.written_at,
                row(k.key, clock_timestamp(), k.open, k.cooling, k.resting, k.delayed, l.due_at, l.message_id,
-                   f.due_at, f.message_id, r.listed_at)::queen.flow_keys as new,
+                   f.due_at, coalesce(f.turn_id, f.message_id), r.listed_at)::queen.flow_keys as new,
                coalesce(l.queue, f.queue) as queue, coalesce(l.due_at, f.due_at) as due_at,
                coalesce(l.message_id, f.message_id) as message_id,
                case when l.key is not null then k.open + k.cooling < l.concurrency or k.resting > 0

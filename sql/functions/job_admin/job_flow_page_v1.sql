@@ -33,7 +33,7 @@ begin
     return next;
     select p_key, coalesce(c_after[2]::int, -1), queen.job_time_v1(coalesce(c_after[3]::bigint, 0)),
            coalesce(c_after[4], repeat('0', 32))::uuid
-    into v_from.key, v_from.kind, v_from.due_at, v_from.message_id;
+    into v_from.key, v_from.kind, v_from.due_at, v_from.turn_id;
     for i in c_first .. cardinality(c_states) loop
         v_from.state := c_states[i];
         for v_job in select * from queen.flow_rows_after_v1(v_from, p_limit + 1) loop
@@ -46,7 +46,7 @@ begin
             into source, status, partition_id, created_at, blob, index, txn, payload, partition, "offset", message_id
             from queen.job_of_flow_v1(v_job, c_now) as j;
             next_after := concat_ws('.', v_job.state, v_job.kind, queen.job_number_v1(v_job.due_at),
-                                    replace(v_job.message_id::text, '-', ''));
+                                    replace(coalesce(v_job.turn_id, v_job.message_id)::text, '-', ''));
             v_bytes := v_bytes + coalesce(queen.log_segment_size_v1(blob), length(payload), 0);
             p_limit := p_limit - 1;
             return next;

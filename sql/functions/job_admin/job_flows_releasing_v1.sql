@@ -58,7 +58,7 @@ begin
             where q.due_at <= c_soon and q.queue <> ''
             limit c_most));
         v_open := array(select f.ctid from queen.flow_jobs f where f.key = v_key and f.state = 'open'
-                        order by f.kind, f.due_at, f.message_id
+                        order by f.kind, f.due_at, coalesce(f.turn_id, f.message_id)
                         limit case v_kind when c_limited then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
             or (v_kind = c_limited and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))

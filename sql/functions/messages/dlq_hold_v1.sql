@@ -2,7 +2,7 @@
 --
 -- Parameters: p_hash, p_blob  of the copy
 --             p_for_group  with onlyFailedGroup; p_queue  the job queue that gets the copy; NULL = its own
--- Algorithm:  an `after` job keeps its turn, so its new id differs from the old one only in the random end.
+-- Algorithm:  an `after` job keeps its turn.
 --             A copy for all groups of its own queue serves all their dead letters.
 -- Tables:     log_timers, flow_jobs (insert), those of dlq_delete_v1, flow_offsets_settle_v1 and flow_jobs_replace_v1
 -- Locks:      those of dlq_delete_v1; the caller holds those of dlq_flows_lock_v1, and the dead letter
@@ -13,7 +13,7 @@ language plpgsql
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
-    v_id uuid := queen.uuid_v7_v1();
+    c_id constant uuid := queen.uuid_v7_v1();
     v_letter queen.log_dlq;
     v_dead queen.flow_jobs;
     v_waits boolean;
@@ -27,25 +27,23 @@ begin
     end if;
     p_queue := coalesce(p_queue, v_dead.queue);
     v_waits := queen.flow_waits_for_key_v1(v_dead);
-    if v_dead.after is not null then
-        v_id := left(v_dead.message_id::text, 24) || right(v_id::text, 12);
-    end if;
     insert into queen.log_timers (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
                                   created_at, updated_at, push_digest, in_flow, reopens)
-    values (p_queue, v_id, 'Default', c_now, case when v_waits then 'infinity' else c_now end,
-            convert_to('dlq:' || p_id, 'UTF8'), v_id, p_hash, p_blob, c_now, c_now,
+    values (p_queue, c_id, 'Default', c_now, case when v_waits then 'infinity' else c_now end,
+            convert_to('dlq:' || p_id, 'UTF8'), c_id, p_hash, p_blob, c_now, c_now,
             queen.push_digest_v1('Default', 'dlq:' || p_id), true, p_for_group);
     insert into queen.flow_jobs (message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
                                  is_strict, queue, timer_key, job_id, replayed_for, unfinished_in,
-                                 replay_partition_id, replay_offset, replay_created_at)
-    values (v_id, v_dead.key, case when v_waits then 'held' else 'open' end, v_dead.kind,
+                                 replay_partition_id, replay_offset, replay_created_at, turn_id)
+    values (c_id, v_dead.key, case when v_waits then 'held' else 'open' end, v_dead.kind,
             case when v_dead.after is null then c_now else v_dead.due_at end,
             case when v_dead.after is not null then c_now end,
-            v_dead.concurrency, v_dead.cooldown_seconds, v_dead.after, true, p_queue, v_id,
+            v_dead.concurrency, v_dead.cooldown_seconds, v_dead.after, true, p_queue, c_id,
             coalesce(v_dead.job_id, v_dead.timer_key),
             (select t.group_id from queen.dlq_retry_target_v1(p_id) as t where p_for_group),
             case when p_for_group then v_dead.unfinished_in end,
-            v_letter.partition_id, v_letter."offset", v_letter.created_at);
+            v_letter.partition_id, v_letter."offset", v_letter.created_at,
+            case when v_dead.after is not null then queen.flow_turn_beside_v1(v_dead) end);
     perform queen.dlq_delete_v1(array(
         select d.id from queen.log_dlq d
         where d.id = any (array(select queen.flow_job_letters_v1(v_dead)))

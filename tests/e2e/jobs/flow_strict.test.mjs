@@ -56,6 +56,13 @@ describe('a strict chain', { concurrency: 4 }, () => {
         });
     }
 
+    it('keeps the turn of a step to which the timer routes give a new message', async () => {
+        const f = await flowKey(c.queen);
+        await push([f.item('a', STEP, { delaySeconds: 3600 }), f.item('b', STEP)]);
+        await post('/timers', { operations: [{ op: 'reschedule', queue: f.queue, timerKey: 'a', txn: 'a', delayMs: 200, payload: btoa('1') }] });
+        for (const id of 'ab') await f.ack(await f.take(id));
+    });
+
     for (const keepId of [true, false]) {
         it(`gives a replayed step its old turn, with keepId: ${keepId}`, async () => {
             const f = await flowKey(c.queen);

@@ -3,7 +3,7 @@ import { OPEN_STATES, stateOf } from './states.mjs';
 
 const inOrder = (a, b) => a.turnAt - b.turnAt || a.pushed - b.pushed;
 const hasOnlyKey = ({ flow }) => !flow.concurrency && !flow.after;
-const hasFixedTurn = ({ flow }) => flow.strict && flow.after;
+const hasFixedTurn = ({ flow, inheritsTurn }) => inheritsTurn || (flow.strict && flow.after);
 const SHORTEST_CANCEL_RECORD = 900;
 
 export class FlowKeys {
@@ -18,10 +18,12 @@ export class FlowKeys {
     }
 
     add({ id, body, flow, delaySeconds = 0 }) {
-        const { queue } = this;
-        for (const earlier of this.inState('failed', flow.key).filter((member) => member.id === id)) earlier.isReplaced = true;
-        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now + delaySeconds, turnAt: queue.now + (hasFixedTurn({ flow }) ? 0 : delaySeconds),
-            isDelayed: delaySeconds > 0, pushed: queue.nextEvent(), outcomes: new Map() });
+        const { queue } = this, turnAt = queue.now + (hasFixedTurn({ flow }) ? 0 : delaySeconds);
+        const failures = this.inState('failed', flow.key).filter((member) => member.id === id);
+        const step = (hasFixedTurn({ flow }) || flow.after === 'completed') && failures.find((member) => member.flow.after && member.turnAt <= turnAt);
+        for (const earlier of failures) earlier.isReplaced = true;
+        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now + delaySeconds, turnAt,
+            isDelayed: delaySeconds > 0, pushed: queue.nextEvent(), outcomes: new Map(), ...step && { inheritsTurn: true, turnAt: step.turnAt, pushed: step.pushed } });
     }
 
     /* Of one key, or of all. */
