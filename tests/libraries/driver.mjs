@@ -80,6 +80,7 @@ if (process.argv[2]) {
     const [queues, options] = JSON.parse(process.argv[2]);
     const { TOKEN_FILE, HEALTH } = process.env, token = TOKEN_FILE && (() => fs.promises.readFile(TOKEN_FILE, 'utf8'));
     const worker = new Jobs({ token }).work(handlersOf(queues), options);
+    if (process.env.SECOND_QUEUE) new Jobs().work(handlersOf([process.env.SECOND_QUEUE]));
     if (HEALTH) reportHealth(worker);
     process.on('SIGUSR2', () => raise(new Error('outside any job')));
     if (process.env.CRASH_STATUS) process.on('uncaughtException', () => process.exit(Number(process.env.CRASH_STATUS)));

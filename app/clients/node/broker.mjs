@@ -91,7 +91,7 @@ export class Broker {
 
     /** fetch quotes a URL that it refuses, also in the error's stack and cause. @type {(error: any) => unknown} */
     #withoutPassword(error) {
-        const credentials = /\/\/.*:.*@/s.exec(this.#url)?.[0];
+        const credentials = /\/\/.*@/s.exec(this.#url)?.[0];
         return credentials && error?.message?.includes(credentials) ? new TypeError(error.message.replaceAll(credentials, '//[credentials]@')) : error;
     }
 }

@@ -12,6 +12,8 @@ const delayOf = (ms) => Math.min(Math.max(Math.ceil(ms / 1000), 1), MAX_DELAY_SE
 export class Suspects {
     /** @type {Map<Message, number>} when each job with an expired lease was admitted */
     #admitted = new Map();
+    /** @type {Set<Message>} also those that are being given back */
+    #expired = new Set();
     /** @type {Message | undefined} the admitted suspect */
     current;
     pausesFetching = false;
@@ -32,6 +34,7 @@ export class Suspects {
      */
     admit(message, maxDeliveries) {
         if (!message.leaseExpiries) return 0;
+        this.#expired.add(message);
         const isSuspect = message.leaseExpiries >= SUSPECT_EXPIRIES || message.leaseExpiries + 1 === maxDeliveries;
         const now = performance.now(), [blockedSince] = this.#admitted.values();
         if (blockedSince !== undefined && (isSuspect || this.current)) return delayOf((now - blockedSince) / 2);
@@ -46,6 +49,10 @@ export class Suspects {
         return 0;
     }
 
+    get endangersOthers() {
+        return this.#expired.size > 1;
+    }
+
     /** The current suspect starts. */
     start() {
         this.#timer = setTimeout(() => this.#resume(), PAUSE_MS);
@@ -54,6 +61,7 @@ export class Suspects {
     /** @param {Message} message whose ack is answered */
     remove(message) {
         this.#admitted.delete(message);
+        this.#expired.delete(message);
         if (message !== this.current) return;
         this.current = undefined;
         if (this.pausesFetching) this.#resume();

@@ -23,6 +23,10 @@ const EMPTY_POLL_MS = 500; // The least time for an empty poll, which a broker i
 const MAX_JOBS = 1000; // of one poll
 const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
 
+// A crash ends all workers of the process, so they share these.
+const changes = new Changes();
+const suspects = new Suspects(changes.notify);
+
 /**
  * @typedef {object} WorkOptions
  * @property {number} [concurrency] jobs at a time, over all queues; 10 by default
@@ -71,8 +75,6 @@ export class Worker {
     #canFetch = false; // by the latest request for jobs
     #stopping = false;
     #context = new AsyncResource('QueenWorker'); // Each job starts from the context of the call of work().
-    #changes = new Changes();
-    #suspects = new Suspects(this.#changes.notify);
     #pollBroker; // closed at the start of a stop
     #jobBroker; // closed at its end
     #turns;
@@ -104,7 +106,7 @@ export class Worker {
     /** Takes no more jobs, and resolves when the running ones have ended and the broker knows it. */
     stop = async () => {
         this.#stopping = true;
-        this.#changes.notify();
+        changes.notify();
         const timers = [setTimeout(() => this.#pollBroker.close(), this.#polling ? LAST_POLL_MS : 0), setTimeout(() => {
             this.#slots.forEach(giveBack);
             timers.push(setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS));
@@ -120,7 +122,7 @@ export class Worker {
     async #work() {
         if (this.#options.contain) installGuards();
         await this.#pollUntilStop();
-        await this.#changes.until(() => this.#slots.size === 0);
+        await changes.until(() => this.#slots.size === 0);
         this.#leases.stop();
         await Promise.all([this.#heartbeat.stop(), ...this.#cleanUps]);
         setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS).unref(); // A progress report or a look-up may be open.
@@ -129,20 +131,22 @@ export class Worker {
 
     /** The first poll is short, and so is the one after an error, because a long one shows only at its end that it works. */
     async #pollUntilStop() {
-        const mayPoll = () => this.#room() > 0 && !this.#suspects.pausesFetching;
+        const mayPoll = () => this.#room() > 0 && !suspects.pausesFetching;
         for (let failures = 0, probing = true; !this.#stopping;) {
-            const start = performance.now(), long = !probing && !this.#suspects.current;
+            const start = performance.now(), long = !probing && !suspects.current;
             try {
                 if (this.#sources.length < Object.keys(this.#handlers).length) await this.#addSource();
-                else if (!mayPoll()) await this.#changes.until(() => this.#stopping || mayPoll());
+                else if (!mayPoll()) await changes.until(() => this.#stopping || mayPoll());
                 else {
-                    if (await this.#poll(long) === 0 && !probing) await this.#pollBroker.pause(start + EMPTY_POLL_MS - performance.now());
-                    failures = 0;
+                    const isEmpty = await this.#poll(long) === 0;
+                    if (isEmpty && !probing) await this.#pollBroker.pause(start + EMPTY_POLL_MS - performance.now());
+                    if (!isEmpty || !probing) failures = 0; // A gateway may refuse only long polls.
                     probing = false;
                 }
             } catch (error) {
                 probing = true;
                 const wasCut = long && performance.now() - start >= CUT_POLL_MS && Object(error).name !== 'TimeoutError';
+                if (wasCut) failures = 0;
                 if (wasCut || this.#stopping) continue;
                 this.#canFetch = false;
                 console.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
@@ -173,7 +177,7 @@ export class Worker {
         } finally {
             this.#reserved -= room;
             this.#polling = false;
-            this.#changes.notify();
+            changes.notify();
         }
     }
 
@@ -198,10 +202,10 @@ export class Worker {
         const { message, attempt } = slot, { timeoutSeconds } = this.#options, { queues } = this.#parts;
         this.#slots.add(slot);
         this.#leases.add(slot);
-        const delaySeconds = this.#suspects.admit(message, queues.latestOptions.get(message.queue)?.maxDeliveries);
+        const delaySeconds = suspects.admit(message, queues.latestOptions.get(message.queue)?.maxDeliveries);
         if (delaySeconds > 0) attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
         const hasTurn = !attempt.stopped && await this.#turns.take();
-        if (hasTurn && message === this.#suspects.current) await this.#isolate(slot);
+        if (hasTurn && message === suspects.current) await this.#isolate();
         const lastAttempt = hasTurn && !this.#stopping && await queues.isLastAttempt(message);
         if (hasTurn) await this.#starts.next();
         if (!hasTurn || this.#stopping) giveBack(slot);
@@ -216,15 +220,15 @@ export class Worker {
         if (this.#finished.push({ slot, ack }) === 1) setImmediate(() => this.#flush());
     }
 
-    /** If the suspect kills the process, the leases of jobs on their way to or from it expire too. @param {Slot} suspect */
-    async #isolate(suspect) {
-        await this.#changes.until(() => !this.#polling && ![...this.#ackRequests].some(({ fetches }) => fetches)
-            && [...this.#slots].every((slot) => slot === suspect || !slot.message.leaseExpiries));
-        this.#suspects.start();
+    /** If the suspect kills the process, the leases of jobs on their way to or from it expire too. */
+    async #isolate() {
+        await changes.until(() => this.#stopping
+            || !(this.#polling || [...this.#ackRequests].some(({ fetches }) => fetches) || suspects.endangersOthers));
+        suspects.start();
     }
 
     #catchUp() {
-        const acked = this.#changes.until(() => this.#finished.length + this.#ackRequests.size === 0);
+        const acked = changes.until(() => this.#finished.length + this.#ackRequests.size === 0);
         return atMost(Math.min(this.#leases.intervalMs, CATCH_UP_MS), Promise.all([acked, this.#leases.renewed]));
     }
 
@@ -240,7 +244,7 @@ export class Worker {
             this.#hung.add(slot);
             await running;
             this.#hung.delete(slot);
-            this.#changes.notify();
+            changes.notify();
         }
         this.#turns.end();
     }
@@ -256,7 +260,7 @@ export class Worker {
     /** @type {(consumerGroup: string, finished: Finished[]) => Promise<void>} */
     async #ack(consumerGroup, finished) {
         const freed = finished.filter(({ slot }) => slot.later.length === 0 && !this.#hung.has(slot)).length;
-        const wanted = this.#stopping || this.#suspects.pausesFetching ? 0 : Math.max(freed + this.#room() + this.#turns.ahead, 0);
+        const wanted = this.#stopping || suspects.pausesFetching ? 0 : Math.max(freed + this.#room() + this.#turns.ahead, 0);
         const request = { consumerGroup, acknowledgments: finished.map(({ ack }) => ack), next: wanted > 0 ? this.#listFor(Math.min(wanted, MAX_JOBS)) : undefined };
         const deadline = performance.now() + this.#options.leaseSeconds * 1000;
         const open = { fetches: wanted > 0, failing: false };
@@ -271,14 +275,14 @@ export class Worker {
         finished.forEach(({ slot }, i) => {
             const { success, error, leaseReleased } = results[i];
             this.#slots.delete(slot);
-            this.#suspects.remove(slot.message);
+            suspects.remove(slot.message);
             if (success && !leaseReleased) this.#start(slot.later);
             this.#leases.remove(slot); // Only now, so that the later messages keep the lease's deadline.
             if (!success && !slot.attempt.stopped) console.warn(`The ack of the job ${slot.message.transactionId} of ${slot.message.queue} failed: ${error}`);
         });
         this.#start(next?.messages ?? []);
         if (next?.messages?.length) this.#canFetch = true;
-        this.#changes.notify();
+        changes.notify();
         setImmediate(() => this.#flush());
     }
 }

@@ -208,6 +208,8 @@ settings = {"group": os.environ.get("GROUP"), "token": (read_token, async_read_t
 jobs = (FakeJobs, AsyncFakeJobs)[ASYNC]() if "FAKE" in os.environ else (Jobs, AsyncJobs)[ASYNC](**settings)
 if "HEALTH" in os.environ:
     threading.Thread(target=report_health, daemon=True).start()
+if "SECOND_QUEUE" in os.environ:
+    threading.Thread(target=call, args=("work", [os.environ["SECOND_QUEUE"]], {}), daemon=True).start()
 if sys.argv[1:]:
     call("work", *json.loads(sys.argv[1], object_hook=revive))
 else:

@@ -32,9 +32,11 @@ export function connectionScenarios(form) {
 
     it("does not log the password of the broker's URL", async (t) => {
         const url = await startRelay(t, context.instance.url, (_, response) => hangUp(response));
-        const worker = form.worker(t, ['q'], {}, { QUEEN_URL: url.replace('//', '//ada:secret@') });
-        await worker.says('cannot poll');
-        assert.doesNotMatch(worker.err, /secret/);
+        for (const credentials of ['ada:secret', 'secret']) {
+            const worker = form.worker(t, ['q'], {}, { QUEEN_URL: url.replace('//', `//${credentials}@`) });
+            await worker.says('cannot poll');
+            assert.doesNotMatch(worker.err, /secret/);
+        }
     });
 
     it('is not healthy while its polls, renewals or acks fail, or while it stops', async (t) => {
@@ -53,6 +55,13 @@ export function connectionScenarios(form) {
         await worker.says(...await add(queue, ['hold']));
         worker.child.kill();
         await worker.becomesHealthy(false);
+    });
+
+    it('backs off while only its long polls are refused', async (t) => {
+        const times = [], QUEEN_URL = await startRelay(t, context.instance.url, (request, response) =>
+            request.url.includes('timeout=30000') && times.push(performance.now()) && answer(503, {})(response));
+        await form.worker(t, [await form.queue()], {}, { QUEEN_URL }).until(() => times.length > 5);
+        assert.ok(times[5] - times[4] > 1500, 'the fifth pause is at least 1.6 s');
     });
 
     it('takes a poll that is cut after a while for no failure, unless a short one is cut too', async (t) => {

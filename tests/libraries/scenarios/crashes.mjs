@@ -31,6 +31,20 @@ export function crashScenarios(form) {
         assert.deepEqual(jobs.map(({ state }) => state), ['dead', 'completed', 'completed']);
     });
 
+    it('keeps the suspects of two workers in one process apart', async (t) => {
+        const queues = [await form.queue(), await form.queue()], ids = [];
+        for (const queue of queues) {
+            ids.push(...await add(queue, ['hold']));
+            await expire(queue, 2);
+        }
+        const worker = form.worker(t, [queues[0]], {}, { SECOND_QUEUE: queues[1] });
+        const later = 1 - ids.indexOf(await worker.until(() => startedIds(worker)[0]));
+        await worker.until(async () => worker.starts().length > 1 || (await outcomes(queues[later], ids[later])).includes('postponed'));
+        assert.equal(worker.starts().length, 1);
+        for (const id of ids) form.release(id);
+        assert.equal((await ended(queues[later], ids[later])).state, 'completed');
+    });
+
     it('runs jobs side by side after one crash', async (t) => {
         const queue = await form.queue(), ids = await add(queue, ['hold', 'hold', 'hold']);
         await expire(queue, 1, 3);

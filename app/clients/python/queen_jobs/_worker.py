@@ -4,6 +4,7 @@ Only `work` and `healthy` run in the caller's threads. All else runs in the requ
 """
 import asyncio
 import math
+import os
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import closing
@@ -21,7 +22,7 @@ from ._leases import Leases
 from ._loops import HandlerLoop, start_request_loop
 from ._queues import Queues
 from ._slot import Lease, Slot
-from ._suspects import Suspects
+from ._suspects import suspects_of
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
@@ -70,7 +71,8 @@ class Worker:
         self._slots: set[Slot] = set()  # Taken until the ack is answered.
         self._interrupted: set[Slot] = set()  # Jobs that have an outcome, although their handler has not ended.
         self._finished: dict[str, list[tuple[Slot, Ack]]] = {}  # By group.
-        self._leases, self._suspects = Leases(self._broker, self._lease_seconds, self._slots, self._spawn), Suspects()
+        self._leases = Leases(self._broker, self._lease_seconds, self._slots, self._spawn)
+        self._suspects = suspects_of(os.getpid())
         self._ack_requests = asyncio.Semaphore(ACK_REQUESTS)
         self._fetches = 0  # Open requests that can bring jobs.
         self._changed = asyncio.Event()
@@ -139,6 +141,8 @@ class Worker:
         finally:
             for task in self._tasks:
                 task.cancel()
+            for slot in self._slots:
+                self._suspects.remove(slot)
         await self._heartbeat.say_goodbye()
 
     async def _watch(self) -> None:
@@ -169,12 +173,16 @@ class Worker:
                 if self._stopping:
                     return
                 start, waits = time.monotonic(), not (probes or self._suspects.current)
-                if not await self._fetch(POLL_SECONDS * 1000 if waits else 1) and not probes:
+                is_empty = not await self._fetch(POLL_SECONDS * 1000 if waits else 1)
+                if is_empty and not probes:
                     await asyncio.sleep(start + EMPTY_POLL_SECONDS - time.monotonic())
-                failures, probes = 0, False
+                if not (is_empty and probes):  # A gateway may refuse only long polls.
+                    failures = 0
+                probes = False
             except Exception as error:
                 probes = True
                 if waits and time.monotonic() - start >= IDLE_POLL_SECONDS and not isinstance(error, TimeoutError):
+                    failures = 0
                     continue
                 self._can_poll = False
                 log.warning("The worker cannot poll, and will try again: %s", error)
@@ -206,8 +214,13 @@ class Worker:
 
     def _start(self, slot: Slot) -> None:
         self._slots.add(slot)
-        self._suspects.admit(slot, self._queues.known_option(slot.message["queue"], "maxDeliveries"))
+        if not self._stopping:  # A job that arrives at the very end must not stay in the list of the process.
+            self._suspects.admit(slot, self._queues.known_option(slot.message["queue"], "maxDeliveries"))
         self._spawn(self._run(slot))
+
+    def _remove(self, slot: Slot) -> None:
+        self._slots.remove(slot)
+        self._suspects.remove(slot)
 
     async def _run(self, slot: Slot) -> None:
         message, attempt = slot.message, self._spawn(self._attempt(slot))
@@ -217,7 +230,7 @@ class Worker:
             self._interrupted.add(slot)
             attempt.add_done_callback(lambda _: self._interrupted.remove(slot))
         if self._handler_loop.is_closing() and slot.started_at and outcome == Outcome("retry"):
-            return self._slots.remove(slot)  # The job may have ended the loop. As after a crash, its lease must expire to count that.
+            return self._remove(slot)  # The job may have ended the loop. As after a crash, its lease must expire to count that.
         finished = self._finished.setdefault(message["consumerGroup"], [])
         finished.append((slot, ack_of(message, outcome)))
         if len(finished) == 1:
@@ -275,8 +288,7 @@ class Worker:
                                                       lambda: not self._grace_is_over and time.monotonic() < deadline)
             self._fetches -= bool(free)
         for (slot, _), result in zip(finished, results):
-            self._slots.remove(slot)
-            self._suspects.remove(slot)
+            self._remove(slot)
             if not result["success"]:
                 _warn_of_ack(slot, result["error"])
             elif slot.later and not result["leaseReleased"]:
