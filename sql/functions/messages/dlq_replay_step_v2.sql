@@ -37,7 +37,8 @@ begin
         v_segments := v_segments - cardinality(v_held);
         p_message_ids := trim_array(p_message_ids, cardinality(v_held));
         if v_held && p_ids[:cardinality(p_message_ids)] or v_segments < 0 or 1 < any (p_counts[v_segments + 1:]) then
-            raise exception 'upgrade this host to replay jobs with flow.strict together' using errcode = '22023';
+            raise exception 'this host cannot replay a job with flow.strict among others: upgrade it, or use limit 1'
+                using errcode = '22023';
         end if;
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)
         from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash, blob);

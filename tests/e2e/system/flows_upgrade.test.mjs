@@ -87,6 +87,18 @@ describe('a host of 0.7.0', { skip }, () => {
         assert.deepEqual(await counts(queue), { held: 0, open: 1, failed: 2 });
     });
 
+    it('refuses to copy several strict dead jobs at once, keeps them, and replays them one by one', async () => {
+        const queue = await jobQueue(current, []), replay = (limit) => old.post('/api/v1/dlq/replay', { queue, limit });
+        await current.pushItems(['a', 'b', 'lock'].map((id) => itemOf(queue, id, { concurrency: 1, strict: true })));
+        for (const id of ['a', 'b']) await (await take(queue, id)).ack([[id, 'dlq']]);
+        await take(queue, 'lock');
+        const refused = await replay(2);
+        assert.match(`${refused.status} ${refused.text}`, /^400 .*flow.strict.*limit 1/);
+        assert.deepEqual(await counts(queue), { held: 0, open: 1, failed: 2 });
+        assert.deepEqual([(await replay(1)).status, (await replay(1)).status], [200, 200]);
+        assert.deepEqual(await counts(queue), { held: 2, open: 1, failed: 0 });
+    });
+
     it('clears held jobs with their queue', async () => {
         const { queue } = await startFlow('ended');
         assert.equal((await old.request('DELETE', `/api/v1/queues/${queue}/clear`)).status, 200);
