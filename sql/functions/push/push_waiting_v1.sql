@@ -14,4 +14,5 @@ as $$
          with ordinality as u (id, queue, partition, count, hashes, secs, ord)
     cross join lateral queen.log_timers_waiting_v1(u.queue, u.partition, u.hashes) as w
     where u.id is not null and u.count > 0 and u.secs > 0
+      and not queen.timer_id_is_free_v1(u.queue, w.timer_key, u.secs)
 $$;
