@@ -3290,7 +3290,7 @@ paths:
       summary: Count and list the jobs of a flow key
       description: >-
         An unknown key has zeros. Completed jobs are left out, and the counts can trail the end of a job by a moment.
-        Without a state, the order is failed, open and held. A page may end early after 16 MiB.
+        Without a state, the order is failed, open, held and scheduled. A page may end early after 16 MiB.
         Each job is shown in a group in which it is unfinished, or else has failed. A token that is confined to queues gets 403.
       tags: [Jobs]
       x-access: read
@@ -3309,7 +3309,8 @@ paths:
                 required: [key, held, open, failed, atLeast, jobs, nextAfter]
                 properties:
                   key: {type: string}
-                  held: {type: integer, description: 'Jobs that wait for their key or their own time. Those still in the outbox are counted, but not listed.'}
+                  scheduled: {type: integer, description: Jobs that wait for their own time. Absent if there are none.}
+                  held: {type: integer, description: 'Jobs that wait for their key. Here and in scheduled, those still in the outbox are counted, but not listed.'}
                   open: {type: integer, description: Released jobs that have not ended in every group.}
                   failed: {type: integer, description: 'Jobs that have ended without completing, such as dead and cancelled ones.'}
                   atLeast: {type: array, items: {$ref: '#/components/schemas/FlowState'}, description: 'The counts that have stopped at 10,000.'}
@@ -6196,7 +6197,7 @@ components:
         after: {type: string, enum: [completed, ended]}
         strict: {type: boolean}
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
-    FlowState: {type: string, enum: [held, open, failed]}
+    FlowState: {type: string, enum: [scheduled, held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
     JobWorker:
       type: object

@@ -409,7 +409,7 @@ create index flow_jobs_listed on flow_jobs (watch, partition_id, "offset") where
 create index flow_jobs_offset on flow_jobs (partition_id, "offset") where "offset" is not null;
 create index flow_jobs_replays on flow_jobs (replayed_for, replay_offset) where replayed_for is not null and partition_id is null;
 create index flow_jobs_resting on flow_jobs (key, listed_at) where watch = 'rest';
-create index flow_jobs_turns on flow_jobs (key, state, kind, due_at, coalesce(turn_id, message_id)) include (turn_id, message_id) where key is not null;
+create index flow_jobs_turns on flow_jobs (key, state, kind, due_at, coalesce(turn_id, message_id)) include (turn_id, message_id, deliver_at) where key is not null;
 create trigger flow_job_changed after insert or delete or update on flow_jobs for each row execute function flow_job_changed_v1();
 
 -- The offsets that seeks have skipped for a group, in a partition with flows. It is written under the cursor's lock.

@@ -63,7 +63,7 @@ declare namespace Api {
     }
     interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; strict?: boolean; waitsFor?: string }
     interface FlowJob extends Job { queue: string }
-    interface Flow { held: number; open: number; failed: number; atLeast: string[]; jobs: FlowJob[]; nextAfter: string | null }
+    interface Flow { scheduled?: number; held: number; open: number; failed: number; atLeast: string[]; jobs: FlowJob[]; nextAfter: string | null }
     interface WorkerName { id: string; host: string; pid: number }
     interface Worker extends WorkerName {
         kind: string; state: string; queues: string[]; consumerGroups: (string | null)[]; concurrency: number; running: number;

@@ -6,6 +6,6 @@ create index log_timers_held on queen.log_timers (queue, deliver_at, message_id)
 create index flow_jobs_failed_ids on queen.flow_jobs (md5(key || queue || coalesce(job_id, timer_key)))
     where state = 'failed';
 create index flow_jobs_turns on queen.flow_jobs (key, state, kind, due_at, coalesce(turn_id, message_id))
-    include (turn_id, message_id) where key is not null;
+    include (turn_id, message_id, deliver_at) where key is not null;
 create index flow_jobs_replays on queen.flow_jobs (replayed_for, replay_offset)
     where replayed_for is not null and partition_id is null;

@@ -28,6 +28,21 @@ describe('the flows of the library', { timeout: 900000 }, () => {
             assert.equal((await call('get', ['albums', 'c2'])).state, 'completed');
         });
 
+        it('show a delayed final job as scheduled in the fake, until a run ends its delay', async (t) => {
+            const { call } = form.client(t, { FAKE: '1' });
+            const shown = async () => {
+                const { scheduled, held } = await call('flow', ['k']);
+                return [(await call('get', ['albums', 'last'])).state, scheduled, held];
+            };
+            await call('add', ['photos', 1], { flow: { key: 'k' } });
+            await call('add', ['albums', 1], { id: 'last', flow: { key: 'k', after: 'ended' }, delaySeconds: 5 });
+            assert.deepEqual(await shown(), ['scheduled', 1, 0]);
+            await call('run', ['albums']);
+            assert.deepEqual(await shown(), ['held', undefined, 1]);
+            await call('move', ['albums', 'last'], { delaySeconds: 5 });
+            assert.deepEqual(await shown(), ['scheduled', 1, 0]);
+        });
+
         it('hold the replay of a strict final job in the fake', async (t) => {
             const { call } = form.client(t, { FAKE: '1' });
             await call('add', ['albums', 'permanent'], { id: 'last', flow: { key: 'k', after: 'ended', strict: true } });

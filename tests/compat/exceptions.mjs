@@ -461,6 +461,7 @@ const DELAYED_IN_FLOWS = [
         ['work --until-empty leaves a key that waits for a retry, a time, another queue or a pause', '[…]1, + 2 - 3[…]'],
     ].map(([test, error]) => ({ file: 'ctl/flows', test, error })),
     { file: 'jobs/flow_reports', test: 'shows held jobs apart from scheduled ones and timers', error: '[…]+ 2, + 2 - 3, - 1[…]' },
+    { file: 'jobs/flow_reports', test: 'takes any text as a key, and refuses bad input', error: '[…]+ 0, - 1,[…]' },
     { file: 'jobs/move', test: 'keeps the flow, and changes the order in it', error: "[…]+ 'scheduled' - 'held'[…]" },
     {
         file: 'system/job_model', test: 'agrees with the server on flows: registry and fusion on', error: 'seed […] the model expects […]', sometimes: true,

@@ -123,6 +123,11 @@ describe('dashboard on workers and flows', () => {
         await ui.press('Cancel all');
         await ui.confirm('Cancel all held jobs?', 'Cancel 1 job', 'Cancelled 1 job');
         await ui.sees('No job is held');
+        await add(queue, ['later'], { key, concurrency: 1 });
+        await queen.post(`/api/v1/jobs/${queue}/later/move`, { delaySeconds: 3600 });
+        await ui.visit('flow', { key });
+        await open('Scheduled 1');
+        assert.deepEqual(await column('Job'), ['later']);
     });
 
     it('names a key that a failure blocks, and leads to the replay that frees it', async () => {

@@ -19,10 +19,16 @@
 
 export const WAITING = ['scheduled', 'ready', 'retrying'];
 /** @type {Record<string, string>} */
-const STATE_IN_FLOW = { scheduled: 'held', held: 'held', ready: 'open', running: 'open', retrying: 'open', dead: 'failed', cancelled: 'failed' };
+const STATE_IN_FLOW = { scheduled: 'scheduled', held: 'held', ready: 'open', running: 'open', retrying: 'open', dead: 'failed', cancelled: 'failed' };
 
 /** @param {AddedJob} job */
 const shown = (job) => ({ ...job, transactionId: job.id, data: job.payload, consumerGroup: null });
+
+/** @param {AddedJob} job @param {{ delaySeconds?: number, deliverAt?: string }} time */
+function move(job, { delaySeconds, deliverAt: runAt }) {
+    Object.assign(job, { delaySeconds, runAt });
+    if (job.flow?.after && job.state !== 'retrying') job.state = delaySeconds || runAt ? 'scheduled' : 'held';
+}
 
 export class FakeBroker {
     /** @type {AddedJob[]} */
@@ -49,7 +55,7 @@ export class FakeBroker {
             if (job.state !== 'held') return;
             const others = this.jobs.filter(({ flow }, i) => flow?.key === job.flow?.key && (i < place || !flow?.after));
             if (others.every(({ state }) => state === 'completed' || (job.flow?.after === 'ended' && STATE_IN_FLOW[state] === 'failed'))) {
-                job.state = job.delaySeconds || job.runAt ? 'scheduled' : 'ready';
+                job.state = 'ready';
             }
         });
     }
@@ -58,7 +64,8 @@ export class FakeBroker {
     #flow(key, state) {
         const all = this.jobs.filter((job) => job.flow?.key === key && job.state !== 'completed');
         const only = (/** @type {string} */ name) => all.filter((job) => STATE_IN_FLOW[job.state] === name);
-        return { key, held: only('held').length, open: only('open').length, failed: only('failed').length, jobs: (state ? only(state) : all).map(shown), nextAfter: null };
+        const scheduled = only('scheduled').length || undefined;
+        return { key, scheduled, held: only('held').length, open: only('open').length, failed: only('failed').length, jobs: (state ? only(state) : all).map(shown), nextAfter: null };
     }
 
     /** @type {(method: string, path: string[], body: any) => any} */
@@ -80,7 +87,7 @@ export class FakeBroker {
 
     /** @param {any} item */
     #store({ queue, transactionId: id, payload, uniqueKey, flow, delaySeconds, deliverAt: runAt }) {
-        const state = flow?.after ? 'held' : delaySeconds > 0 || runAt ? 'scheduled' : 'ready';
+        const state = delaySeconds > 0 || runAt ? 'scheduled' : flow?.after ? 'held' : 'ready';
         this.jobs.push({ queue, id, payload, uniqueKey, flow, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null });
     }
 
@@ -106,7 +113,7 @@ export class FakeBroker {
         else if (action === 'cancel' && !['completed', 'dead'].includes(job.state)) job.state = 'cancelled';
         else if (action === 'run' && job.state === 'dead') Object.assign(job, { state: job.flow?.strict && job.flow.after ? 'held' : 'ready', attempts: 0, failures: 0 });
         else if (action === 'run' && [...WAITING, 'held'].includes(job.state)) job.state = 'ready';
-        else if (action === 'move' && ['scheduled', 'held', 'retrying'].includes(job.state)) Object.assign(job, { delaySeconds: body.delaySeconds, runAt: body.deliverAt });
+        else if (action === 'move' && ['scheduled', 'held', 'retrying'].includes(job.state)) move(job, body);
         else if (action) return { status: 409, state: job.state };
         return shown(job);
     }

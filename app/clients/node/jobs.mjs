@@ -34,6 +34,7 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  *
  * @typedef {object} FlowStatus
  * @property {string} key
+ * @property {number} [scheduled] jobs that wait for their own time; absent if there are none
  * @property {number} held jobs that wait for the key
  * @property {number} open jobs that are ready, running or retrying
  * @property {number} failed jobs that are dead or cancelled
@@ -191,7 +192,7 @@ export class Jobs {
     /**
      * Counts and lists the unfinished and failed jobs of a flow.
      * @param {string} key
-     * @param {{ state?: 'held' | 'open' | 'failed', limit?: number, after?: string | null }} [options] choose the page of jobs
+     * @param {{ state?: 'scheduled' | 'held' | 'open' | 'failed', limit?: number, after?: string | null }} [options] choose the page of jobs
      * @returns {Promise<FlowStatus>}
      */
     async flow(key, options = {}) {

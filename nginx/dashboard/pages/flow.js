@@ -10,7 +10,7 @@ import { buttons, heading, notice } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
-const STATES = { '': 'All', held: 'Held', open: 'Open', failed: 'Failed' };
+const STATES = { held: 'Held', open: 'Open', failed: 'Failed' };
 
 /** @param {Api.FlowJob[]} jobs */
 function jobTable(jobs) {
@@ -39,12 +39,13 @@ export function flowPage({ key, state = '' }) {
         async load(_, { limit }, after) {
             /** @type {Api.Flow} */
             const flow = await get(path`flows/${key}`, { state, limit, after });
-            const { held, open, failed, atLeast, jobs, nextAfter } = flow;
+            const { scheduled = 0, held, open, failed, atLeast, jobs, nextAfter } = flow;
+            const titles = { '': 'All', ...((scheduled > 0 || state === 'scheduled') && { scheduled: 'Scheduled' }), ...STATES };
             return {
                 rows: jobs,
                 nextAfter,
                 above: [await isBlocked(key, flow) && notice('bad', `A failure blocks this flow. ${FLOW_REMEDY}`),
-                    stateTabs(STATES, state, (chosen) => address('flow', { key, state: chosen }), { held, open, failed }, atLeast)],
+                    stateTabs(titles, state, (chosen) => address('flow', { key, state: chosen }), { scheduled, held, open, failed }, atLeast)],
             };
         },
         render: jobTable,
@@ -52,5 +53,5 @@ export function flowPage({ key, state = '' }) {
         live: true,
     });
     element.classList.add('jobs');
-    return [heading(key, 'A job of this flow is held until its key releases it, and then open until it ends. Completed jobs are not listed.'), element];
+    return [heading(key, 'A job of this flow is scheduled during its delay, held until its key releases it, and then open until it ends. Completed jobs are not listed.'), element];
 }

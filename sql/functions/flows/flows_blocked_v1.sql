@@ -1,4 +1,4 @@
--- flows_blocked_v1: the keys in which a failure blocks a held job of a queue.
+-- flows_blocked_v1: the keys in which a failure blocks a held job of a queue. A scheduled job does not count.
 --
 -- Returns:    no row if there is none. keys  their number, up to 100
 --             flow_key, since  the plain name of the one among them that failed first, and when it did
@@ -15,6 +15,7 @@ set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
     c_most constant int := 100;
+    c_now constant timestamptz := clock_timestamp();
     v_from text := '';
     v_key text;
     v_failed_at timestamptz;
@@ -34,7 +35,8 @@ begin
         -- If any job is blocked, the last one is.
         if (select queen.flow_is_blocked_v1(f) from queen.flow_jobs f
             where f.key = v_key and f.state = 'held' and f.kind = queen.flow_kind_v1('["after"]')
-              and (f.queue = p_queue and f.after = 'completed') is true
+              and f.due_at <= c_now
+              and (f.queue = p_queue and f.after = 'completed' and coalesce(f.deliver_at, f.due_at) <= c_now) is true
             order by f.due_at desc, coalesce(f.turn_id, f.message_id) desc limit 1) then
             keys := keys + 1;
             if (since <= v_failed_at) is not true then

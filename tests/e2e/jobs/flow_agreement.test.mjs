@@ -37,6 +37,33 @@ describe('before its own time, a job of a flow', { concurrency: 4 }, () => {
         assert.deepEqual([(await move(f, 'b', 3600)).json.state, (await move(f, 'x', 0)).json.state], ['scheduled', 'held']);
     });
 
+    it('is counted and listed apart from the held jobs of its key', async () => {
+        const [f] = await withDelays(), show = async (query) => (await c.queen.get(`/api/v1/flows/${f.key}?${query}`)).json;
+        await f.push('w', {}, TOMORROW);
+        await f.push('z', FINAL, TOMORROW);
+        await f.push('c', FINAL);
+        const { scheduled, held } = await show('limit=0');
+        assert.deepEqual([scheduled, held], [4, 2]);
+        for (const [state, ids] of Object.entries({ scheduled: 'wxyz', held: 'bc', '': 'abcwxyz' })) {
+            let page = { nextAfter: '' };
+            for (const id of ids) {
+                page = await show(`state=${state}&limit=1&after=${page.nextAfter}`);
+                assert.equal(page.jobs[0].transactionId, id);
+            }
+            assert.equal(page.nextAfter, null);
+        }
+    });
+
+    it('is not blocked by a failure', async () => {
+        const [f] = await withDelays();
+        const isBlocked = async () => (await c.queen.get(`/api/v1/resources/queues/${f.queue}/why`)).text.includes('flow_blocked');
+        await f.push('z', FINAL, TOMORROW);
+        await f.jobs.cancel('b');
+        assert.equal(await isBlocked(), false);
+        await move(f, 'y', 0);
+        assert.equal(await isBlocked(), true);
+    });
+
     it('is cancelled with the scheduled jobs, and is not run or cleared with the held ones', async () => {
         const [f] = await withDelays();
         assert.equal((await f.jobs.all('run', 'held')).json.count, 1);
@@ -185,6 +212,19 @@ describe('hours later', () => {
         await f.is({ a: 'failed', z: 'held' });
         await f.jobs.run('a');
         for (const id of 'az') await f.ack(await f.take(id));
+    });
+
+    it('a push without a flow may use the id of a held job, but not that of a delayed one', async () => {
+        const f = await flowKey(c.queen, { leaseTime: 86400 }), repeat = async () => statuses(await f.push('bx', {}, { flow: null }));
+        await f.push('ab', ONE);
+        await f.push('x', ONE, TOMORROW);
+        await f.take('a');
+        assert.equal(await repeat(), 'duplicate duplicate');
+        await passHours(c.queen.instance, 2, false);
+        assert.deepEqual([await repeat(), await repeat()], ['queued duplicate', 'duplicate duplicate']);
+        await f.take('b');
+        assert.equal(statuses(await f.push('b', ONE)), 'duplicate');
+        await f.is({ a: 'open', b: 'held', x: 'held' });
     });
 
     it('the ids of held and cancelled jobs are free, once', async () => {

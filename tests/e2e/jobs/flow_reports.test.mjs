@@ -104,9 +104,9 @@ describe('reports on flows', { concurrency: 3 }, () => {
         for (const key of [slashes, `${unique()} é"\\%2F?#+\n`, `${unique()}/../x`, unique().padEnd(512)]) {
             await push(queue, [unique()], { key, after: 'ended' }, { delaySeconds: HOUR });
             const flow = await show(key);
-            assert.deepEqual([flow.key, flow.held, flow.jobs[0].flow.key], [key, 1, key]);
+            assert.deepEqual([flow.key, flow.scheduled, flow.jobs[0].flow.key], [key, 1, key]);
         }
-        assert.equal((await read(`flows/${slashes}`)).held, 1);
+        assert.equal((await read(`flows/${slashes}`)).scheduled, 1);
         assert.deepEqual(await show('unknown'), { key: 'unknown', held: 0, open: 0, failed: 0, atLeast: [], jobs: [], nextAfter: null });
         for (const [path, error] of [['k?state=dead', /state must be held/], ['k?after=x', /after must/], ['k?limit=x', /limit/], ['%ff', /key/]])
             assertError(await c.queen.get(`/api/v1/flows/${path}`), 400, error);

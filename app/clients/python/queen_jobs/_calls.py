@@ -38,7 +38,11 @@ class FlowJob(Job):
     payload: Any
 
 
-class FlowStatus(TypedDict):
+class _ScheduledCount(TypedDict, total=False):
+    scheduled: int  # Jobs that wait for their own time. Absent if there are none.
+
+
+class FlowStatus(_ScheduledCount):
     key: str
     held: int  # Jobs that wait for the key.
     open: int  # Jobs that are ready, running or retrying.
@@ -134,7 +138,7 @@ class Calls:
     async def get(self, queue: str, id: str) -> Job | None:
         return await self._read(queue, id, {})
 
-    async def flow(self, key: str, *, state: Literal["held", "open", "failed"] | None = None,
+    async def flow(self, key: str, *, state: Literal["scheduled", "held", "open", "failed"] | None = None,
                    limit: int | None = None, after: str | None = None) -> FlowStatus:
         """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
         query = urlencode(present(state=state, limit=limit, after=after))

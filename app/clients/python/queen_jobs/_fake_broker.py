@@ -10,7 +10,7 @@ from ._errors import QueenError
 from ._input import camel_case, to_json
 
 WAITING = ("scheduled", "ready", "retrying")
-STATES_IN_FLOW = {"held": ("scheduled", "held"), "open": ("ready", "running", "retrying"), "failed": ("dead", "cancelled")}
+STATES_IN_FLOW = {"scheduled": ("scheduled",), "held": ("held",), "open": ("ready", "running", "retrying"), "failed": ("dead", "cancelled")}
 
 
 @dataclass
@@ -54,7 +54,7 @@ class FakeBroker(Broker):
             ends = ("completed", "dead", "cancelled") if job.flow.get("after") == "ended" else ("completed",)
             if job.state == "held" and all(other.state in ends for i, other in enumerate(self.jobs)
                                            if other.flow.get("key") == job.flow["key"] and (i < place or "after" not in other.flow)):
-                job.state = "scheduled" if job.delay_seconds or job.run_at else "ready"
+                job.state = "ready"
 
     def _answer(self, method: str, path: str, sent: Any) -> Any:
         match [method, *map(unquote, path.partition("?")[0].split("/"))]:
@@ -78,7 +78,8 @@ class FakeBroker(Broker):
 
     def _flow(self, key: str, state: str | None) -> object:
         jobs = [job for job in self.jobs if job.flow.get("key") == key and job.state != "completed"]
-        return {"key": key, **{name: sum(job.state in states for job in jobs) for name, states in STATES_IN_FLOW.items()},
+        counts = {name: sum(job.state in states for job in jobs) for name, states in STATES_IN_FLOW.items()}
+        return {"key": key, **{name: count for name, count in counts.items() if count or name != "scheduled"},
                 "jobs": [_shown(job) for job in jobs if not state or job.state in STATES_IN_FLOW[state]], "nextAfter": None}
 
     def _find(self, queue: str, id: str) -> AddedJob | None:
@@ -86,7 +87,7 @@ class FakeBroker(Broker):
 
     def _store(self, item: dict[str, Any], id: str, payload: object) -> None:
         flow = {name.replace("Seconds", "_seconds"): value for name, value in item.get("flow", {}).items()}
-        state = "held" if "after" in flow else "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "ready"
+        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "held" if "after" in flow else "ready"
         self.jobs.append(AddedJob(item["queue"], id, payload, state,
                                   item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow))
 
@@ -118,6 +119,8 @@ class FakeBroker(Broker):
             job.state = "ready"
         elif action == "move" and job.state in ("scheduled", "held", "retrying"):
             job.delay_seconds, job.run_at = sent.get("delaySeconds"), sent.get("deliverAt")
+            if "after" in job.flow and job.state != "retrying":
+                job.state = "scheduled" if job.delay_seconds or job.run_at else "held"
         elif action:
             raise QueenError(409, to_json({"state": job.state}))
         return _shown(job)

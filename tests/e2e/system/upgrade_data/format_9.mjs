@@ -14,7 +14,7 @@ export const FORMAT_9 = {
         const open = await take(queue, ['open']);
         succeeded(await jobs.run('dead'));
         return async () => {
-            assertKept(await get(`/api/v1/flows/${queue}`), { held: 3, open: 1, failed: 0 });
+            assertKept(await get(`/api/v1/flows/${queue}`), { scheduled: 1, held: 2, open: 1, failed: 0 });
             await open.complete();
             await (await take(queue, ['dead'])).complete();
             await post(`/api/v1/jobs/${queue}/delayed/move`, { delaySeconds: 0 });

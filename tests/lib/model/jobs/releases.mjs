@@ -3,9 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { segmentStartsBeside } from '../../internals/flow_segments.mjs';
 import { until } from '../../wait.mjs';
 
-const STATES = ['held', 'open', 'failed'];
+const STATES = ['scheduled', 'held', 'open', 'failed'];
 
-const expectedOf = (t, key) => Object.fromEntries(STATES.map((state) => [state, t.model.keys.inState(state, key).map(({ id }) => id).sort()]));
+function expectedOf({ model: { keys } }, key) {
+    const { held } = keys, waiting = keys.inState('held', key);
+    const apart = { scheduled: waiting.filter((member) => !held.includes(member)), held: waiting.filter((member) => held.includes(member)) };
+    return Object.fromEntries(STATES.map((state) => [state, (apart[state] ?? keys.inState(state, key)).map(({ id }) => id).sort()]));
+}
 
 /* A replay for one group has a new id, and takes the place of its original. */
 export const idOf = ({ model }, { transactionId, data }) => (
@@ -23,7 +27,7 @@ export async function awaitKey(t, key) {
     };
     await until(agrees, key).catch(agrees);
     t.expect(`jobs of ${key}`, shown, expected);
-    const counts = STATES.map((state) => lists.failed[state]), lengths = STATES.map((state) => expected[state].length);
+    const counts = STATES.map((state) => lists.failed[state] ?? 0), lengths = STATES.map((state) => expected[state].length);
     if (!isDeepStrictEqual(counts, lengths)) t.expect(`counts of ${key}`, counts, lengths);
     t.walk.shownKeys.set(key, expected);
     return lists.open.jobs;
