@@ -1,6 +1,7 @@
-// Keeps a worker in the broker's list. Failures are ignored, because the work does not depend on it.
+// Keeps a worker in the broker's list. The work goes on if that fails.
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
+import { QueenError } from './errors.mjs';
 
 const CHECK_SECONDS = 2;
 const INTERVAL_SECONDS = 10; // The longest time between heartbeats.
@@ -10,6 +11,8 @@ const QUICK_REPEATS = 5;
 /** @typedef {() => { queues: object[], concurrency: number, leases: string[], stopping: boolean }} Describe `leases` has one for each job. */
 
 export class Heartbeat {
+    /** The latest heartbeat got a server error or no answer. Polls wait through an outage of the database, and so hide it. */
+    seesOutage = false;
     #broker;
     #describe;
     #path = `workers/${randomUUID()}`;
@@ -63,8 +66,10 @@ export class Heartbeat {
         try {
             await this.#broker.request('POST', this.#path, body, { seconds, controller: this.#request });
             this.#failures = 0;
-        } catch {
+            this.seesOutage = false;
+        } catch (error) {
             this.#failures++;
+            this.seesOutage = !(error instanceof QueenError && error.status < 500);
         }
         this.#request = undefined;
     }

@@ -117,7 +117,7 @@ export class Worker {
 
     /** Whether the worker can take and finish jobs. It makes no request. */
     healthy = () => !this.#stopping && this.#canFetch && this.#leases.areHeld && this.#hung.size < this.#options.concurrency
-        && ![...this.#ackRequests].some(({ failing }) => failing);
+        && !this.#heartbeat.seesOutage && ![...this.#ackRequests].some(({ failing }) => failing);
 
     async #work() {
         if (this.#options.contain) installGuards();

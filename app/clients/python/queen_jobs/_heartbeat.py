@@ -1,4 +1,4 @@
-"""Keeps a worker in the broker's list. Failures are ignored, because the work does not depend on it."""
+"""Keeps a worker in the broker's list. The work goes on if that fails."""
 import asyncio
 import os
 import socket
@@ -7,7 +7,7 @@ import uuid
 from collections.abc import Callable
 
 from ._broker import Broker
-from ._errors import log
+from ._errors import QueenError, log
 
 CHECK_SECONDS = 2
 INTERVAL_SECONDS = 10  # The longest time between heartbeats.
@@ -21,6 +21,8 @@ class Heartbeat:
         self._broker, self._queues, self._concurrency, self._leases = broker, queues, concurrency, leases
         self._path = f"workers/{uuid.uuid4()}"
         self._started = False
+        # The latest heartbeat got a server error or no answer. Polls wait through an outage of the database, and so hide it.
+        self.sees_outage = False
 
     async def run(self, stopping: Callable[[], bool]) -> None:
         self._started = True
@@ -47,5 +49,7 @@ class Heartbeat:
             await asyncio.wait_for(self._broker.request("POST", self._path, body, seconds), seconds)
         except Exception as error:
             log.debug("The worker's heartbeat failed: %s", error)
+            self.sees_outage = not (isinstance(error, QueenError) and error.status < 500)
             return False
+        self.sees_outage = False
         return True

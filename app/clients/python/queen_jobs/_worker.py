@@ -92,7 +92,7 @@ class Worker:
 
     def healthy(self) -> bool:
         return (self._can_poll and not self._is_stopping() and not self._acks.repeating and self._leases.are_sound()
-                and len(self._hung()) < self._concurrency and not self._loop_is_stuck())
+                and len(self._hung()) < self._concurrency and not self._loop_is_stuck() and not self._heartbeat.sees_outage)
 
     def _is_stopping(self) -> bool:
         return self._stopping or self._stop_requests() > 0 or self._handler_loop.is_closing()
