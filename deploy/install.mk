@@ -72,9 +72,10 @@ install-docs:
 	$(Q)$(call install_pages,docs/*.md,LINKS_OF_MANUAL)
 	$(Q)$(call install_pages,docs/recipes/*.md,LINKS_OF_RECIPES)
 	$(Q)$(call install_pages,$(READMES) sql/schema.sql,LINKS_OF_READMES)
-	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml docs/package.json $(wildcard docs/*.png docs/*.svg)
+	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml docs/package.json docs/package.mjs $(wildcard docs/*.png docs/*.svg)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/queen_jobs.*
+	$(Q)sed -i 's|\.\./app/|./app/|' "$(TO_DOC)/package.mjs"
 	$(Q)set -e; for file in $(NODE_SOURCES) $(PYTHON_SOURCES); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
 
 .PHONY: deb test-package test-systemd

@@ -1,0 +1,2 @@
+// What the name queen-jobs stands for in the examples; see package.json.
+export * from '../app/clients/node/index.mjs';
