@@ -66,16 +66,17 @@ install-help:
 install_pages = set -e; for page in $(wildcard $1); do sed '$($2)' $$page | install -D -m 644 /dev/stdin "$(TO_DOC)/$${page\#docs/}"; done
 LINKS_OF_MANUAL  := s|](\.\./|](|g
 LINKS_OF_RECIPES := s|](\.\./\.\./|](../|g
+LINKS_OF_PACKAGE := s|\.\./app/|./app/|
 LINKS_OF_READMES := s|\(]([./]*\)docs/|\1|g
 READMES = README.md tests/README.md tests/bench/README.md $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
 install-docs:
 	$(Q)$(call install_pages,docs/*.md,LINKS_OF_MANUAL)
 	$(Q)$(call install_pages,docs/recipes/*.md,LINKS_OF_RECIPES)
 	$(Q)$(call install_pages,$(READMES) sql/schema.sql,LINKS_OF_READMES)
-	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml docs/package.json docs/package.mjs $(wildcard docs/*.png docs/*.svg)
+	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml $(wildcard docs/*.png docs/*.svg)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/queen_jobs.*
-	$(Q)sed -i 's|\.\./app/|./app/|' "$(TO_DOC)/package.mjs"
+	$(Q)$(call install_pages,docs/package.*,LINKS_OF_PACKAGE)
 	$(Q)set -e; for file in $(NODE_SOURCES) $(PYTHON_SOURCES); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
 
 .PHONY: deb test-package test-systemd
