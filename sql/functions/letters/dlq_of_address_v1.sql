@@ -6,12 +6,15 @@
 -- Locks:      none
 create or replace function queen.dlq_of_address_v1(p_partition_id uuid, p_txn bytea)
 returns table (id uuid, failed_at timestamptz)
-language sql stable strict
+language plpgsql stable strict
 set enable_sort = off
 as $$
+begin
+    return query
     select d.id, d.failed_at
     from queen.log_dlq d
     where d.partition_id = queen.job_partition_v1(p_partition_id) and md5(d.transaction_id) between md5(p_txn) and md5(p_txn)
       and d.transaction_id = p_txn and (d."offset" = queen.job_offset_v1(p_partition_id)) is not false
     order by md5(d.transaction_id);
+end
 $$;
