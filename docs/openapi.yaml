@@ -1212,29 +1212,37 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
       responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [dryRun, changes, warnings]
-                properties:
-                  dryRun: {type: boolean}
-                  changes:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        queue: {type: string}
-                        kind: {type: string, enum: [queue, option, schedule], description: queue means that it was created.}
-                        name: {type: string, description: The option or the key}
-                        from: {description: The old value or schedule; null if there was none}
-                        to: {description: The new value or schedule; null if there is none}
-                  warnings:
-                    type: array
-                    items: {type: object, properties: {queue: {type: string}, text: {type: string}}}
+        '200': {$ref: '#/components/responses/Applied'}
         '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/definitions:
+    post:
+      operationId: applyDefinitions
+      summary: Apply the definitions of tasks
+      description: |
+        One transaction with the limits of applyQueues, but without a dry run. Each queue also gets the profile jobs, and postponeByPush false.
+        What an operator has changed since the last definition stays, with a warning. See job-rules.md.
+      tags: [Queues]
+      x-access: read-write
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Applied'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/definitions/create:
+    post:
+      operationId: createDefinedQueues
+      summary: Create the missing queues of tasks
+      description: |
+        Like applyDefinitions, but it takes no schedules and changes no existing queue. A write-only token sets no option but encryptionEnabled.
+      tags: [Queues]
+      x-access: write
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Applied'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues:
     get:
@@ -5769,6 +5777,28 @@ components:
     RequestId: {required: true, description: The id of the request in the logs., schema: {type: string, minLength: 1}}
     RetryAfter: {description: Seconds to wait before repeating the request., schema: {type: integer, minimum: 0}}
   responses:
+    Applied:
+      description: OK
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [dryRun, changes, warnings]
+            properties:
+              dryRun: {type: boolean}
+              changes:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    queue: {type: string}
+                    kind: {type: string, enum: [queue, option, schedule], description: queue means that it was created.}
+                    name: {type: string, description: The option or the key}
+                    from: {description: The old value or schedule; null if there was none}
+                    to: {description: The new value or schedule; null if there is none}
+              warnings:
+                type: array
+                items: {type: object, properties: {queue: {type: string}, text: {type: string}}}
     NotFound:
       description: It does not exist.
       headers:

@@ -640,6 +640,7 @@ create table queen.outbox (
     undelayed boolean,                                    -- true = it has a unique key or a flow, and was given no time
     original_held boolean,                                -- the unique job with this id was delivered and not completed at the push
     flow jsonb,                                           -- of outbox_flow_v1
+    job_queue boolean,                                    -- true = a missing queue is to be created as a job queue
     primary key (id)
 );
 create index outbox_by_id on outbox (queue collate "C", transaction_id collate "C");
@@ -790,6 +791,17 @@ create table queen.job_attempts (
 );
 create index job_attempts_hash on job_attempts (hash) where hash is not null;
 
+-- A handler has committed its writes for this job (functions/receipts/README.md).
+create table queen.job_receipts (
+    partition_id uuid not null,
+    "offset" bigint not null,
+    created_at timestamptz not null,
+    check_at timestamptz not null,  -- when the keeper next looks whether its job can still run
+    digest bytea not null,          -- of the group and the transaction id
+    primary key (partition_id, "offset", digest)
+);
+create index job_receipts_due on job_receipts (check_at);
+
 -- Orders the attempts of a job.
 create sequence queen.job_attempts_seq;
 
@@ -859,6 +871,30 @@ create index schedules_skipping on schedules (last_tick_at) where skipped_at > l
 create index schedules_visible on schedules (visible_at);
 create index schedules_written on schedules (written_by, visible_at) where written_by is not null;
 create trigger schedules_moved_up before update on schedules for each row when (greatest(new.next_at, new.retry_at) < old.visible_at) execute function writer_note();
+
+-- A queue's last definition (functions/definitions/README.md).
+create table queen.queue_definitions (
+    queue_id uuid not null,
+    options jsonb,                                 -- NULL = none were applied, because the queue is protected
+    schedules jsonb not null default '{}'::jsonb,  -- schedule_digest_v1 by key
+    primary key (queue_id),
+    foreign key (queue_id) references queues(id) on delete cascade
+);
+
+-- A schedule of a definition: the arguments of schedule_put_v1, with '' or 0 for the timing that it lacks.
+create type queen.defined_schedule as (
+    queue text,
+    key text,
+    cron text,
+    timezone text,
+    every_seconds int,
+    partition text,
+    payload bytea,
+    first_at timestamptz,
+    cron_syntax int,
+    skips_overlap boolean,
+    matched_at timestamptz  -- updated_at of the stored schedule, if the caller found that it is the same
+);
 
 
 -- == Keys and locks ==

@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { USES_HISTORY } from '../lib/release.mjs';
 
-const PUBLIC = ['add', 'add_as', 'push', 'push_as', 'push_unique', 'push_unique_as', 'push_flow', 'push_flow_as', 'outbox'];
+const PUBLIC = ['add', 'add_as', 'once', 'push', 'push_as', 'push_unique', 'push_unique_as', 'push_flow', 'push_flow_as', 'outbox'];
 
 const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
 const filesIn = (folder, ending) => fs.readdirSync(path.join(checkout, folder), { recursive: true }).filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);

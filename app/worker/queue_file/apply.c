@@ -1,6 +1,6 @@
-/* POST /api/v1/apply, in three statements. The first checks the options, which say whose payloads
- * to encrypt. The second reads the stored schedules, which only a worker can compare. The third
- * makes every change, so a failure at any point leaves all of them or none. */
+/* Applies a queue file or definitions, in three statements. The first checks the options, which say
+ * whose payloads to encrypt. The second reads the stored schedules, which only a worker can
+ * compare. The third makes every change, so a failure at any point leaves all of them or none. */
 #include "worker/queue_file/queue_file.h"
 
 #include "base/clock.h"
@@ -32,22 +32,63 @@ PG_STATEMENT(look_statement, "apply_look",
              " where options is null) as s",
              PG_TEXT_ARRAY);
 
-PG_STATEMENT(
-    write_statement, "apply_write",
-    "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"
-    " coalesce(new_value, 'null') from (select *, (schedule).* from ("
-    "select * from queen.queues_apply_v1("
-    "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
-    " with ordinality union all select '', 'pending',"
-    " coalesce(queen.queue_changes_pending_v1($1)::text, ''), null, null, null, 0) as u) as a"
-    " order by queue_name collate \"C\", ordinality",
-    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-    PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4_ARRAY,
-    PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_BOOL);
+/* Around a query with the columns of queues_apply_v1 and their ordinality. $1 has the queues. */
+#define WRITE_SQL(changes)                                                                         \
+    "select " SCHEDULE_COLUMNS ", queue_name, kind, subject, coalesce(old_value, 'null'),"         \
+    " coalesce(new_value, 'null') from (select *, (schedule).* from (" changes                     \
+    " union all select '', 'pending',"                                                             \
+    " coalesce(queen.queue_changes_pending_v1($1)::text, ''), null, null, null, 0) as u) as a"     \
+    " order by queue_name collate \"C\", ordinality"
+#define CONTENTS_TYPES                                                                             \
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,      \
+        PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4_ARRAY,         \
+        PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY
+
+PG_STATEMENT(write_statement, "apply_write",
+             WRITE_SQL("select * from queen.queues_apply_v1("
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+                       " with ordinality"),
+             CONTENTS_TYPES, PG_BOOL, PG_BOOL);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
+
+/* Encryption that an operator has turned on outlasts a definition. */
+PG_STATEMENT(
+    define_check_statement, "define_check",
+    "select queen.queue_file_options_v1(u.name, u.options) @> '{\"encryptionEnabled\":true}'"
+    " or (select q.encryption_enabled from queen.queues q where q.name = u.name) is true,"
+    " clock_timestamp() from unnest($1, $2) as u (name, options)",
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY);
+
+PG_STATEMENT(define_look_statement, "define_look",
+             "select " SCHEDULE_COLUMNS " from (select g.* from unnest($1, $2) as u (queue, key),"
+             " queen.schedule_get_v1(u.queue, u.key) as g) as s",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY);
+
+#define DEFINE_SQL(call)                                                                           \
+    WRITE_SQL("select * from " call " with ordinality"                                             \
+              " union all select *, 0 from queen.definitions_ordered_v1($1)")
+
+PG_STATEMENT(define_statement, "define_write",
+             DEFINE_SQL("queen.definitions_apply_v1($1, $2, array("
+                        "select row(n.*)::queen.defined_schedule"
+                        " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) as n))"),
+             CONTENTS_TYPES);
+
+PG_STATEMENT(create_statement, "define_create",
+             DEFINE_SQL("queen.definitions_create_v1($1, $2, $3)"), PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+             PG_BOOL);
+
+/* The statements of a route. */
+struct apply_steps {
+    struct {
+        const struct pg_statement *statement;
+        void (*build)(struct pg_job *job, struct pg_params *params);
+    } check, look, write;
+};
 
 struct apply_call {
     struct admin_call admin;
+    const struct apply_steps *steps;
     struct contents file;
     bool dry_run, override;
 };
@@ -70,14 +111,26 @@ static void check_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, file->queue_count, file->queues[i].options.raw);
 }
 
-static void write_build(struct pg_job *job, struct pg_params *params)
+static void keys_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct contents *file = &apply_of(job)->file;
+    PG_ARRAY(params, PG_TEXT, file->schedule_count, file->schedules[i].queue->name);
+    PG_ARRAY(params, PG_TEXT, file->schedule_count, file->schedules[i].key);
+}
+
+static void create_build(struct pg_job *job, struct pg_params *params)
+{
+    check_build(job, params);
+    pg_param_bool(params, caller_may(scope_caller(apply_of(job)->admin.r), ACCESS_READ_WRITE));
+}
+
+static void contents_build(struct pg_job *job, struct pg_params *params)
 {
     const struct apply_call *apply = apply_of(job);
     const struct file_schedule *all = apply->file.schedules;
     size_t count = apply->file.schedule_count;
     check_build(job, params);
-    PG_ARRAY(params, PG_TEXT, count, all[i].queue->name);
-    PG_ARRAY(params, PG_TEXT, count, all[i].key);
+    keys_build(job, params);
     PG_ARRAY(params, PG_TEXT, count, all[i].def.cron);
     PG_ARRAY(params, PG_TEXT, count, all[i].def.zone);
     PG_ARRAY(params, PG_INT4, count, (int32_t)all[i].def.every_s);
@@ -88,6 +141,12 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_BOOL, count, all[i].def.skips_overlap);
     PG_ARRAY_IF(params, PG_TIMESTAMPTZ, count, all[i].matched_us != 0,
                 all[i].matched_us - CLOCK_PG_EPOCH_US);
+}
+
+static void write_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct apply_call *apply = apply_of(job);
+    contents_build(job, params);
     pg_param_bool(params, apply->override);
     pg_param_bool(params, apply->dry_run);
 }
@@ -245,14 +304,15 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
         return 0;
     if (!apply->dry_run && call->audit == NULL)
         call->audit = audit_open(call->r, &call->pg, "queues.apply", false, NULL, 0);
-    admin_call_next(call, &write_statement, write_build, write_render);
+    admin_call_next(call, apply->steps->write.statement, apply->steps->write.build, write_render);
     return 0;
 }
 
 static int check_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     (void)body;
-    struct contents *file = &apply_of(&call->pg.job)->file;
+    struct apply_call *apply = apply_of(&call->pg.job);
+    struct contents *file = &apply->file;
     for (int row = 0; row < PQntuples(r); row++) {
         file->queues[row].encrypted = pg_get_bool(r, row, CHECK_ENCRYPTED);
         if (file->queues[row].encrypted && !worker_has_key(call->w))
@@ -272,27 +332,38 @@ static int check_render(struct admin_call *call, const PGresult *r, struct buf *
         schedule->earliest = pg_get_time_us(r, 0, CHECK_NOW) / SECOND_US;
         schedule->stored = payload_copy(call->w, request_arena(call->r), queue->name, &payload);
     }
-    admin_call_next(call, &look_statement, look_build, look_render);
+    admin_call_next(call, apply->steps->look.statement, apply->steps->look.build, look_render);
     return 0;
 }
 
 /* If a first tick has passed meanwhile, it starts again within the same deadline. */
 static void apply_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
+    const struct apply_steps *steps = apply_of(&call->pg.job)->steps;
     if (strcmp(outcome->sqlstate, "QS003") == 0 && !call->pg.unsettled)
-        admin_call_next(call, &check_statement, check_build, check_render);
+        admin_call_next(call, steps->check.statement, steps->check.build, check_render);
     else
         schedule_write_fail(call, outcome);
 }
 
-void queue_file_handle_apply(const struct route_call *c)
+static struct apply_call *apply_new(const struct route_call *c, const struct apply_steps *steps)
 {
-    struct err err;
-    struct slice path, query;
     struct apply_call *apply = arena_zarray(request_arena(c->r), 1, sizeof *apply);
-    admin_call_init(&apply->admin, c->w, c->r, &check_statement, check_build);
+    admin_call_init(&apply->admin, c->w, c->r, steps->check.statement, steps->check.build);
     apply->admin.render = check_render;
     apply->admin.fail = apply_fail;
+    apply->steps = steps;
+    return apply;
+}
+
+void queue_file_handle_apply(const struct route_call *c)
+{
+    static const struct apply_steps steps = {{&check_statement, check_build},
+                                             {&look_statement, look_build},
+                                             {&write_statement, write_build}};
+    struct err err;
+    struct slice path, query;
+    struct apply_call *apply = apply_new(c, &steps);
     uri_split(request_head(c->r)->target, &path, &query);
     int status = contents_read(&apply->file, &apply->admin, &err);
     if (status == 0 && !(change_guard_read_dry_run(apply->file.dry_run, &apply->dry_run, &err) &&
@@ -304,4 +375,35 @@ void queue_file_handle_apply(const struct route_call *c)
         request_answer_error(c->r, 403, "override needs the admin role");
     else
         key_guard_await(&apply->admin, admin_call_start);
+}
+
+static void definitions_start(struct apply_call *apply, bool takes_schedules)
+{
+    struct err err;
+    struct request *r = apply->admin.r;
+    int status = contents_read(&apply->file, &apply->admin, &err);
+    if (status != 0)
+        request_answer_error(r, status, "%s", err.text);
+    else if (json_present(apply->file.dry_run))
+        request_answer_error(r, 400, "dryRun is not supported by this route");
+    else if (apply->file.schedule_count > 0 && !takes_schedules)
+        request_answer_error(r, 400, "schedules belong in POST /api/v1/definitions");
+    else
+        key_guard_await(&apply->admin, admin_call_start);
+}
+
+void definitions_handle_apply(const struct route_call *c)
+{
+    static const struct apply_steps steps = {{&define_check_statement, check_build},
+                                             {&define_look_statement, keys_build},
+                                             {&define_statement, contents_build}};
+    definitions_start(apply_new(c, &steps), true);
+}
+
+void definitions_handle_create(const struct route_call *c)
+{
+    static const struct apply_steps steps = {{&define_check_statement, check_build},
+                                             {&define_look_statement, keys_build},
+                                             {&create_statement, create_build}};
+    definitions_start(apply_new(c, &steps), false);
 }

@@ -8,4 +8,8 @@
 void queue_file_handle_export(const struct route_call *c);
 void queue_file_handle_apply(const struct route_call *c);
 
+/* The definitions of tasks have the same form (sql/functions/definitions/README.md). */
+void definitions_handle_apply(const struct route_call *c);
+void definitions_handle_create(const struct route_call *c);
+
 #endif

@@ -6,6 +6,7 @@
 --                        the caller's code, and would run here with the owner's rights.
 --             p_deliver_at  of outbox_deliver_at_v1; p_flow  of outbox_flow_v1; p_trailer  of outbox_trailer_v1
 --             p_id_field  what the caller calls p_transaction_id
+--             p_job_queue  outbox_read_v1 is to create a missing queue as a job queue
 -- Returns:    the message id
 -- Algorithm:  a row with a unique key or a flow always gets a time, so that outbox_delay_v2 makes it a timer. That
 --             claims the key after the caller's commit, so a job that has not started by then sees its changes.
@@ -14,7 +15,7 @@
 create or replace function queen.outbox_add_v1(
     p_tenant uuid, p_queue text, p_payload anycompatible, p_transaction_id text, p_deliver_at timestamptz,
     p_partition text default null, p_unique_key text default null, p_flow jsonb default null,
-    p_trailer text default '', p_id_field text default 'transaction_id')
+    p_trailer text default '', p_id_field text default 'transaction_id', p_job_queue boolean default null)
 returns uuid
 language plpgsql
 as $$
@@ -71,15 +72,17 @@ begin
                                                   v_receipt.delivered_at, p_undelayed => true);
         end if;
     end if;
-    if p_flow is not null then
+    if p_job_queue and v_queue_id is null then
+        null;
+    elsif p_flow is not null then
         perform queen.flow_queue_check_v1(v_queue);
     elsif p_unique_key is not null and queen.queue_spread_v1(v_queue) >= 0 then
         raise warning 'unique_key applies only to jobs without a partition, and "%" is not a job queue yet', p_queue;
     end if;
     insert into queen.outbox (message_id, queue, partition, transaction_id, payload, deliver_at, original_held,
-                              unique_key, flow, undelayed)
+                              unique_key, flow, undelayed, job_queue)
     values (c_id, v_queue, v_partition, v_transaction_id, v_payload || p_trailer, c_deliver_at, v_held,
-            p_unique_key, p_flow, case when c_keyed then p_deliver_at is null end);
+            p_unique_key, p_flow, case when c_keyed then p_deliver_at is null end, p_job_queue);
     if current_setting('queen.notify', true) is distinct from 'off' then
         notify queen_outbox;
     end if;

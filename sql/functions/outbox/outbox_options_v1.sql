@@ -4,12 +4,13 @@
 -- Raises:     SQLSTATE 22023, also where an HTTP push only warns, because drivers hide the server's warnings
 create or replace function queen.outbox_options_v1(p_options jsonb, out transaction_id text, out partition text,
                                                    out deliver_at timestamptz, out unique_key text, out flow jsonb,
-                                                   out trailer text)
+                                                   out trailer text, out job_queue boolean)
 language plpgsql
 as $$
 declare
     c_scalars constant text[] := '{transactionId,partition,delaySeconds,deliverAt,uniqueKey,traceId}';
     c_objects constant text[] := '{flow,headers}';
+    c_names constant text[] := c_scalars || c_objects || '{jobQueue}';
     c_options constant jsonb := jsonb_strip_nulls(coalesce(nullif(p_options, 'null'), '{}'));
     c_delay constant text := c_options ->> 'delaySeconds';
     v_fault text;
@@ -18,11 +19,13 @@ begin
     if jsonb_typeof(c_options) <> 'object' then
         raise exception 'options must be an object, found %', jsonb_typeof(c_options) using errcode = '22023';
     end if;
-    select min(case when o.key <> all (c_scalars || c_objects)
+    select min(case when o.key <> all (c_names)
                         then format('the option "%s" is unknown; the options are %s', left(o.key, 64),
-                                    array_to_string(c_scalars || c_objects, ', '))
+                                    array_to_string(c_names, ', '))
                     when o.key = 'delaySeconds' and c_delay !~ '^-?[0-9]+(\.[0-9]+)?$'
                         then format('delaySeconds must be a number, found %s', left(o.value::text, 64))
+                    when o.key = 'jobQueue' and t.type <> 'boolean'
+                        then format('jobQueue must be a boolean, found %s', t.type)
                     when o.key = any (c_scalars) and t.type not in ('string', 'number')
                         then format('%s must be a string or a number, found %s', o.key, t.type)
                     when o.key = any (c_objects) and t.type <> 'object'
@@ -33,6 +36,7 @@ begin
     end if;
 
     transaction_id := c_options ->> 'transactionId';
+    job_queue := c_options -> 'jobQueue';
     partition := nullif(c_options ->> 'partition', 'Default');
     deliver_at := queen.outbox_deliver_at_v1(round(least(greatest(c_delay::numeric, 0), 1e18), 6), -- fits a float8
                                              queen.outbox_time_v1(c_options ->> 'deliverAt'),

@@ -1,5 +1,5 @@
 -- jobs_purge_v1: one bounded step of deleting the rows of removed groups, old cancelled timers, and the rows of group 0
--- whose messages are gone. It also calls job_letters_sweep_v1 and job_attempts_purge_v1.
+-- whose messages are gone. It also calls job_letters_sweep_v1, job_attempts_purge_v1 and job_receipts_purge_v1.
 --
 -- Parameters: p_copies  call job_copies_expire_v1 too, which keepers up to 0.8.0 do not call themselves
 -- Returns:    rows deleted
@@ -47,6 +47,7 @@ begin
     if p_copies then
         v_total := v_total + queen.job_copies_expire_v1(p_max_rows);
     end if;
-    return v_total + queen.job_letters_sweep_v1(p_max_rows) + queen.job_attempts_purge_v1(p_max_rows);
+    return v_total + queen.job_letters_sweep_v1(p_max_rows) + queen.job_attempts_purge_v1(p_max_rows)
+           + queen.job_receipts_purge_v1(p_max_rows);
 end
 $$;

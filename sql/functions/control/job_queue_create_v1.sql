@@ -1,0 +1,28 @@
+-- job_queue_create_v1: creates a missing queue as a job queue, with these options as its first definition.
+--
+-- Parameters: p_options  as they would be stored, without nulls
+-- Returns:    as configure_v2; no row if the queue exists
+-- Tables:     queue_definitions (insert), those of configure_v2
+-- Locks:      the new queues row
+create or replace function queen.job_queue_create_v1(p_queue text, p_options jsonb default '{}')
+returns table (changed text[], warnings jsonb)
+language plpgsql
+as $$
+declare
+    c_options constant jsonb := queen.job_queue_options_v1() || p_options;
+    v_id uuid;
+begin
+    if exists (select from queen.queues q where q.name = p_queue) then
+        return;
+    end if;
+    begin
+        select c.answer ->> 'queueId', c.changed, c.warnings into v_id, changed, warnings
+        from queen.configure_v2(p_queue, jsonb_build_object('mode', 'create', 'options', c_options),
+                                p_admin => false, p_literal => true) as c;
+    exception when duplicate_object then
+        return;
+    end;
+    insert into queen.queue_definitions (queue_id, options) values (v_id, c_options);
+    return next;
+end
+$$;

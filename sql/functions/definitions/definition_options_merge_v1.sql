@@ -1,0 +1,43 @@
+-- definition_options_merge_v1: merges a definition's options into its queue, and stores them.
+--
+-- Parameters: p_last  NULL = the queue has had no definition
+-- Returns:    as queues_apply_v1
+-- Tables:     queue_definitions (update), those of configure_v2
+-- Locks:      the caller holds the queue
+create or replace function queen.definition_options_merge_v1(p_queue queen.queues, p_last jsonb, p_new jsonb)
+returns table (kind text, subject text, old_value text, new_value text)
+language plpgsql
+as $$
+declare
+    v_changes jsonb;
+    v_result record;
+begin
+    return query
+    select 'warning', format('%1$s stays %2$s, as an operator has set it; to hand it back to the definition, '
+                             'configure %1$s=%3$s', o.option, o.stored, coalesce(o.wanted, 'null')), null, null
+    from queen.definition_options_v1(p_queue, p_last, p_new) as o where o.is_overridden;
+
+    select jsonb_object_agg(o.option, o.wanted) into v_changes
+    from queen.definition_options_v1(p_queue, p_last, p_new) as o where not o.is_overridden;
+    if v_changes is not null then
+        -- A queue that a push or a pop has created has other defaults, which would look like an operator's values.
+        v_result := queen.configure_v2(
+            p_queue.name,
+            jsonb_build_object('mode', case when p_queue.unconfigured then 'replace' end, 'options', v_changes),
+            p_admin => false, p_literal => true);
+        return query select 'warning', jsonb_array_elements_text(v_result.warnings), null, null;
+        if p_queue.protected and v_result.warnings <> '[]' then
+            return;
+        end if;
+        return query
+        select 'option', o.option, (to_jsonb(p_queue) -> o.col)::text, (to_jsonb(q) -> o.col)::text
+        from queen.queue_options_v1() as o, queen.queues q
+        where q.id = p_queue.id and o.option = any (v_result.changed) order by o.place;
+        return query
+        select 'audit', array_to_string(v_result.changed, ','), array_to_string(v_result.weakened, '; '), null
+        where v_result.changed <> '{}';
+    end if;
+    update queen.queue_definitions d set options = p_new
+    where d.queue_id = p_queue.id and d.options is distinct from p_new;
+end
+$$;

@@ -1,0 +1,50 @@
+-- definitions_apply_v1: merges definitions into their queues, all or none (README.md).
+--
+-- Parameters: p_queues, p_options  distinct names, and a JSON object for each
+-- Returns:    as queues_apply_v1
+-- Algorithm:  calls for one queue take turns. Otherwise one could hold a schedule that has just been created, and wait
+--             for the queue, which an earlier call holds that has not seen the schedule.
+-- Tables:     queue_definitions (insert), those of the functions that it calls
+-- Locks, in order: advisory locks ascending, the defined schedules by (queue, key), new queues by name,
+--             the queues FOR UPDATE by id, new schedules
+create or replace function queen.definitions_apply_v1(p_queues text[], p_options text[],
+                                                      p_schedules queen.defined_schedule[])
+returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
+language plpgsql
+as $$
+declare
+    c_lock_mask constant int := 63; -- PostgreSQL's lock table has 64 places for each session
+    v_options text;
+    v_queue queen.queues;
+    v_last queen.queue_definitions;
+begin
+    perform pg_advisory_xact_lock(hashtext('queen.definitions'), l.slot)
+    from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as l;
+    perform from (select n.queue collate "C", n.key collate "C" from unnest(p_schedules) as n
+                  union
+                  select q.name, jsonb_object_keys(d.schedules)
+                  from queen.queues q join queen.queue_definitions d on d.queue_id = q.id where q.name = any (p_queues)
+                  order by 1, 2) as k (queue, key),
+                 lateral (select from queen.schedules s where s.queue = k.queue and s.key = k.key for update) as l;
+    return query select * from queen.definitions_create_v1(p_queues, p_options, p_may_configure => true);
+    perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
+
+    for queue_name, v_options in select * from unnest(p_queues, p_options) loop
+        select * into v_queue from queen.queues q where q.name = queue_name;
+        if not found then
+            raise serialization_failure using message = 'the queue was deleted meanwhile';
+        end if;
+        select * into v_last from queen.queue_definitions d where d.queue_id = v_queue.id;
+        insert into queen.queue_definitions (queue_id) select v_queue.id where v_last.queue_id is null;
+        return query
+        select queue_name, m.*, null::queen.schedules
+        from queen.definition_options_merge_v1(
+            v_queue, v_last.options,
+            queen.job_queue_options_v1() || queen.queue_file_options_v1(queue_name, v_options)) as m;
+        return query
+        select queue_name, m.kind, m.subject, null, null, m.schedule
+        from queen.definition_schedules_merge_v1(
+            v_queue, v_last.schedules, array(select n from unnest(p_schedules) as n where n.queue = queue_name)) as m;
+    end loop;
+end
+$$;

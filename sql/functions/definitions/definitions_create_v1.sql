@@ -1,0 +1,34 @@
+-- definitions_create_v1: creates the missing ones among the queues of some definitions.
+--
+-- Parameters: p_queues, p_options  distinct names, and a JSON object for each
+--             p_may_configure      false = the caller may only push, so encryptionEnabled is the only option to be set
+-- Returns:    as queues_apply_v1
+-- Raises:     as queue_file_options_v1, also for a queue that exists
+-- Tables:     those of job_queue_create_v1
+-- Locks:      new queues by name
+create or replace function queen.definitions_create_v1(p_queues text[], p_options text[], p_may_configure boolean)
+returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
+language plpgsql
+as $$
+declare
+    v_options jsonb;
+    v_withheld text[];
+begin
+    for queue_name, v_options in
+        select u.name, queen.queue_file_options_v1(u.name, u.options)
+        from unnest(p_queues, p_options) as u (name, options) order by u.name
+    loop
+        v_withheld := array(select jsonb_object_keys(v_options - 'encryptionEnabled') where not p_may_configure);
+        return query
+        select queue_name, r.*, '', null::text, null::queen.schedules
+        from queen.job_queue_create_v1(queue_name, v_options - v_withheld) as c,
+             lateral (values ('queue', ''), ('audit', array_to_string(c.changed, ','))
+                      union all
+                      select 'warning', jsonb_array_elements_text(c.warnings)
+                      union all
+                      select 'warning', format('this token cannot set %s, so the defaults apply until a worker starts',
+                                               array_to_string(v_withheld, ', '))
+                      where v_withheld <> '{}') as r;
+    end loop;
+end
+$$;
