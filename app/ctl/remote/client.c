@@ -80,7 +80,7 @@ const char *client_authorities(const struct options *options)
     return client_setting(options, OPT_CACERT, "QUEENCTL_CACERT");
 }
 
-static void client_local_url(struct buf *url)
+void client_local_url(struct buf *url)
 {
     struct err err;
     if (!settings_file_apply(&err))

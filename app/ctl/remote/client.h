@@ -36,6 +36,9 @@ struct slice client_url(const struct client *client);
 /* The value of --url or its variable, or NULL. */
 const char *client_given_url(const struct options *options);
 
+/* Appends the URL of this host's broker, from its settings. */
+void client_local_url(struct buf *url);
+
 /* The file of --cacert or its variable, or NULL. */
 const char *client_authorities(const struct options *options);
 

@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/fallback.h"
 #include "ctl/remote/job_progress.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
@@ -101,6 +102,8 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
         return CTL_USAGE;
     if (remote->run == command_jobs_progress && options_operand(&options, 0) != NULL)
         job_progress_inherit(&options);
+    else
+        fallback_apply(&options);
     bool takes_cause = (options_taken(&remote->syntax) & OPT(CAUSE)) != 0;
     bool done = client_open(&client, &options);
     if (done && options.queue != NULL && options_start_with_queue(argv[0]))

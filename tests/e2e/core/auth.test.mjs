@@ -55,7 +55,7 @@ const RULES = [
     [/\/end-lease$/, 'ADMIN'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],
     [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed)$/, 'READ'],
-    [/^POST .*\/(push|timers)$/, 'WRITE'],
+    [/^POST .*\/(push|timers|definitions\/create)$/, 'WRITE'],
     [/./, 'READ_WRITE'],
 ];
 

@@ -1,10 +1,25 @@
 // What 0.9.0 was the first to store.
+import assert from 'node:assert/strict';
 import { HOUR, jobRoutes } from '../../../lib/jobs.mjs';
 import { assertKept, get, post, queen, succeeded, take } from './client.mjs';
 
 export const STRICT_FLOW = 'the held replay and the fixed turns of a strict flow';
 
 export const FORMAT_9 = {
+    async 'a definition and a receipt'() {
+        const define = (defined) => post('/api/v1/definitions', { queues: { defined } });
+        await define({ options: { retryLimit: 7 }, schedules: { rare: { everySeconds: 1000 * HOUR, payload: 1 } } });
+        await queen.push('defined', ['a']);
+        const batch = await take('defined', ['a']), [{ partitionId, offset, consumerGroup }] = batch.messages;
+        const once = () => queen.instance.psql(`select queen.once('${partitionId}', ${offset}, '${consumerGroup}', 'a')`);
+        assert.equal(await once(), 't');
+        await batch.complete();
+        return async () => {
+            assert.equal(await once(), 'f');
+            assertKept((await define({})).changes, [{ name: 'retryLimit', to: 3 }, { name: 'rare', to: null }]);
+        };
+    },
+
     async [STRICT_FLOW]() {
         const queue = 'strict', jobs = jobRoutes(queen, queue), lock = { concurrency: 1 }, step = { after: 'completed' };
         const item = (id, flow, delaySeconds) => ({ queue, transactionId: id, payload: id, flow: { key: queue, strict: true, ...flow }, delaySeconds });
