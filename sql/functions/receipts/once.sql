@@ -11,6 +11,7 @@ returns boolean
 language plpgsql
 security definer
 set search_path = pg_catalog, pg_temp
+set jit = off
 as $$
 declare
     c_partition_id constant uuid := queen.job_partition_v1(partition_id);

@@ -1,0 +1,43 @@
+// A worker of once_ledger.test.mjs. worker.py does the same.
+import fs from 'node:fs';
+import pg from 'pg';
+import { Jobs } from 'queen-jobs';
+
+const jobs = new Jobs(), pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+
+/* The test has a file for each fault. The attempt that removes it gets the signal. */
+function reach(point, job) {
+    try {
+        fs.unlinkSync(`${process.env.FAULTS}/${job.queue}-${job.id}-${point}`);
+    } catch {
+        return;
+    }
+    fs.writeSync(1, `${job.payload.signal} ${point} ${job.id} ${job.attempt}\n`);
+    process.kill(process.pid, job.payload.signal);
+}
+
+async function once(tx, job) {
+    const { rows } = await tx.query('select queen.once($1, $2, $3, $4)', [job.partitionId, job.offset, job.consumerGroup, job.id]);
+    return rows[0].once;
+}
+
+async function credit(payload, running) {
+    const { amount } = payload, job = { ...await jobs.get(running.queue, running.id), ...running, payload };
+    const tx = await pool.connect();
+    try {
+        await tx.query('begin');
+        reach('begun', job);
+        const first = await once(tx, job);
+        reach('receipt', job);
+        await tx.query('update balance set guarded = guarded + $1, unguarded = unguarded + $2 where name = $3', [first ? amount : 0, amount, job.queue]);
+        await tx.query('commit');
+    } catch (error) {
+        await tx.query('rollback');
+        throw error;
+    } finally {
+        tx.release();
+    }
+    reach('committed', job);
+}
+
+jobs.work({ node: credit }, { concurrency: 4, leaseSeconds: 3 });

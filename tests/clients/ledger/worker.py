@@ -1,0 +1,45 @@
+"""A worker of once_ledger.test.mjs. worker.mjs does the same."""
+
+import os
+import queue
+import signal
+
+import psycopg
+from queen_jobs import Jobs
+
+jobs = Jobs()
+idle = queue.SimpleQueue()
+
+
+def reach(point, payload, job):
+    """The test has a file for each fault. The attempt that removes it gets the signal."""
+    try:
+        os.unlink(f"{os.environ['FAULTS']}/{job.queue}-{job.id}-{point}")
+    except FileNotFoundError:
+        return
+    os.write(1, f"{payload['signal']} {point} {job.id} {job.attempt}\n".encode())
+    signal.raise_signal(signal.Signals[payload["signal"]])
+
+
+def once(tx, job):
+    stored = jobs.get(job.queue, job.id)
+    names = (stored["partitionId"], stored["offset"], stored["consumerGroup"], job.id)
+    return tx.execute("select queen.once(%s, %s, %s, %s)", names).fetchone()[0]
+
+
+def credit(payload, job):
+    try:
+        tx = idle.get_nowait()
+    except queue.Empty:
+        tx = psycopg.connect(os.environ["DATABASE_URL"], prepare_threshold=None)
+    with tx.transaction():
+        reach("begun", payload, job)
+        guarded = payload["amount"] if once(tx, job) else 0
+        reach("receipt", payload, job)
+        tx.execute("update balance set guarded = guarded + %s, unguarded = unguarded + %s where name = %s",
+                   (guarded, payload["amount"], job.queue))
+    idle.put(tx)
+    reach("committed", payload, job)
+
+
+jobs.work({"python": credit}, concurrency=4, lease_seconds=3)
