@@ -21,6 +21,8 @@ function cleanToken(given) {
 }
 
 export class Broker {
+    /** A worker points its copies at its logger. @type {(text: string) => void} */
+    warn = (text) => console.warn(text);
     #url;
     #token;
     #fetch;
@@ -77,7 +79,7 @@ export class Broker {
             const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
             const response = await (this.#fetch ?? fetch)(`${this.#url}/api/v1/${path}`, { method, headers, body: json, signal });
             const warning = response.headers.get('Queen-Warning');
-            if (warning) console.warn(`Queen warns: ${warning}`);
+            if (warning) this.warn(`Queen warns: ${warning}`);
             const text = await response.text();
             if (!response.ok) throw new QueenError(response.status, token.length < MIN_SECRET_LENGTH ? text : text.replaceAll(token, '[token]'));
             return response.status === 204 ? null : fromJson(text);

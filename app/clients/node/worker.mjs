@@ -5,13 +5,13 @@ import { Attempt } from './attempt.mjs';
 import { backoffMs, POLL_SECONDS } from './broker.mjs';
 import { requestFailure } from './errors.mjs';
 import { Heartbeat } from './heartbeat.mjs';
-import { checkBoolean, checkHandlers, checkOptions, checkRange } from './input.mjs';
 import { Leases } from './leases.mjs';
 import { Starts } from './starts.mjs';
 import { installGuards, removeGuards } from './stray_errors.mjs';
 import { Suspects } from './suspects.mjs';
 import { Turns } from './turns.mjs';
 import { atMost, Changes } from './waiting.mjs';
+import { MAX_JOBS, recordsOf, settingsOf } from './work_options.mjs';
 
 const ACK_REQUESTS = 2; // While this many are open, further acks gather into one.
 const BLOCKED_MS = 500; // After handlers have blocked the event loop for this long, acks and renewals get a turn.
@@ -20,39 +20,17 @@ const CLEAN_UP_MS = 2000; // A stop waits this long for the handlers that it has
 const CUT_POLL_MS = 1000; // A long poll that breaks after this time may only have been idle for too long.
 const LAST_POLL_MS = 250; // A stop waits this long for an answer that may be on its way.
 const EMPTY_POLL_MS = 500; // The least time for an empty poll, which a broker in maintenance answers at once.
-const MAX_JOBS = 1000; // of one poll
-const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
 
 // A crash ends all workers of the process, so they share these.
 const changes = new Changes();
 const suspects = new Suspects(changes.notify);
 
 /**
- * @typedef {object} WorkOptions
- * @property {number} [concurrency] jobs at a time, over all queues; 10 by default
- * @property {number} [timeoutSeconds] after which an attempt fails; an hour by default
- * @property {number} [graceSeconds] after which stop() gives running jobs back; by default it waits for them
- * @property {number} [leaseSeconds] after which the jobs of a dead worker run again; 60 by default
- * @property {boolean} [contain] false lets a handler's uncaught errors and process.exit() end the process, and patches nothing
- * @property {boolean} [holdSlots] true keeps the slot of a timed-out handler until it ends
- *
+ * @typedef {import('./work_options.mjs').WorkOptions} WorkOptions
  * @typedef {import('./acks.mjs').Message} Message
  * @typedef {{ message: Message, later: Message[], attempt: Attempt }} Slot `later` has the next messages of an ordered partition.
  * @typedef {{ slot: Slot, ack: import('./acks.mjs').Ack }} Finished
  */
-
-/** @param {WorkOptions} options */
-function settingsOf(options) {
-    checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds', 'contain', 'holdSlots');
-    const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60, contain = true, holdSlots = false } = options;
-    checkRange('concurrency', concurrency, 1, MAX_JOBS);
-    checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
-    checkRange('graceSeconds', graceSeconds, 0, MAX_SECONDS);
-    checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
-    checkBoolean('contain', contain);
-    checkBoolean('holdSlots', holdSlots);
-    return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots };
-}
 
 export class Worker {
     #parts;
@@ -85,14 +63,14 @@ export class Worker {
 
     /**
      * @param {{ broker: import('./broker.mjs').Broker, queues: import('./queues.mjs').Queues, groups: import('./groups.mjs').Groups }} parts
-     * @param {import('./attempt.mjs').Handlers} handlers
+     * @param {import('./attempt.mjs').Handlers | import('./work_options.mjs').QueueWork[]} handlers
      * @param {WorkOptions} options
      */
     constructor(parts, handlers, options) {
-        checkHandlers(handlers);
+        const records = recordsOf(handlers);
         this.#options = settingsOf(options);
         this.#parts = parts;
-        this.#handlers = { ...handlers };
+        this.#handlers = Object.fromEntries(records.map((record) => [record.queue, record]));
         this.#pollBroker = parts.broker.copy();
         this.#jobBroker = parts.broker.copy();
         this.#leases = new Leases(this.#jobBroker, this.#options.leaseSeconds);
@@ -159,6 +137,7 @@ export class Worker {
 
     async #addSource() {
         const queue = Object.keys(this.#handlers)[this.#sources.length];
+        await this.#handlers[queue].prepare?.(this.#pollBroker);
         await this.#parts.queues.prepare(queue, this.#pollBroker);
         this.#sources.push({ queue, consumerGroup: await this.#parts.groups.choose(queue, this.#pollBroker) });
     }
@@ -199,7 +178,7 @@ export class Worker {
 
     /** @param {Slot} slot */
     async #run(slot) {
-        const { message, attempt } = slot, { timeoutSeconds } = this.#options, { queues } = this.#parts;
+        const { message, attempt } = slot, { handler, timeoutSeconds = this.#options.timeoutSeconds } = this.#handlers[message.queue], { queues } = this.#parts;
         this.#slots.add(slot);
         this.#leases.add(slot);
         const delaySeconds = suspects.admit(message, queues.latestOptions.get(message.queue)?.maxDeliveries);
@@ -211,7 +190,7 @@ export class Worker {
         if (!hasTurn || this.#stopping) giveBack(slot);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
-        const outcome = await attempt.run(this.#handlers[message.queue], lastAttempt);
+        const outcome = await attempt.run(handler, lastAttempt);
         clearTimeout(timer);
         if (hasTurn) this.#endTurn(slot);
         // A handler that was told to stop has neither failed nor finished its work.

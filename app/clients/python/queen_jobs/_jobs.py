@@ -11,7 +11,8 @@ from ._credentials import Token
 from ._endpoint import Endpoint, Headers, Response, endpoint
 from ._loops import run_in_own_loop
 from ._stopping import Event, stop_requests
-from ._worker import Worker, WorkOptions
+from ._work_options import WorkOptions
+from ._worker import Worker
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -8,7 +8,6 @@ import os
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import closing
-from dataclasses import dataclass
 from typing import Any
 
 from ._acks import Ack, Acks, Message, ack_of
@@ -17,12 +16,12 @@ from ._broker import POLL_SECONDS, Broker, backoff_seconds
 from ._errors import log
 from ._groups import Groups
 from ._heartbeat import Heartbeat
-from ._input import check_handlers, check_range
 from ._leases import Leases
 from ._loops import HandlerLoop, start_request_loop
 from ._queues import Queues
 from ._slot import Lease, Slot
 from ._suspects import suspects_of
+from ._work_options import QueueWork, WorkOptions, records_of
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
@@ -32,36 +31,15 @@ EMPTY_POLL_SECONDS = 0.5  # The least time for an empty poll, which a broker in 
 IDLE_POLL_SECONDS = 1  # A long poll that breaks later than this may have met a balancer's limit.
 CLEANUP_SECONDS = 2  # After the grace, for the last acks and for handlers that were told to stop.
 CHECK_SECONDS = 0.1
-MAX_SECONDS = 2_000_000
-
-
-@dataclass
-class WorkOptions:
-    concurrency: int
-    timeout_seconds: float
-    grace_seconds: float | None
-    lease_seconds: float
-    contain: bool
-    hold_slots: bool
-
-    def __post_init__(self) -> None:
-        check_range("concurrency", self.concurrency, 1, 1000)
-        check_range("timeout_seconds", self.timeout_seconds, 0.001, MAX_SECONDS)
-        if self.grace_seconds is not None:
-            check_range("grace_seconds", self.grace_seconds, 0, MAX_SECONDS)
-        check_range("lease_seconds", self.lease_seconds, 1, MAX_SECONDS)
-        for name in "contain", "hold_slots":
-            if not isinstance(getattr(self, name), bool):
-                raise TypeError(f"{name} must be true or false")
 
 
 class Worker:
     """Must be made in the event loop for its async handlers."""
 
-    def __init__(self, broker: Broker, group: str | None, handlers: Handlers, options: WorkOptions,
+    def __init__(self, broker: Broker, group: str | None, handlers: Handlers | list[QueueWork], options: WorkOptions,
                  stop_requests: Callable[[], int]) -> None:
-        check_handlers(handlers)
-        self._handlers, self._options, self._stop_requests = dict(handlers), options, stop_requests
+        self._handlers = {record.queue: record for record in records_of(handlers)}
+        self._options, self._stop_requests = options, stop_requests
         self._concurrency, self._lease_seconds = int(options.concurrency), math.ceil(options.lease_seconds)
         self._handler_loop = HandlerLoop(contain=options.contain)
         self._broker = broker.with_mode(blocks=False)
@@ -157,6 +135,8 @@ class Worker:
 
     async def _prepare(self) -> None:
         for queue in list(self._handlers)[len(self._sources):]:
+            if prepare := self._handlers[queue].prepare:
+                await prepare(self._broker)
             await self._queues.prepare(queue)
             self._sources.append({"queue": queue, "consumerGroup": await self._groups.choose(queue)})
             if len(self._sources) == len(self._handlers):
@@ -241,7 +221,7 @@ class Worker:
 
     def _time(self, slot: Slot) -> None:
         """The timeout counts from the handler's start, which a blocked loop can delay."""
-        limit = self._options.timeout_seconds
+        limit = self._handlers[slot.message["queue"]].timeout_seconds or self._options.timeout_seconds
         if (left := limit if slot.started_at is None else slot.started_at + limit - time.monotonic()) > 0:
             timer = asyncio.get_running_loop().call_later(left, self._time, slot)
             slot.outcome.add_done_callback(lambda _: timer.cancel())
@@ -256,7 +236,7 @@ class Worker:
         self._leases.check(slot)
         if self._is_stopping() or slot.outcome.done():
             return slot.give_back()
-        slot.attempt = Attempt(self._broker, slot.message, self._handlers[slot.message["queue"]], last)
+        slot.attempt = Attempt(self._broker, slot.message, self._handlers[slot.message["queue"]].handler, last)
         try:
             outcome = await slot.attempt.run(self._handler_loop)
         except RuntimeError as error:  # The process has no thread left.

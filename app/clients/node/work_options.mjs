@@ -1,0 +1,55 @@
+// What a worker is told to do: its options, and a record for each queue.
+import { checkBoolean, checkHandlers, checkOptions, checkRange } from './input.mjs';
+
+export const MAX_JOBS = 1000; // of one poll
+const MAX_QUEUES = 1000; // of one poll or heartbeat
+const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
+
+/**
+ * @typedef {object} WorkOptions
+ * @property {number} [concurrency] jobs at a time, over all queues; 10 by default
+ * @property {number} [timeoutSeconds] after which an attempt fails; an hour by default
+ * @property {number} [graceSeconds] after which stop() gives running jobs back; by default it waits for them
+ * @property {number} [leaseSeconds] after which the jobs of a dead worker run again; 60 by default
+ * @property {boolean} [contain] false lets a handler's uncaught errors and process.exit() end the process, and patches nothing
+ * @property {boolean} [holdSlots] true keeps the slot of a timed-out handler until it ends
+ * @property {(error: unknown, job: import('./attempt.mjs').RunningJob) => unknown} [onError] gets each failure of an attempt
+ * @property {{ warn(fields: object, text: string): unknown }} [logger] such as pino's; the console by default
+ *
+ * @typedef {object} QueueWork
+ * @property {string} queue
+ * @property {import('./attempt.mjs').Handler} handler
+ * @property {number} [timeoutSeconds] the worker's by default
+ * @property {number} [concurrency] in this worker
+ * @property {number} [priority] 0 by default; a higher one goes first, and equal ones take turns
+ * @property {(broker: import('./broker.mjs').Broker) => Promise<unknown>} [prepare] repeated until it succeeds; only then is the queue polled
+ */
+
+/** @param {WorkOptions} options */
+export function settingsOf(options) {
+    checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds', 'contain', 'holdSlots', 'onError', 'logger');
+    const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60, contain = true, holdSlots = false } = options;
+    const { onError, logger } = options;
+    checkRange('concurrency', concurrency, 1, MAX_JOBS);
+    checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
+    checkRange('graceSeconds', graceSeconds, 0, MAX_SECONDS);
+    checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
+    checkBoolean('contain', contain);
+    checkBoolean('holdSlots', holdSlots);
+    if (onError != null && typeof onError !== 'function') throw new TypeError('onError must be a function');
+    if (logger != null && typeof logger.warn !== 'function') throw new TypeError('logger must have a method warn');
+    return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots, onError, logger };
+}
+
+/** Handlers by queue get falling priorities. @type {(work: import('./attempt.mjs').Handlers | QueueWork[]) => QueueWork[]} */
+export function recordsOf(work) {
+    if (!Array.isArray(work) || !work[0]?.queue) {
+        const handlers = /** @type {import('./attempt.mjs').Handlers} */ (work);
+        checkHandlers(handlers);
+        return Object.entries(handlers).map(([queue, handler], i) => ({ queue, handler, priority: -i }));
+    }
+    checkRange('the number of tasks', work.length, 1, MAX_QUEUES);
+    const twice = work.find(({ queue }, i) => work.findIndex((other) => other.queue === queue) < i);
+    if (twice) throw new TypeError(`the task ${twice.queue} is listed twice`);
+    return work;
+}
