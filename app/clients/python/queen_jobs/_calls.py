@@ -9,9 +9,10 @@ from urllib.parse import urlencode
 
 from ._broker import POLL_SECONDS, Broker
 from ._database import Connection, Cursor, execute
+from ._definitions import FirstUses
 from ._errors import QueenError, is_not_found
 from ._groups import Groups
-from ._input import Flow, camel_case, item_of, name_of, path_of, present, time_of, to_json
+from ._input import Flow, camel_case, item_of, name_of, path_of, present, time_of, timer_of, to_json
 from ._queues import Queues
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
@@ -68,10 +69,13 @@ class Added(NamedTuple):
 
 
 class Calls:
+    _is_fake = False  # A fake never waits, and uses no transaction.
+
     def __init__(self, broker: Broker, group: str | None = None) -> None:
         self._broker = broker
         self._queues = Queues(broker)
         self._groups = Groups(broker, group)
+        self._first_uses = FirstUses(broker)
 
     async def create_queue(self, /, queue: str, **options: object) -> None:
         """Creates a job queue, or changes the given options of one, such as retry_limit. It is safe at every start."""
@@ -106,7 +110,7 @@ class Calls:
         Returns the id, which finds no job if another one with the key was waiting.
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
-        await self._insert(cursor, item)
+        await (self._push(queue, [item]) if self._is_fake else self._insert(cursor, item))
         self._queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
         return str(item["transactionId"])
 
@@ -114,8 +118,7 @@ class Calls:
                        delay_seconds: float | None = None, run_at: datetime | None = None) -> str:
         """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
         queue, key = name_of(queue), name_of(key)
-        timer = {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload}
-        await self._broker.request("POST", "timers", [timer | time_of(delay_seconds, run_at, required=True)])
+        await self._broker.request("POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)])
         await self._queues.check(queue)
         return key
 
@@ -149,6 +152,8 @@ class Calls:
 
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
+        if self._is_fake:
+            return await self.get(queue, id)
         if math.isnan(seconds):
             raise ValueError("seconds must be a number")
         deadline = time.monotonic() + seconds
@@ -175,13 +180,17 @@ class Calls:
         return await self._change(queue, id, "run", {}, ("running", "completed", "cancelled"))
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+        added = await self._store(queue, items)
+        await self._queues.check(queue)
+        return added
+
+    async def _store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
         results = await self._broker.request("POST", "push", {"items": items})
         for item, result in zip(items, results):
             if result["status"] == "failed":
                 raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
             if "flow" in item and not result.get("flow"):
                 raise RuntimeError("Queen stored the job without its flow; upgrade every host to 0.8.0 or later")
-        await self._queues.check(queue)
         return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
 
     async def _insert(self, cursor: Cursor | Connection, item: dict[str, Any]) -> None:
@@ -189,14 +198,18 @@ class Calls:
         call, values = f"{function}(%s::text, %s::text, %s::text", (item.get("uniqueKey"), to_json(item["payload"]))
         if "flow" in item:
             call, values = "push_flow(%s::text, %s::text, %s::jsonb", (values[1], to_json(item["flow"]))
-        result = execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
-                         (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")))
+        await self._execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
+                            (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")),
+                            "`await AsyncJobs().add_in_transaction(...)`")
+
+    async def _execute(self, target: object, query: str, values: tuple[object, ...], async_form: str) -> None:
+        result = execute(target, query, values)
         if not inspect.isawaitable(result):
             return
         if self._broker.blocks:
             if inspect.iscoroutine(result):
                 result.close()
-            raise TypeError("an async connection needs `await AsyncJobs().add_in_transaction(...)`")
+            raise TypeError(f"an async connection needs {async_form}")
         await result
 
     async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:

@@ -1,15 +1,19 @@
 """Jobs for an application's unit tests."""
 import copy
 import json
-from typing import Any
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any, TypeVar
 
-from ._attempt import Attempt, Delivery, Handlers
+from ._attempt import Attempt
 from ._broker import complete
-from ._calls import Calls, Job
+from ._calls import Calls
 from ._errors import error_text
 from ._fake_broker import WAITING, AddedJob, FakeBroker
-from ._input import check_handlers
 from ._jobs import AsyncJobs, Jobs
+from ._task_handlers import Around, Work, work_of
+
+Fake = TypeVar("Fake", "FakeJobs", "AsyncFakeJobs")
 
 
 class AsyncFakeJobs(AsyncJobs):
@@ -19,6 +23,7 @@ class AsyncFakeJobs(AsyncJobs):
 
     def __init__(self) -> None:
         Calls.__init__(self, FakeBroker(blocks=False))
+        self._is_fake = True
 
     def added(self, queue: str | None = None) -> list[AddedJob]:
         return [job for job in self._broker.jobs if queue in (None, job.queue)]
@@ -26,8 +31,13 @@ class AsyncFakeJobs(AsyncJobs):
     def schedules(self) -> list[dict[str, Any]]:
         return list(self._broker.schedules.values())
 
-    async def run(self, handlers: Handlers) -> None:
-        check_handlers(handlers)
+    async def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
+        records = sorted(work_of(self.tasks.values() if handlers is None else handlers, around), key=lambda record: -record.priority)
+        for record in records:
+            if record.prepare:
+                await record.prepare(self._broker)
+        handlers = {record.queue: record.handler for record in records
+                    if not (record.prepare and self._broker.options[record.queue].get("paused"))}
         untried = [job for queue in handlers for job in self.added(queue)]
         for added in untried:
             if added.state == "scheduled" and "after" in added.flow:
@@ -37,8 +47,8 @@ class AsyncFakeJobs(AsyncJobs):
             untried.remove(job)
             job.state, job.attempts = "running", job.attempts + 1
             last = job.failures >= self._broker.options[job.queue]["retryLimit"]
-            delivery = Delivery(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="", offset=0,
-                                partition="Default", data=copy.deepcopy(job.payload))
+            delivery: Any = dict(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="",
+                                 offset=0, partition="Default", data=copy.deepcopy(job.payload), headers=dict(job.headers))
             outcome = await Attempt(self._broker, delivery, handlers[job.queue], last, fake=True).run()
             if job.state == "cancelled":
                 continue
@@ -52,15 +62,6 @@ class AsyncFakeJobs(AsyncJobs):
             self._broker.release()
             if outcome.error is not None:
                 raise outcome.error
-
-    async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
-        return await self.get(queue, id)
-
-    async def work(self, handlers: Handlers, **options: object) -> None:
-        raise RuntimeError("FakeJobs has no worker; call run(handlers)")
-
-    async def _insert(self, cursor: object, item: dict[str, Any]) -> None:
-        await self._push(item["queue"], [item])
 
 
 class FakeJobs(Jobs):
@@ -80,12 +81,22 @@ class FakeJobs(Jobs):
         """The schedules that are set. They add no jobs."""
         return self._calls.schedules()
 
-    def run(self, handlers: Handlers) -> None:
+    def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
         """Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
 
-        It raises what a handler raises, and for a result that is not JSON.
+        It raises what a handler raises, and for a result that is not JSON. By default, it runs all tasks.
         """
-        complete(self._calls.run(handlers))
+        complete(self._calls.run(self.tasks.values() if handlers is None else handlers, around=around))
 
-    def work(self, handlers: Handlers, **options: object) -> None:
-        complete(self._calls.work(handlers))
+
+@contextmanager
+def replacing(client: Jobs | AsyncJobs, fake: Fake) -> Iterator[Fake]:
+    """Tasks hold their client's Calls, so its state is replaced in place."""
+    state, fake_state = (vars(each._calls if isinstance(each, Jobs) else each) for each in (client, fake))
+    vars(fake)["tasks"] = client.tasks
+    real_state = {"_is_fake": False, **state}
+    state.update(fake_state)
+    try:
+        yield fake
+    finally:
+        state.update(real_state)

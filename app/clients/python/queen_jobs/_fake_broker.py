@@ -1,7 +1,7 @@
 """Answers the requests of FakeJobs from memory. It has no clock and no limits."""
 import json
 from collections import defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
@@ -28,12 +28,13 @@ class AddedJob:
     last_error: str | None = None
     progress: Any = None
     result: Any = None
+    headers: dict[str, str] = field(default_factory=dict)
 
 
 def _shown(job: AddedJob) -> object:
     return {"queue": job.queue, "transactionId": job.id, "state": job.state, "data": job.payload, "consumerGroup": None,
             "lastError": job.last_error, "attempts": job.attempts, "runAt": job.run_at, "progress": job.progress, "result": job.result,
-            **({"flow": camel_case(job.flow)} if job.flow else {})}
+            **({"flow": camel_case(job.flow)} if job.flow else {}), **({"headers": job.headers} if job.headers else {})}
 
 
 class FakeBroker(Broker):
@@ -57,13 +58,22 @@ class FakeBroker(Broker):
                 job.state = "ready"
 
     def _answer(self, method: str, path: str, sent: Any) -> Any:
+        query = dict(parse_qsl(path.partition("?")[2]))
         match [method, *map(unquote, path.partition("?")[0].split("/"))]:
             case ["POST", "push"]:
                 return [{**self._push(item), "flow": item.get("flow")} for item in sent["items"]]
+            case ["POST", "definitions", *_]:
+                for queue, definition in sent["queues"].items():
+                    self.options[queue].update(definition["options"])
+                    for key, schedule in definition.get("schedules", {}).items():
+                        self.schedules[queue, key] = {"queue": queue, "key": key, **schedule}
+                return {"warnings": []}
+            case ["GET", "jobs", queue]:
+                return self._page(queue, query.get("state"), int(query.get("limit", 100)), int(query.get("after", -1)))
             case [_, "jobs", queue, id, *action]:
                 return self._act(self._find(queue, id), "".join(action), sent)
             case ["GET", "flows", key]:
-                return self._flow(key, dict(parse_qsl(path.partition("?")[2])).get("state"))
+                return self._flow(key, query.get("state"))
             case ["POST", "timers"]:
                 self._set_timer(sent[0])
             case ["PUT", "schedules", queue, key]:
@@ -75,6 +85,10 @@ class FakeBroker(Broker):
                 return {"options": self.options[sent["queue"]]}
             case ["GET", "resources", "queues", queue]:
                 return {"options": self.options[queue]}
+
+    def _page(self, queue: str, state: str | None, limit: int, after: int) -> object:
+        places = [i for i, job in enumerate(self.jobs) if i > after and job.queue == queue and state in (None, job.state)]
+        return {"jobs": [_shown(self.jobs[i]) for i in places[:limit]], "nextAfter": str(places[limit - 1]) if places[limit:] else None}
 
     def _flow(self, key: str, state: str | None) -> object:
         jobs = [job for job in self.jobs if job.flow.get("key") == key and job.state != "completed"]
@@ -89,7 +103,8 @@ class FakeBroker(Broker):
         flow = {name.replace("Seconds", "_seconds"): value for name, value in item.get("flow", {}).items()}
         state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "held" if "after" in flow else "ready"
         self.jobs.append(AddedJob(item["queue"], id, payload, state,
-                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow))
+                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow,
+                                  headers=item.get("headers", {})))
 
     def _push(self, item: dict[str, Any]) -> dict[str, str]:
         keyed = (job for job in self.jobs if job.unique_key and (job.queue, job.unique_key) == (item["queue"], item.get("uniqueKey"))
@@ -102,6 +117,7 @@ class FakeBroker(Broker):
     def _set_timer(self, timer: dict[str, Any]) -> None:
         if (job := self._find(timer["queue"], timer["timerKey"])) and job.state == "scheduled":
             job.payload, job.delay_seconds, job.run_at = timer["data"], timer.get("delaySeconds"), timer.get("deliverAt")
+            job.headers = timer.get("headers", {})
         else:
             self._store(timer, timer["txn"], timer["data"])
 

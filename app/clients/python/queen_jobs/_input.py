@@ -10,6 +10,8 @@ from urllib.parse import quote
 
 from ._signature import warn_of_lost_default
 
+MAX_HEADERS, MAX_HEADER_BYTES = 64, 8192
+
 
 class Flow(TypedDict, total=False):
     key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
@@ -38,6 +40,14 @@ def camel_case(options: Mapping[str, object]) -> dict[str, object]:
 def check_range(name: str, value: float, least: float, most: float) -> None:
     if not isinstance(value, (int, float)) or not least <= value <= most:
         raise ValueError(f"{name} must be a number from {least} to {most}")
+
+
+def check_names(options: Mapping[str, object], kind: type, owner: str) -> None:
+    if not isinstance(options, Mapping):
+        raise TypeError(f"the options of {owner} must be a dict")
+    for name in options:
+        if name not in kind.__annotations__:
+            raise TypeError(f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}")
 
 
 def check_handlers(handlers: Mapping[str, Any]) -> None:
@@ -81,8 +91,7 @@ def _flow_of(flow: Flow) -> dict[str, object]:
     if not isinstance(flow, Mapping) or not isinstance(flow.get("key"), str):
         raise TypeError("flow.key must be a string")
     name_of(flow["key"])
-    if unknown := flow.keys() - Flow.__annotations__:
-        raise TypeError(f"unknown option {unknown.pop()}; the options of a flow are {', '.join(Flow.__annotations__)}")
+    check_names(flow, Flow, "a flow")
     if any(isinstance(value, float) and not math.isfinite(value) for value in flow.values()):
         raise ValueError("flow.concurrency and flow.cooldown_seconds must be finite numbers")
     if flow.get("after") not in (None, "completed", "ended"):
@@ -99,3 +108,23 @@ def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: f
         raise TypeError("give flow or unique_key, not both")
     keys = present(uniqueKey=unique_key, flow=None if flow is None else _flow_of(flow))
     return {"queue": queue, "payload": payload, "transactionId": id, **keys, **time_of(delay_seconds, run_at)}
+
+
+def timer_of(queue: str, key: str, payload: object, delay_seconds: float | None = None, run_at: datetime | None = None) -> dict[str, Any]:
+    queue, key = name_of(queue), name_of(key)
+    return {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload, **time_of(delay_seconds, run_at, required=True)}
+
+
+def headers_of(*sources: Mapping[str, str] | None) -> dict[str, Any]:
+    """Returns the field `headers`, if there are any. Later sources win. The broker would drop a bad header with only a warning."""
+    headers = {}
+    for source in sources:
+        for name, value in dict(source or {}).items():
+            if not isinstance(name, str) or not re.fullmatch(r"(?!queen-)[a-z0-9._-]{1,64}", name.lower()):
+                raise ValueError(f"the header name {name!r:.100} must have 1 to 64 of a-z0-9._- and not begin with queen-")
+            if not isinstance(value, str):
+                raise TypeError(f"the header {name} must be a string")
+            headers[name.lower()] = value
+    if len(headers) > MAX_HEADERS or sum(len(name) + len(value.encode()) for name, value in headers.items()) > MAX_HEADER_BYTES:
+        raise ValueError(f"a job can have {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in all")
+    return {"headers": headers} if headers else {}

@@ -1,21 +1,34 @@
 """The two forms of the client."""
 import inspect
+import logging
 import os
-from collections.abc import Callable, Coroutine
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from collections.abc import Callable, Coroutine, Mapping
+from contextlib import AbstractContextManager
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
-from ._attempt import Handler, Handlers
+from ._attempt import Handler, RunningJob
 from ._broker import Broker, complete
 from ._calls import Calls
 from ._credentials import Token
 from ._endpoint import Endpoint, Headers, Response, endpoint
 from ._loops import run_in_own_loop
 from ._stopping import Event, stop_requests
-from ._work_options import WorkOptions
+from ._task import AsyncTask, Task, decorator_of
+from ._task_handlers import Around, Work, work_of
+from ._task_types import TaskOptions
+from ._work_options import QueueWork, WorkOptions
 from ._worker import Worker
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from ._fake import AsyncFakeJobs, FakeJobs
 
 P = ParamSpec("P")
 T = TypeVar("T")
+R = TypeVar("R")
+OnError = Callable[[BaseException, RunningJob], object]
 
 _workers: dict[Worker, tuple[int, Calls]] = {}  # With their process and client. A copy or a fork of a client has no workers.
 
@@ -24,7 +37,14 @@ def _broker_at(url: str | None, token: Token, *, blocks: bool) -> Broker:
     return Broker(url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632", token or os.environ.get("QUEEN_TOKEN"), blocks=blocks)
 
 
-async def _work(client: Calls, handlers: Handlers, options: WorkOptions, stop_requests: Callable[[], int]) -> None:
+def _modes_of(handlers: Work, contain: bool | None, hold_slots: bool | None) -> tuple[bool, bool]:
+    are_tasks = not isinstance(handlers, Mapping)
+    return not are_tasks if contain is None else contain, are_tasks if hold_slots is None else hold_slots
+
+
+async def _work(client: Calls, handlers: list[QueueWork], options: WorkOptions, stop_requests: Callable[[], int]) -> None:
+    if client._is_fake:
+        raise RuntimeError("FakeJobs has no worker; call run(handlers)")
     worker = Worker(client._broker, client._groups.given, handlers, options, stop_requests)
     _workers[worker] = os.getpid(), client
     try:
@@ -72,17 +92,34 @@ class Jobs:
     cancel = _blocking(Calls.cancel)
     retry = _blocking(Calls.retry)
 
-    def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-             lease_seconds: float = 60, stop: Event | None = None, contain: bool = True, hold_slots: bool = False) -> None:
-        """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Earlier queues go first.
+    @cached_property
+    def tasks(self) -> dict[str, Task[Any, ..., Any]]:
+        """The tasks that are defined, by name."""
+        return {}
+
+    def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
+        """Decorates a function that takes a payload, and `job` if it names that parameter. It makes no request."""
+        return decorator_of(Task, self._calls, self.tasks, name, options)
+
+    def fake(self) -> "AbstractContextManager[FakeJobs]":
+        """For unit tests. Inside the `with` block, this client and its tasks use a new FakeJobs."""
+        from ._fake import FakeJobs, replacing
+        return replacing(self, FakeJobs())
+
+    def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
+             lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
+             around: Around | None = None, on_error: OnError | None = None, logger: logging.Logger | None = None) -> None:
+        """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Tasks take turns; in a dict, earlier queues go first.
 
         Plain functions run in threads, and async ones in one event loop. An attempt fails after timeout_seconds.
         A stop waits for running jobs, or gives them back after grace_seconds. The jobs of a dead worker run again after lease_seconds.
         With contain=False, the event loop is not patched. With hold_slots=True, a timed-out handler keeps its slot until it ends.
+        Both are the defaults for tasks. `around(job, run)` wraps each attempt of a task, and `on_error(error, job)` gets each failure.
         """
-        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds, contain, hold_slots)
+        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds,
+                              *_modes_of(handlers, contain, hold_slots), on_error, logger)
         with stop_requests(stop) as requests:
-            run_in_own_loop(_work(self._calls, handlers, options, requests), contain=contain)
+            run_in_own_loop(_work(self._calls, work_of(handlers, around), options, requests), contain=options.contain)
 
     def healthy(self) -> bool:
         """Whether `work` is running, and each call of it can take and finish jobs. Any thread may ask, and it makes no request."""
@@ -107,12 +144,27 @@ class AsyncJobs(Calls):
     def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
         super().__init__(_broker_at(url, token, blocks=False), group)
 
-    async def work(self, handlers: Handlers, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-                   lease_seconds: float = 60, stop: Event | None = None, contain: bool = True, hold_slots: bool = False) -> None:
+    @cached_property
+    def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:
+        return {}
+
+    def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
+        """Like `Jobs.task`, but the task's calls are coroutines."""
+        return decorator_of(AsyncTask, self, self.tasks, name, options)
+
+    def fake(self) -> "AbstractContextManager[AsyncFakeJobs]":
+        """Like `Jobs.fake`. It takes a plain `with`."""
+        from ._fake import AsyncFakeJobs, replacing
+        return replacing(self, AsyncFakeJobs())
+
+    async def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
+                   lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
+                   around: Around | None = None, on_error: OnError | None = None, logger: logging.Logger | None = None) -> None:
         """Like `Jobs.work`, in the caller's event loop. Cancelling its task stops it in the same way as a signal."""
-        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds, contain, hold_slots)
+        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds,
+                              *_modes_of(handlers, contain, hold_slots), on_error, logger)
         with stop_requests(stop) as requests:
-            await _work(self, handlers, options, requests)
+            await _work(self, work_of(handlers, around), options, requests)
 
     def healthy(self) -> bool:
         """Like `Jobs.healthy`. It is not a coroutine."""

@@ -1,0 +1,38 @@
+"""Sends the definitions of tasks to the broker, which merges them with what operators have set."""
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+
+from ._broker import REQUEST_SECONDS, Broker
+from ._errors import QueenError, log
+from ._queues import KEEP_SECONDS, LOOKUP_SECONDS
+
+
+async def send_definitions(broker: Broker, route: str, queues: Mapping[str, object], seconds: float = REQUEST_SECONDS) -> None:
+    try:
+        answer = await broker.request("POST", route, {"queues": queues}, seconds)
+    except QueenError as error:
+        if error.answer.get("code") == "no_such_route":
+            raise RuntimeError("this broker has no tasks; check its URL, and upgrade every host to 0.9.0 or later") from error
+        raise
+    for warning in answer["warnings"]:
+        log.warning("Queen warns of the task %s: %s", warning["queue"], warning["text"])
+
+
+class FirstUses:
+    def __init__(self, broker: Broker) -> None:
+        self._broker = broker
+        self._known_until: dict[str, float] = {}
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return FirstUses, (self._broker,)
+
+    async def create(self, queue: str, options: Mapping[str, object]) -> None:
+        """Creates the queue unless it exists. It checks again each minute, because a queue can be deleted."""
+        if (until := self._known_until.get(queue)) is None:
+            await send_definitions(self._broker, "definitions/create", {queue: {"options": options}})
+            self._known_until[queue] = time.monotonic() + KEEP_SECONDS
+        elif until < time.monotonic():
+            self._known_until[queue] = time.monotonic() + KEEP_SECONDS
+            with suppress(Exception):
+                await send_definitions(self._broker, "definitions/create", {queue: {"options": options}}, LOOKUP_SECONDS)

@@ -1,0 +1,109 @@
+"""The options that a task takes, and the jobs that it returns."""
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar
+
+from ._database import Transaction
+from ._input import Flow
+
+if TYPE_CHECKING:
+    from typing_extensions import NotRequired
+    from typing_extensions import TypedDict as GenericDict
+else:
+    GenericDict = dict  # Python 3.10 has no generic TypedDict.
+
+T = TypeVar("T")
+State = Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+
+
+class RateLimit(TypedDict):
+    messages: int
+    per_seconds: int
+
+
+class QueueOptions(TypedDict, total=False):
+    retry_limit: int
+    retry_delay: int  # Milliseconds.
+    retry_backoff: float
+    retry_delay_max: int  # Milliseconds.
+    max_deliveries: int
+    max_concurrency: int  # Over all workers.
+    rate_limit: RateLimit
+    max_size: int
+    dedup_window_seconds: int
+    retention_enabled: bool
+    retention_seconds: int
+    completed_retention_seconds: int
+    max_wait_time_seconds: int
+    job_history: bool
+    encryption_enabled: bool
+
+
+class Recurrence(TypedDict, total=False):
+    cron: str
+    timezone: str
+    every_seconds: int
+    overlap: Literal["allow", "skip"]
+    headers: Mapping[str, str]
+
+
+class Schedule(Recurrence, total=False):
+    payload: object
+
+
+class TaskOptions(QueueOptions, total=False):
+    timeout_seconds: float
+    concurrency: int  # In one worker.
+    priority: int  # A worker serves higher ones first. The default is 0.
+    schema: type[Any]  # A pydantic model.
+    schedules: Mapping[str, Schedule]
+
+
+class Time(TypedDict, total=False):
+    delay_seconds: float | None
+    run_at: datetime | None
+
+
+class AddOptions(Time, total=False):
+    id: str | None
+    unique_key: str | None
+    flow: Flow | None
+    headers: Mapping[str, str] | None
+    tx: Transaction | None
+
+
+class NewTaskJob(GenericDict, Generic[T]):
+    payload: T
+    id: NotRequired[str]
+    delay_seconds: NotRequired[float]
+    run_at: NotRequired[datetime]
+    unique_key: NotRequired[str]
+    flow: NotRequired[Flow]
+    headers: NotRequired[Mapping[str, str]]
+
+
+class TaskJob(GenericDict, Generic[T]):
+    """The main fields; openapi.yaml has all."""
+
+    id: str  # What `add` returned.
+    queue: str
+    state: State
+    payload: T  # None once retention has deleted it, and plain JSON if it fails the schema.
+    headers: dict[str, str]
+    attempts: int | None
+    last_error: str | None
+    run_at: str | None  # When a scheduled job or a retry is due.
+    progress: Any  # None in a list, like the result.
+    result: Any
+    created_at: NotRequired[str]
+    started_at: NotRequired[str | None]
+    ended_at: NotRequired[str | None]
+    history: NotRequired[list[dict[str, Any]]]
+    flow: NotRequired[dict[str, Any]]
+
+
+class TaskPage(GenericDict, Generic[T]):
+    jobs: Sequence[TaskJob[T]]
+    next_after: str | None  # The `after` of the next page.
