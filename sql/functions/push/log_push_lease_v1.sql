@@ -14,6 +14,7 @@
 --             undelayed and has room. A batch must begin with the segment. Anything else is left to the next claim,
 --             and so are due rows and a batch that autopilot may have to shorten.
 --             Rows are read in a later statement than the one that locks the cursor, or the floor could pass a nacked job.
+--             Most of the time goes to starting plans. Small statements start sooner than one with a locked join or a CTE.
 -- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_undelayed_claim_v1 (read),
 --             those of group_charge_v1 and job_deal_pushed_v1
 -- Locks, in order: as log_allocate_v1, then log_consumers FOR UPDATE SKIP LOCKED, and those of group_admit_v1: never waits.
@@ -40,94 +41,93 @@ declare
     v_now timestamptz;
     s record;   -- a stored segment
     k record;   -- its cursor
+    q record;   -- its queue
+    g record;   -- the group of a job
     v_sizing queen.lease_sizing;
     v_admitted record;
     v_free boolean;
 begin
     for s in
-        select a.ordinal as i, a.base_offset, a.created_at, p_partition_ids[a.ordinal] as id, p_counts[a.ordinal] as count,
-               least(p_counts[a.ordinal], p_budgets[n.call]) as take, a.told, n.call,
-               p_segments is not null and queen.job_partition_is_v1(p_partition_ids[a.ordinal]) as deals
+        select a.ordinal as i, a.base_offset, a.created_at, a.told, p_partition_ids[a.ordinal] as id, p_counts[a.ordinal] as count,
+               queen.job_partition_is_v1(p_partition_ids[a.ordinal]) as jobs,
+               case when p_segments is null then a.ordinal else array_position(p_segments, a.ordinal) end as call
         from queen.log_allocate_v1(p_partition_ids, p_counts, p_hashes, p_blobs, p_request_id, p_known_from,
-                                   p_known_upto, p_known_at, p_unknown_at, p_tell, p_limited) as a,
-             lateral (select case when p_segments is null then a.ordinal
-                                  else array_position(p_segments, a.ordinal) end as call) as n
+                                   p_known_upto, p_known_at, p_unknown_at, p_tell, p_limited) as a
     loop
         v_now := clock_timestamp();
-        select c.place, c.cursor, p.queue_id, q.name as queue, p.name as partition, q.lease_seconds, q.dies_whole, q.limited into k
-        from (select x.ctid as place, x as cursor
-              from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-              where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.call]) as r)
-                and (x.committed = s.base_offset - 1 or s.deals) and x.batch_end is null and hold.reason is null
-              for update of x skip locked) as c
-        cross join queen.log_partition_v1(s.id) as p
-        cross join lateral queen.log_undelayed_claim_v1(p.queue_id, null, p_groups[s.call], p_lease_seconds[s.call]) as q;
-        if k.limited then
-            select q as queue, a.usage, a.messages into v_admitted
-            from queen.queues q, queen.group_admit_v1(q, p_groups[s.call]) as a
-            where q.id = k.queue_id and (a.places = 0) is not true;
-            s.take := least(s.take, v_admitted.messages);
+        select x.ctid as place, x as cursor, x.committed, x.jobs_floor into k
+        from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+        where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.call]) as r)
+          and (s.jobs or x.committed = s.base_offset - 1) and x.batch_end is null and hold.reason is null
+        for update of x skip locked;
+        if found then
+            select p.queue_id as id, p.name as partition, u.*, least(s.count, p_budgets[s.call]) as take into q
+            from (select x.queue_id, x.name from queen.log_partitions x where x.id = s.id order by x.generation desc limit 1) as p,
+                 queen.log_undelayed_claim_v1(p.queue_id, null, p_groups[s.call], p_lease_seconds[s.call]) as u;
+            if q.limited then
+                select x as queue, a.usage, a.messages into v_admitted
+                from queen.queues x, queen.group_admit_v1(x, p_groups[s.call]) as a
+                where x.id = q.id and (a.places = 0) is not true;
+                q.take := least(q.take, v_admitted.messages);
+            end if;
         end if;
         v_free := found;
-        if found and s.deals and (s.count > 1 or (k.cursor).committed <> s.base_offset - 1) then
-            found := false; -- the short way is for one job
-        elsif found and queen.job_partition_is_v1(s.id) then
-            return query
-            with moved as (
-                update queen.log_consumers c
-                set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now, passed_over = null,
-                    job_leases = case when p_chosen[s.call] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, f.group_id, v_now) end,
-                    last_change = f.change, generation = queen.cursor_generation_v1(row(c.*), f.change)
-                from (select g.id as group_id, w.ms, nextval('queen.log_cursor_changes') as change
-                      from queen.log_group_v1(k.queue_id, p_groups[s.call]) as g
-                      cross join lateral queen.job_wait_ms_v1(g.id, s.id, (k.cursor).jobs_floor, v_now, 0) as w
-                      where (p_jobs[s.call] = 1 or p_jobs[s.call] > 1 and s.count = 1) and not queen.job_group_is_ordered_v1(p_groups[s.call], g.keeps_state)
-                      offset 0) as f
-                where c.ctid = k.place and f.ms > 0
-                returning f.*
-            ), leased as (
-                insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash, created_at)
-                select m.group_id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, k.lease_seconds, p_chosen[s.call] is not null),
-                       v_now, 1, p_workers[s.call], substr(p_hashes[s.i], 1, 16), s.created_at
-                from moved m
-            )
-            select s.i, s.base_offset, s.created_at, k.queue, queen.job_id_v1(s.id, s.base_offset), 'Default', s.base_offset,
-                   k.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else m.ms end, s.told,
-                   s.call
-            from moved m;
-        elsif found then
+
+        if v_free and not s.jobs then
             v_sizing := case when p_chosen[s.call] is not null
-                             then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, k.lease_seconds, k.dies_whole) end;
+                             then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, q.lease_seconds, q.dies_whole) end;
             return query
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
                  batch_retry_count, attempt_offset, attempt_count, total_consumed, lease_conflated, sizing, expiries_since_late_ack)
-                = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[s.call], k.lease_seconds, s.base_offset,
-                                                        s.base_offset + s.take - 1, false, null, v_sizing)),
+                = (select * from queen.cursor_leased_v1(row(c.*), v_now, p_workers[s.call], q.lease_seconds, s.base_offset,
+                                                        s.base_offset + q.take - 1, false, null, v_sizing)),
                 last_change = nextval('queen.log_cursor_changes'),
                 generation = greatest(c.generation, c.total_consumed / 32)
-            where c.ctid = k.place and c.jobs_floor is null and (s.take = 1 or not queen.lease_sizing_isolates_v1(v_sizing))
-            returning s.i, s.base_offset, s.created_at, k.queue, s.id, k.partition, c.batch_end, k.lease_seconds, c.attempt_count, 0,
-                      s.take, p_blobs[s.i], s.take < s.count, null::int, s.told, s.call;
+            where c.ctid = k.place and c.jobs_floor is null and (q.take = 1 or not queen.lease_sizing_isolates_v1(v_sizing))
+            returning s.i, s.base_offset, s.created_at, q.name, s.id, q.partition, c.batch_end, q.lease_seconds, c.attempt_count, 0,
+                      q.take, p_blobs[s.i], q.take < s.count, null::int, s.told, s.call;
+            if found and q.limited then
+                perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[s.id], q.take);
+            end if;
+            continue when found;
+        elsif v_free and k.committed = s.base_offset - 1
+              and (s.count = 1 and p_jobs[s.call] > 0 or p_segments is null and p_jobs[s.call] = 1) then
+            select x.id, w.ms, nextval('queen.log_cursor_changes') as change into g
+            from queen.log_groups x, queen.job_wait_ms_v1(x.id, s.id, k.jobs_floor, v_now, 0) as w
+            where x.queue_id = q.id and x.consumer_group = p_groups[s.call] and not queen.job_group_is_ordered_v1(x.consumer_group, x.keeps_state);
+            if g.ms > 0 then
+                update queen.log_consumers c
+                set committed = s.base_offset, total_consumed = c.total_consumed + 1, released_at = v_now, jobs_floor = v_now, passed_over = null,
+                    job_leases = case when p_chosen[s.call] is null then c.job_leases else queen.job_leases_add_v1(k.cursor, g.id, v_now) end,
+                    last_change = g.change, generation = queen.cursor_generation_v1(row(c.*), g.change)
+                where c.ctid = k.place;
+                return query
+                insert into queen.log_jobs (group_id, partition_id, "offset", due_at, leased_at, attempts, worker_id, hash, created_at)
+                values (g.id, s.id, s.base_offset, queen.job_lease_end_at_v1(v_now, q.lease_seconds, p_chosen[s.call] is not null),
+                        v_now, 1, p_workers[s.call], substr(p_hashes[s.i], 1, 16), s.created_at)
+                returning s.i, s.base_offset, s.created_at, q.name, queen.job_id_v1(s.id, s.base_offset), 'Default'::text, s.base_offset,
+                          q.lease_seconds, 1, 0, 1, p_blobs[s.i], s.count > 1, case when s.count > 1 then 0 else g.ms end, s.told, s.call;
+                if q.limited then
+                    perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[queen.job_id_v1(s.id, s.base_offset)], 1);
+                end if;
+                continue;
+            end if;
         end if;
-        if not found then
-            ordinal := s.i;
-            base_offset := s.base_offset;
-            created_at := s.created_at;
-            told := s.told;
-            return next;
-            continue when not (v_free and s.deals);
+
+        ordinal := s.i;
+        base_offset := s.base_offset;
+        created_at := s.created_at;
+        told := s.told;
+        return next;
+        if v_free and s.jobs and p_segments is not null then
             return query
-            select null::int, d.base_offset, d.created_at, k.queue, queen.job_id_v1(s.id, d."offset"), 'Default',
+            select null::int, d.base_offset, d.created_at, q.name, queen.job_id_v1(s.id, d."offset"), 'Default',
                    d."offset" + d.take - 1, d.lease_seconds, 1, (d."offset" - d.base_offset)::int, d.take, d.blob,
                    d.wait_ms = 0, d.wait_ms, null::bytea, d.claim
             from queen.job_deal_pushed_v1(k.cursor, array_positions(p_segments, s.i), p_spare[s.call],
                                           (p_jobs, null, p_lease_seconds, p_workers, null, null, p_most_bytes, null,
                                            p_chosen, null)) as d;
-        elsif k.limited and queen.job_partition_is_v1(s.id) then
-            perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[queen.job_id_v1(s.id, s.base_offset)], 1);
-        elsif k.limited then
-            perform queen.group_charge_v1(v_admitted.queue, v_admitted.usage, array[s.id], s.take);
         end if;
     end loop;
 end
