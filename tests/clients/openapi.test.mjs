@@ -104,7 +104,7 @@ describe('Schemathesis', () => {
         '--url', c.instance.url, '--checks', CHECKS.join(), '--seed', String(SEED), '--max-examples', String(EXAMPLES), ...options], {
         cwd: directory,
         env: { ...process.env, SCHEMATHESIS_HOOKS: 'openapi_hooks', PYTHONPATH: path.join(checkout, 'tests/clients'),
-            PYTHONPYCACHEPREFIX: path.join(checkout, 'build/clients/pycache'), PYTHONDONTWRITEBYTECODE: '', PYTHONHASHSEED: '0', no_proxy: '127.0.0.1' },
+            PYTHONHASHSEED: '0', no_proxy: '127.0.0.1' },
     });
 
     before(async () => {

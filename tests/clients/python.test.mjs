@@ -19,7 +19,7 @@ async function tokensByRole() {
 
 async function runScenarios(python, instance, abort) {
     const chosen = process.env.SCENARIOS?.split(' ') ?? [];
-    const child = spawn(python, ['-B', path.join(checkout, 'tests/clients/python/run.py'), ...chosen], {
+    const child = spawn(python, [path.join(checkout, 'tests/clients/python/run.py'), ...chosen], {
         env: { ...process.env, ...LAZY_CERTIFICATES, NO_PROXY: '127.0.0.1', QUEEN_TEST_URL: instance.url, QUEEN_TEST_TOKENS: JSON.stringify(await tokensByRole()) },
         stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
         signal: abort,

@@ -7,6 +7,10 @@ import { checkout, run } from '../lib/instance.mjs';
 /* The system's Python is optimised. One that a version manager has compiled can take twice as long. */
 const PYTHON = fs.existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3';
 
+// Packages are installed without bytecode, so each module is compiled at its first import and then kept.
+process.env.PYTHONPYCACHEPREFIX = path.join(checkout, 'build/clients/pycache');
+delete process.env.PYTHONDONTWRITEBYTECODE;
+
 /* Installs tests/clients/requirements/<name>.txt. Resolves to the path of the environment's python. */
 export async function pythonWith(name) {
     const requirements = path.join(checkout, 'tests/clients/requirements', `${name}.txt`);
