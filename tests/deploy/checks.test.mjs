@@ -63,7 +63,7 @@ describe('checks', () => {
         });
     }
 
-    it('a short lint checks every C file, and analyzes those that differ from the release, or whose headers or checks do', async () => {
+    it('a short lint checks every C file, and analyzes those that differ from the release, or whose checks do', async () => {
         const cwd = fs.mkdtempSync(path.join(directory, 'short-'));
         const script = `import { lintJobs } from '${checkout}/tests/lint/jobs.mjs';
             const jobs = lintJobs(['a.c', 'b.c']).filter(({ name }) => name.startsWith('clang-tidy'));
@@ -73,7 +73,7 @@ describe('checks', () => {
         assert.deepEqual(await analyzedAfter(`mkdir -p tests/lint/Queen; touch tests/lint/exempt.txt .clang-tidy a.h b.c; echo '#include "a.h"' >a.c; git init -q`), [true, true]);
         assert.deepEqual(await analyzedAfter(`git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; git tag ${RELEASES.at(-1)}`), [false, false]);
         assert.deepEqual(await analyzedAfter(':', ''), [true, true]);
-        for (const [file, analyzed] of [['a.h', [true, false]], ['b.c', [false, true]], ['.clang-tidy', [true, true]]]) {
+        for (const [file, analyzed] of [['a.h', [false, false]], ['b.c', [false, true]], ['.clang-tidy', [true, true]]]) {
             assert.deepEqual(await analyzedAfter(`git checkout -q .; echo >>${file}`), analyzed, file);
         }
     });

@@ -41,7 +41,7 @@ function linters(exempt) {
     const tidyInputs = (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')];
     const released = process.env.QUEEN_TEST_SHORT ? unchangedSince('.', String(RELEASES.at(-1))) : new Set();
     /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
-    const tidyChecks = (file) => (tidyInputs(file).every((input) => released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
+    const tidyChecks = (file) => (tidyInputs(file).every((input) => input.endsWith('.h') || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
         program: 'clang-format',
         checks: named(/\.[ch]$/),

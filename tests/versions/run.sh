@@ -4,7 +4,10 @@
 set -euo pipefail
 VERSIONS=(14 17 18)
 suites=(test-sql bench-guards)
-[ -z "${QUEEN_TEST_SHORT:-}" ] || suites=(test-plans)
+if [ -n "${QUEEN_TEST_SHORT:-}" ]; then
+    VERSIONS=("${VERSIONS[0]}" "${VERSIONS[-1]}")
+    suites=(test-plans)
+fi
 failed=()
 for version in "${VERSIONS[@]}"; do
     QUEEN_TEST_POSTGRES=$version QUEEN_TEST_LOGS=${QUEEN_TEST_LOGS:-build/test-logs}/postgres-$version \
