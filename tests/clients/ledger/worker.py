@@ -21,12 +21,7 @@ def reach(point, payload, job):
     signal.raise_signal(signal.Signals[payload["signal"]])
 
 
-def once(tx, job):
-    stored = jobs.get(job.queue, job.id)
-    names = (stored["partitionId"], stored["offset"], stored["consumerGroup"], job.id)
-    return tx.execute("select queen.once(%s, %s, %s, %s)", names).fetchone()[0]
-
-
+@jobs.task("python", max_deliveries=0)
 def credit(payload, job):
     try:
         tx = idle.get_nowait()
@@ -34,7 +29,7 @@ def credit(payload, job):
         tx = psycopg.connect(os.environ["DATABASE_URL"], prepare_threshold=None)
     with tx.transaction():
         reach("begun", payload, job)
-        guarded = payload["amount"] if once(tx, job) else 0
+        guarded = payload["amount"] if job.once(tx) else 0
         reach("receipt", payload, job)
         tx.execute("update balance set guarded = guarded + %s, unguarded = unguarded + %s where name = %s",
                    (guarded, payload["amount"], job.queue))
@@ -42,4 +37,4 @@ def credit(payload, job):
     reach("committed", payload, job)
 
 
-jobs.work({"python": credit}, concurrency=4, lease_seconds=3)
+jobs.work([credit], concurrency=4, lease_seconds=3)

@@ -69,7 +69,7 @@ class FakeBroker(Broker):
                         self.schedules[queue, key] = {"queue": queue, "key": key, **schedule}
                 return {"warnings": []}
             case ["GET", "jobs", queue]:
-                return self._page(queue, query.get("state"), int(query.get("limit", 100)), int(query.get("after", -1)))
+                return self._page(queue, query.get("state"), int(query.get("limit", 50)), int(query.get("after", -1)))
             case [_, "jobs", queue, id, *action]:
                 return self._act(self._find(queue, id), "".join(action), sent)
             case ["GET", "flows", key]:
