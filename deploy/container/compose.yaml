@@ -1,6 +1,6 @@
 # Queen, PostgreSQL and a runner on one host. See docs/containers.md. In this directory:
 #
-#     echo "POSTGRES_PASSWORD=$(openssl rand -hex 16)" >.env
+#     grep -qs ^POSTGRES_PASSWORD= .env || printf '\nPOSTGRES_PASSWORD=%s\n' "$(openssl rand -hex 16)" >>.env
 #     docker compose up --build
 name: queen
 
