@@ -94,11 +94,6 @@ check_archive() {
     as_user "$tools/pg_restore" --list <"$1" >"$work/contents" && grep -q ' TABLE DATA queen schema_migrations ' "$work/contents"
 }
 
-# A spool file begins with a header of 16 bytes.
-spool_has_pushes() {
-    [ -n "$(find "${FILE_BUFFER_DIR:-$RUN/spool}" -maxdepth 1 -name '*.spool' -size +16c -print -quit 2>/dev/null)" ]
-}
-
 # A backup holds a lock on its work file, so those of killed backups can be told apart.
 open_partial() {
     local file

@@ -334,6 +334,19 @@ lock() {
     flock -w 120 9 || die "another queen.sh works on $RUN"
 }
 
+# A spool file begins with a header of 16 bytes.
+spool_has_pushes() {
+    [ -n "$(find "${FILE_BUFFER_DIR:-$RUN/spool}" -maxdepth 1 -name '*.spool' -size +16c -print -quit 2>/dev/null)" ]
+}
+
+# The last words of a stop. Its exit code stays, because the messages are safe if the directory is kept.
+warn_of_spool() {
+    # shellcheck disable=SC2016
+    local FILE_BUFFER_DIR=${FILE_BUFFER_DIR:-$(as_user bash -c '. "$0" && echo "$FILE_BUFFER_DIR$withheld_FILE_BUFFER_DIR"' "$RUN/environment" 2>/dev/null)}
+    ! spool_has_pushes || echo "WARNING: accepted messages are still in the spool, ${FILE_BUFFER_DIR:-$RUN/spool}." \
+        "They are LOST unless Queen starts again with that directory. Without a persistent disk, set QUEEN_SPOOL=false." >&2
+}
+
 # A start that fails or is interrupted leaves nothing running. A second Ctrl-C must not end what stops it.
 start_failed() {
     trap '' INT TERM HUP
@@ -341,6 +354,7 @@ start_failed() {
     stop
     # await_database makes a segment before there is an environment by which stop could remove it.
     [ -z "$serving" ] || as_user "$RUN/bin/queenctl.program" shm-remove --force 2>/dev/null || true
+    warn_of_spool
     finish_relay
 }
 
@@ -503,6 +517,7 @@ down() {
     adopt_address
     stop
     if [ -n "$was" ]; then echo "stopped ($RUN)"; else echo "was not running ($RUN)"; fi
+    warn_of_spool
 }
 
 run() {

@@ -4673,6 +4673,7 @@ paths:
                   keeper: {type: string}
                   storage: {type: string, enum: [ok, full, unknown, unwatched]}
                   memory: {type: string, enum: [short]}
+                  spool: {type: string, enum: ['off']}
         '503':
           description: The broker is unhealthy. The body has the fields of a 200. While a pool cannot connect to the database, `connections` is `exhausted` or `failing`.
           content: {application/json: {schema: {type: object, additionalProperties: true}}}
@@ -5665,6 +5666,7 @@ paths:
                 properties:
                   enabled: {type: boolean}
                   runDirectory: {type: string}
+                  spoolEnabled: {type: boolean}
                   maintenance:
                     type: object
                     properties:

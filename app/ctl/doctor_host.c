@@ -248,6 +248,13 @@ static void programs_check(struct findings *f, const struct settings *s)
         finding(f, SEVERITY_ERROR, "%s", err.text);
 }
 
+static void spool_check(struct findings *f, const struct settings *s)
+{
+    f->check = "spool";
+    if (!s->spool)
+        finding(f, SEVERITY_OK, "off, so pushes get 503 during an outage or push maintenance");
+}
+
 int doctor_host(struct findings *f, const struct settings *s)
 {
     pid_t worker = 0;
@@ -260,6 +267,7 @@ int doctor_host(struct findings *f, const struct settings *s)
         if (*dirs[i] != '\0')
             disk_check(f, s, dirs[i]);
     storage_check(f, s);
+    spool_check(f, s);
     authentication_check(f, s);
     return workers;
 }

@@ -406,9 +406,24 @@ struct spool *spool_new(struct keeper *keeper, struct hints *hints,
     return spool;
 }
 
+/* The scan also removes the drained files of workers that have stopped, which deploy/queen.sh
+ * would take for messages. */
+static void spool_report_rest(struct spool *spool)
+{
+    struct spool_counts counts;
+    if (!spool_files_lock(&spool->files))
+        return;
+    spool_files_scan(&spool->files);
+    spool_files_count(&spool->files, &counts);
+    if (counts.pending > 0)
+        logger_error("spool", "the keeper stops with accepted messages in %s: at least %lu",
+                     spool->files.dir, (unsigned long)counts.pending);
+}
+
 void spool_free(struct spool *spool)
 {
     pg_lane_free(spool->lane);
+    spool_report_rest(spool);
     loop_timer_cancel(spool->keeper->loop, &spool->timer);
     spool_batch_clear(&spool->batch);
     spool_files_close(&spool->files);

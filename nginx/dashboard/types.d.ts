@@ -116,7 +116,7 @@ declare namespace Api {
     interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null }
     interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
     interface Host {
-        maintenance: { push: boolean; pop: boolean }; counters: Record<string, number>;
+        maintenance: { push: boolean; pop: boolean }; spoolEnabled?: boolean; counters: Record<string, number>;
         slots: { kind: string; pid: number; alive: boolean; uptimeMs: number }[];
     }
     interface Database {

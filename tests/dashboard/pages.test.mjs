@@ -311,6 +311,14 @@ describe('dashboard', () => {
         }
     });
 
+    it('says that the spool is off', async () => {
+        await ui.page.route('**/system/shared-state*', async (route) => route.fulfill({ json: { ...await api('system/shared-state'), spoolEnabled: false } }));
+        await ui.visit('queues');
+        await ui.visit('system');
+        await ui.sees('The spool is off');
+        await ui.page.unroute('**/system/shared-state*');
+    });
+
     it('works by keyboard, and Enter alone confirms nothing destructive', async () => {
         await ui.visit('queues');
         await page.keyboard.type('/orders');

@@ -114,7 +114,8 @@ static void why_print_queue(struct arena *arena, const struct options *options,
     if (answer_is_true(why, "maintenance.pop"))
         terminal_print("Pop maintenance is on: nothing is delivered.");
     if (answer_is_true(why, "maintenance.push"))
-        terminal_print("Push maintenance is on: new messages wait in the spool.");
+        terminal_print("Push maintenance is on: new messages wait in the spool. "
+                       "A host without one refuses them.");
     struct json_value finding;
     for (struct json_iter it = answer_each(why, "findings"); json_next(&it, &finding);)
         why_print_finding(arena, options, finding);

@@ -140,13 +140,16 @@ static int set_render(struct admin_call *admin, const PGresult *r, struct buf *b
 {
     struct maintenance_call *call = TABLE_OWNER(admin, struct maintenance_call, admin);
     struct worker *w = admin->w;
+    const char *enabled = w->settings.spool
+                              ? "Maintenance mode ENABLED. All PUSHes routing to file buffer."
+                              : "Maintenance mode ENABLED. The spool is off, so pushes get 503.";
     audit_done(admin->audit, 1);
     maintenance_post(w->shm, call->which, call->enabled);
     tell_everybody(w);
     if (call->which == MAINTENANCE_PUSH)
         write_push(w, pg_get_bool(r, 0, 0), pg_get_bool(r, 0, 1),
                    call->enabled
-                       ? "Maintenance mode ENABLED. All PUSHes routing to file buffer."
+                       ? enabled
                        : "Maintenance mode DISABLED. Background processor will drain buffer to DB.",
                    body);
     else

@@ -143,7 +143,10 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
     }
     push->maintenance = result == GATE_MAINTENANCE;
     push->spools = result != GATE_OPEN;
-    push_claim_keys(push);
+    if (push->spools && push->group_count > 0 && !push->w->settings.spool)
+        push->done(push, PUSH_CALL_SPOOL_OFF);
+    else
+        push_claim_keys(push);
 }
 
 /* A push waits this long for the drain, and then joins the spool. It must be well above the

@@ -27,6 +27,7 @@ enum push_outcome {
     PUSH_CALL_SETTLED,      /* single items may still have failed */
     PUSH_CALL_REFUSED,      /* by maxSize, for the reason in `refusal`; nothing is stored */
     PUSH_CALL_STORAGE_FULL, /* nothing is stored */
+    PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
     PUSH_CALL_DELAYS_FAILED, /* see `delays`; items for a queue with maxSize may be stored */
     PUSH_CALL_UNKNOWN,       /* the deadline passed, and some items may be stored */
@@ -43,6 +44,7 @@ struct push_call {
     size_t tally[PUSH_UNKNOWN + 1]; /* how many results have each status */
     char failure[256]; /* why storing failed first; "" if at most timer keys were taken */
     bool maintenance;  /* push maintenance sent the items to the spool */
+    bool lacks_spool;  /* items have failed because the spool is off */
     struct push_refusal refusal;
     struct slice keyless; /* the stored name of a queue */
     struct {
@@ -143,6 +145,8 @@ struct push_result {
     const struct store_message *message; /* its ids; of a duplicate, those of the original */
     const char *failure;                 /* with PUSH_FAILED */
 };
+
+#define PUSH_SPOOL_OFF "PostgreSQL cannot take the push now, and the spool is off"
 
 #define PUSH_KEY_TAKEN                                                                             \
     "transactionId is the key of a waiting timer for another partition or message"

@@ -78,6 +78,15 @@ static void push_answer_unknown(struct request *r)
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
+static void push_answer_spool_off(const struct push_call *push)
+{
+    struct buf body = {0};
+    buf_printf(&body, "{\"error\":\"%s; %s\",\"code\":\"spool_off\"}",
+               push->maintenance ? "push maintenance is on, and the spool is off" : PUSH_SPOOL_OFF,
+               push->tally[PUSH_QUEUED] > 0 ? "some items were stored" : "nothing was stored");
+    request_answer(push->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
+}
+
 static void push_answer_delays_failed(const struct push_call *push)
 {
     const struct pg_outcome *outcome = push->delays.outcome;
@@ -123,7 +132,13 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
 {
     switch (outcome) {
     case PUSH_CALL_SETTLED:
-        push_answer_results(push, counts_only);
+        if (push->lacks_spool)
+            push_answer_spool_off(push);
+        else
+            push_answer_results(push, counts_only);
+        break;
+    case PUSH_CALL_SPOOL_OFF:
+        push_answer_spool_off(push);
         break;
     case PUSH_CALL_REFUSED:
         push_refusal_answer(&push->refusal, push->r);

@@ -12,6 +12,10 @@ void push_continue(struct push_call *push)
         push->done(push, PUSH_CALL_REFUSED);
         return;
     }
+    if (push->lacks_spool && stored + tally[PUSH_UNKNOWN] == 0) {
+        push->done(push, PUSH_CALL_SPOOL_OFF);
+        return;
+    }
     if (push->rest != NULL) {
         push->rest(push);
         return;

@@ -86,6 +86,18 @@ static void *push_spool_thread(void *owner)
     return NULL;
 }
 
+/* With QUEEN_SPOOL=false, this takes the place of the write. */
+static void push_spool_refuse(struct spool_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        struct push_call *push = batch->entries[i].item->request;
+        push->lacks_spool = true;
+        (void)snprintf(push->failure, sizeof push->failure, PUSH_SPOOL_OFF);
+        push_item_settle(batch->entries[i].item, batch->entries[i].otherwise);
+    }
+    batch->count = 0;
+}
+
 static void push_spool_hand_over(struct loop_task *task)
 {
     struct push_spool *spool = TABLE_OWNER(task, struct push_spool, hand_task);
@@ -94,6 +106,10 @@ static void push_spool_hand_over(struct loop_task *task)
     struct spool_batch empty = spool->flying;
     spool->flying = spool->open;
     spool->open = empty;
+    if (!spool->w->settings.spool) {
+        push_spool_refuse(&spool->flying);
+        return;
+    }
     spool->busy = true;
     (void)pthread_mutex_lock(&spool->lock);
     spool->handed = true;
@@ -149,7 +165,8 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
                                   .partition = item->partition,
                                   .transaction_id = item->message.transaction_id,
                                   .payload = item->message.payload};
-    spool_put(&batch->records, &record);
+    if (w->settings.spool)
+        spool_put(&batch->records, &record);
     if (batch->count == batch->cap) {
         batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;
         batch->entries = mem_realloc(batch->entries, batch->cap * sizeof *batch->entries);

@@ -84,7 +84,8 @@ static void member_refuse(struct whole_member *m, const struct push_refusal *ref
 static void member_spool(struct whole_member *m)
 {
     struct push_refusal refusal;
-    if (push_spool_limit_take(m->push->w, &m->limit.demand, &refusal))
+    if (!m->push->w->settings.spool ||
+        push_spool_limit_take(m->push->w, &m->limit.demand, &refusal))
         push_spool_pending(m->push);
     else
         member_refuse(m, &refusal);

@@ -24,6 +24,7 @@ struct health_check {
     struct request *r;
     struct shm *shm;
     const char *storage;
+    bool spools;
     const struct gate *gate;
 };
 
@@ -75,6 +76,8 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
     json_tree_add_text(answer, "storage", check->storage);
+    if (!check->spools)
+        json_tree_add_text(answer, "spool", "off");
     if (slot_shortage(check->shm).memory > 0)
         json_tree_add_text(answer, "memory", "short");
     request_answer_json(check->r, healthy ? 200 : 503, answer);
@@ -98,6 +101,7 @@ void health_handle(const struct route_call *c)
     check->r = c->r;
     check->shm = c->w->shm;
     check->gate = c->w->gate;
+    check->spools = c->w->settings.spool;
     storage_look(c->w);
     check->storage = space_name(&c->w->storage.space);
     check->job.statement = &ping_statement;

@@ -130,8 +130,10 @@ static void host_put(struct worker *w, struct buf *out)
                size > idle ? size - idle : 0);
     sample_put(&e, "queen_uptime_seconds", "gauge", "Age of the instance's oldest process.",
                host_age_ms(w->shm) / 1000);
-    sample_put(&e, "queen_maintenance_mode_enabled", "gauge", "Whether pushes go to the spool.",
+    sample_put(&e, "queen_maintenance_mode_enabled", "gauge", "Whether push maintenance is on.",
                maintenance_is_on(w->shm, MAINTENANCE_PUSH));
+    sample_put(&e, "queen_spool_enabled", "gauge", "Whether pushes may go to the spool.",
+               w->settings.spool);
     sample_put(&e, "queen_file_buffer_db_healthy", "gauge", "Whether PostgreSQL is connected.",
                pg_lane_connected(w->admin_lane));
     sample_put(&e, "queen_ack_registry_entries", "gauge", "Batches in the ack registry.",

@@ -65,7 +65,7 @@ export function queueNotices(queue, { maintenance, findings, groups, heldBackBy,
     const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => ['no_consumer', 'no_worker', 'starved'].includes(state));
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
-        maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool.'),
+        maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool. A host without one refuses them.'),
         ...withoutRepeats(findings).map((finding) => findingNotice(queue, finding, configurable)),
         unread && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),

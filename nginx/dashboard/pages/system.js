@@ -10,7 +10,7 @@ import { table } from '../ui/table.js';
 import { hostRemedies } from './attention.js';
 
 const MAINTENANCE = {
-    push: { route: 'system/maintenance', effect: 'Every host keeps new messages in its spool until you end it.' },
+    push: { route: 'system/maintenance', effect: 'Every host keeps new messages in its spool until you end it. A host without one refuses them.' },
     pop: { route: 'system/maintenance/pop', effect: 'No consumer of any queue receives messages until you end it.' },
 };
 
@@ -30,7 +30,7 @@ function maintenanceButton(kind, on) {
 }
 
 /** @param {Api.Host} host */
-function hostFigures({ counters, slots, maintenance }) {
+function hostFigures({ counters, slots, maintenance, spoolEnabled }) {
     return el('div', 'stack',
         facts({
             'Registry hit rate': percent(100 * counters.ack_registry_hits / (counters.ack_registry_hits + counters.ack_registry_misses)),
@@ -48,6 +48,7 @@ function hostFigures({ counters, slots, maintenance }) {
                 ['Uptime', (row) => duration(row.uptimeMs / 1000), 'figure'],
             ])),
             card('Spool and maintenance',
+                spoolEnabled === false && el('p', '', 'The spool is off. Pushes get 503 during an outage or push maintenance.'),
                 counters.spool_broken > 0 && notice('bad', 'The spool cannot be written. Check the disk.'),
                 facts({
                     'Messages in the spool': `${number(counters.spool_pending)} (${bytes(counters.spool_pending_bytes)})`,
