@@ -105,22 +105,32 @@ find_features() {
     if is_on "${QUEEN_SQS:-}"; then features+=(SQS); fi
 }
 
+# Prints a replacement for sed that repeats the template's line for each address.
+listen_lines() {
+    local address addresses separator=''
+    IFS=, read -ra addresses <<<"$bind"
+    for address in "${addresses[@]:-}"; do
+        [[ $address != *:* ]] || address="[$address]"
+        printf '%s\\1%s\\2' "$separator" "${address:+$address:}$port${certificate:+$ssl}"
+        separator='\n'
+    done
+}
+
 # render DIRECTORY PROGRAM: for the nginx that will read it.
 render() {
-    local nginx=$2 file listen=${bind:+$bind:}$port checksum=''
+    local nginx=$2 file checksum=''
     local body=${QUEEN_MAX_BODY_BYTES:-67108864} timeout=$((10#${QUEEN_POP_MAX_TIMEOUT_MS:-300000} / 1000 + 30))
     check_settings
     size_limits
     share_requests
     find_features
-    [[ $bind != *:* ]] || listen="[$bind]:$port"
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
     mkdir -p "$1/nginx" "$run/log" "$run/nginx/marks"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
-        -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@LISTEN@|$listen|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
+        -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
         -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
         -e "s|@UPLOADS@|$((24 * processes))|; s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
-        -e "s|@SSL@|${certificate:+$ssl}|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
+        -e "s|^\(.*\)@LISTEN@@SSL@\(.*\)|$(listen_lines)|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.

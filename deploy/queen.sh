@@ -306,11 +306,11 @@ show_logs() {
 
 # Takes over where the running instance listens, whatever this command was given.
 adopt_address() {
-    local line pattern='^(export |withheld_)(QUEEN_(PORT|BIND|NGINX|SOCKET))=([A-Za-z0-9/._+@=:-]+)$'
+    local line pattern='^(export |withheld_)(QUEEN_(PORT|BIND|NGINX|SOCKET))=([A-Za-z0-9/._+@=:,-]+)$'
     [ -r "$RUN/environment" ] || return 0
     QUEEN_BIND='' QUEEN_NGINX='' QUEEN_SOCKET=''
     while read -r line; do
-        [[ ! $line =~ $pattern ]] || printf -v "${BASH_REMATCH[2]}" %s "${BASH_REMATCH[4]}"
+        [[ ! ${line//\\,/,} =~ $pattern ]] || printf -v "${BASH_REMATCH[2]}" %s "${BASH_REMATCH[4]}"
     done <"$RUN/environment"
     # A reload may have turned TLS on or off since the start.
     QUEEN_TLS_CERTIFICATE=$(sed -n 's/^ *ssl_certificate \([^;]*\);.*/\1/p' "$RUN/nginx.conf" 2>/dev/null || true)

@@ -63,15 +63,15 @@ port_is_used() {
 }
 
 url() {
-    local scheme=http${QUEEN_TLS_CERTIFICATE:+s}
+    local scheme=http${QUEEN_TLS_CERTIFICATE:+s} address=${QUEEN_BIND%%,*}
     if ! bundled_nginx_wanted; then
         echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
         return 0
     fi
-    case $QUEEN_BIND in
+    case $address in
     '' | 0.0.0.0) echo "$scheme://127.0.0.1:$QUEEN_PORT" ;;
-    *:*) echo "$scheme://[$QUEEN_BIND]:$QUEEN_PORT" ;;
-    *) echo "$scheme://$QUEEN_BIND:$QUEEN_PORT" ;;
+    *:*) echo "$scheme://[$address]:$QUEEN_PORT" ;;
+    *) echo "$scheme://$address:$QUEEN_PORT" ;;
     esac
 }
 

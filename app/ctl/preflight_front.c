@@ -52,6 +52,20 @@ static bool check_address(const char *address, struct err *err)
                             strerror(failure));
 }
 
+static bool check_addresses(const char *list, struct err *err)
+{
+    char address[NI_MAXHOST];
+    for (struct slice word, later; settings_list_next(&list, &word);) {
+        (void)snprintf(address, sizeof address, "%.*s", SLICE_ARGS(word));
+        for (const char *rest = list; settings_list_next(&rest, &later);)
+            if (slice_is(later, address))
+                return err_set(err, "QUEEN_BIND lists %s twice", address);
+        if (!check_address(address, err))
+            return false;
+    }
+    return true;
+}
+
 static bool check_readable(const char *name, const char *path, const char *user, struct err *err)
 {
     return access(path, R_OK) == 0 ||
@@ -97,6 +111,6 @@ static bool check_tls(const struct settings *s, const char *user, struct err *er
 
 bool preflight_front(const struct settings *s, const char *user, struct err *err)
 {
-    return check_port(s->port, err) && (*s->bind == '\0' || check_address(s->bind, err)) &&
+    return check_port(s->port, err) && check_addresses(s->bind, err) &&
            (*s->tls_certificate == '\0' || check_tls(s, user, err));
 }

@@ -5,6 +5,7 @@
 #include "base/settings_file.h"
 #include "pg/conninfo.h"
 
+#include <fnmatch.h>
 #include <libpq-fe.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +42,8 @@ static bool check_front(const struct settings *s, struct err *err)
     if (!is_unset_or_count(s->port, PORT_MAX))
         return err_set(err, "QUEEN_PORT=%s: a port number from 1 to %d is needed", s->port,
                        PORT_MAX);
-    if (!consists_of(s->bind, ALPHANUMERIC ".:"))
+    if (!consists_of(s->bind, ALPHANUMERIC ".:,") ||
+        fnmatch("@(,*|*,|*,,*)", s->bind, FNM_EXTMATCH) == 0)
         return err_set(err, "QUEEN_BIND=%s: an address is needed", s->bind);
     if (*s->front_max_requests == '0' ||
         !is_unset_or_count(s->front_max_requests, FRONT_REQUESTS_MAX))

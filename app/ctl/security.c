@@ -5,10 +5,11 @@
 #include "log/cipher.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 enum { SECRET_ADVISED_BYTES = 32 }; /* RFC 7518, section 3.2 */
 
-bool security_is_loopback(const char *address)
+static bool address_is_loopback(const char *address)
 {
     struct in_addr v4;
     struct in6_addr v6;
@@ -17,6 +18,17 @@ bool security_is_loopback(const char *address)
     if (inet_pton(AF_INET6, address, &v6) == 1)
         return IN6_IS_ADDR_LOOPBACK(&v6);
     return strcmp(address, "localhost") == 0;
+}
+
+bool security_is_loopback(const char *addresses)
+{
+    char address[INET6_ADDRSTRLEN];
+    bool loopback = *addresses != '\0';
+    for (struct slice word; loopback && settings_list_next(&addresses, &word);) {
+        (void)snprintf(address, sizeof address, "%.*s", SLICE_ARGS(word));
+        loopback = address_is_loopback(address);
+    }
+    return loopback;
 }
 
 static void security_warn_of_tokens(const struct settings *settings, void (*warn)(const char *text))

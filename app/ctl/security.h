@@ -14,6 +14,6 @@ MUST_CHECK bool security_check_jwks(const struct settings *settings, struct err 
 void security_warn(const struct settings *settings, void (*warn)(const char *text));
 
 /* Whether a value of QUEEN_BIND can be reached from this host only. */
-bool security_is_loopback(const char *address);
+bool security_is_loopback(const char *addresses);
 
 #endif

@@ -2,6 +2,7 @@
 #include "ctl/remote/client.h"
 
 #include "base/exit_code.h"
+#include "base/settings.h"
 #include "base/settings_file.h"
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/proxy.h"
@@ -85,12 +86,13 @@ void client_local_url(struct buf *url)
     struct err err;
     if (!settings_file_apply(&err))
         terminal_note("queenctl: warning: %s; name the broker with --url", err.text);
-    const char *host = settings_env("QUEEN_BIND"), *port = settings_env("QUEEN_PORT");
-    if (host == NULL || strcmp(host, "0.0.0.0") == 0)
-        host = "127.0.0.1";
-    bool bare_ipv6 = *host != '[' && strchr(host, ':') != NULL;
-    buf_printf(url, bare_ipv6 ? "%s://[%s]:%s" : "%s://%s:%s",
-               settings_env("QUEEN_TLS_CERTIFICATE") != NULL ? "https" : "http", host,
+    const char *list = settings_env("QUEEN_BIND"), *port = settings_env("QUEEN_PORT");
+    struct slice host;
+    if (list == NULL || !settings_list_next(&list, &host) || slice_is(host, "0.0.0.0"))
+        host = slice_of("127.0.0.1");
+    bool bare_ipv6 = *host.p != '[' && memchr(host.p, ':', host.n) != NULL;
+    buf_printf(url, bare_ipv6 ? "%s://[%.*s]:%s" : "%s://%.*s:%s",
+               settings_env("QUEEN_TLS_CERTIFICATE") != NULL ? "https" : "http", SLICE_ARGS(host),
                port != NULL ? port : "6632");
 }
 
