@@ -11,6 +11,9 @@
 #   alive   exit 0 when it is starting or its workers answer, even without a database
 #   purge   removes the run directory of a stopped one, with its data
 #
+#   platform [COMMAND...]
+#                  serves on PORT and DATABASE_URL, without the spool and within ten database
+#                  connections; or runs that command with the same settings
 #   backup FILE    writes its data to that file, while it runs or not
 #   restore FILE [--no-key-check]
 #                  replaces its data by a backup, once it is stopped on every host;
@@ -65,6 +68,11 @@ backup | restore)
     . "$here/backup.sh"
     # shellcheck source=deploy/restore.sh
     . "$here/restore.sh"
+    ;;
+platform)
+    settings_from_platform
+    [ $# -eq 1 ] || exec "${@:2}"
+    exec "$here/queen.sh" serve
     ;;
 serve)
     serving=yes

@@ -41,6 +41,27 @@ settings_default_address() {
     settings_default QUEEN_BIND ''
 }
 
+# For `queen platform`. Queen's own variables come first.
+settings_from_platform() {
+    local lane addresses=0.0.0.0 share=${QUEEN_SHARE_CONNECTIONS:-true}
+    if [ -z "${QUEEN_DATABASE_URL:-}${QUEEN_DATABASE_URL_FILE:-}" ]; then
+        [ -n "${DATABASE_URL:-}" ] || die "queen platform needs DATABASE_URL"
+        export QUEEN_DATABASE_URL=$DATABASE_URL
+        unset DATABASE_URL
+    fi
+    if [[ -z ${QUEEN_PORT:-} && -n ${PORT:-} ]]; then
+        export QUEEN_PORT=$PORT
+        unset PORT
+    fi
+    ! grep -qs . /proc/net/if_inet6 || addresses+=,::
+    settings_default QUEEN_BIND "$addresses"
+    settings_default QUEEN_SPOOL false
+    ! is_off "$share" || return 0
+    settings_default QUEEN_SHARE_CONNECTIONS true
+    settings_default QUEEN_WORKERS 1
+    for lane in PUSH POP ACK FLUSHER; do settings_default "QUEEN_${lane}_CONNECTIONS" 1; done
+}
+
 # Stops exporting the derived variables. They would override the settings file at a reload.
 settings_withhold() {
     local name
@@ -49,9 +70,12 @@ settings_withhold() {
     done
 }
 
+is_off() {
+    [[ ${1,,} =~ ^(false|0|no|off)$ ]]
+}
+
 bundled_nginx_wanted() {
-    local value=${QUEEN_NGINX:-true}
-    [[ ! ${value,,} =~ ^(false|0|no|off)$ ]]
+    ! is_off "${QUEEN_NGINX:-true}"
 }
 
 # Whether somebody listens on the port, on any address of either family.

@@ -223,9 +223,10 @@ void settings_warn(const struct settings *s, void (*warn)(const char *text))
 
 int64_t settings_worker_connections(const struct settings *s)
 {
-    return s->push_connections + s->pop_connections + s->ack_connections + s->admin_connections +
-           s->kv_connections + s->transaction_connections + s->streams_connections +
-           s->report_connections;
+    int64_t shareable = s->admin_connections + s->kv_connections + s->transaction_connections +
+                        s->streams_connections;
+    return s->push_connections + s->pop_connections + s->ack_connections + s->report_connections +
+           (s->share_connections ? 0 : shareable);
 }
 
 static void settings_row(struct buf *out, bool markdown, const char *name, const char *value,

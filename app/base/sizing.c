@@ -10,6 +10,9 @@
 enum {
     STANDING_CONNECTIONS = 4, /* one of the flusher and three of the keeper */
     KEEPER_CONNECTIONS = 7,   /* at most */
+    SHARING_KEEPER_CONNECTIONS = 5,
+    WORKER_LANES = 8,
+    SHARING_WORKER_LANES = 4,
     LEAST_BODY_MEMORY_MB = 64,
     MOST_CORES = 8192, /* Linux refuses a set that is smaller than its own */
 };
@@ -50,18 +53,24 @@ int64_t sizing_workers_within(const struct settings *s, int64_t room)
 {
     int64_t wanted = sizing_default_workers(s);
     int64_t fit = (room - sizing_most_connections(s, 0) - SIZING_SPARE_CONNECTIONS) /
-                  (settings_worker_connections(s) + SIZING_WORKER_LANES);
+                  (settings_worker_connections(s) + sizing_worker_lanes(s));
     return fit >= wanted ? wanted : fit > 1 ? fit : 1;
 }
 
-int64_t sizing_least_connections(int64_t workers)
+int64_t sizing_worker_lanes(const struct settings *s)
 {
-    return workers * SIZING_WORKER_LANES + STANDING_CONNECTIONS;
+    return s->share_connections ? SHARING_WORKER_LANES : WORKER_LANES;
+}
+
+int64_t sizing_least_connections(const struct settings *s, int64_t workers)
+{
+    return workers * sizing_worker_lanes(s) + STANDING_CONNECTIONS;
 }
 
 int64_t sizing_most_connections(const struct settings *s, int64_t workers)
 {
-    return workers * settings_worker_connections(s) + s->flusher_connections + KEEPER_CONNECTIONS;
+    return workers * settings_worker_connections(s) + s->flusher_connections +
+           (s->share_connections ? SHARING_KEEPER_CONNECTIONS : KEEPER_CONNECTIONS);
 }
 
 int64_t sizing_body_memory_mb(const struct settings *s)

@@ -19,13 +19,15 @@ int64_t sizing_workers(const struct settings *s);
 int64_t sizing_workers_within(const struct settings *s, int64_t room);
 
 enum {
-    SIZING_WORKER_LANES = 8,      /* each always keeps one database connection */
     SIZING_SPARE_CONNECTIONS = 2, /* left free for queenctl, and for lanes that have none */
 };
 
+/* Each always keeps one database connection. */
+int64_t sizing_worker_lanes(const struct settings *s);
+
 /* Database connections of a host with this many workers, its flusher and keeper included: those
  * that it cannot work without, and those that it opens under full load. */
-int64_t sizing_least_connections(int64_t workers);
+int64_t sizing_least_connections(const struct settings *s, int64_t workers);
 int64_t sizing_most_connections(const struct settings *s, int64_t workers);
 
 /* QUEEN_WORKER_MEMORY_MB. By default the workers share at most a quarter of a memory limit. */

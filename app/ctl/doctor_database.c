@@ -280,7 +280,8 @@ static void connections_check(struct findings *f, PGconn *pg, const struct setti
     }
     if (workers == 0)
         workers = *s->workers != '\0' ? sizing_workers(s) : sizing_workers_within(s, capacity);
-    int64_t least = sizing_least_connections(workers), most = sizing_most_connections(s, workers);
+    int64_t least = sizing_least_connections(s, workers);
+    int64_t most = sizing_most_connections(s, workers);
     if (capacity == CAPACITY_POOLED)
         finding(f, SEVERITY_OK,
                 "this instance needs %" PRId64 " to %" PRId64

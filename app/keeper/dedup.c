@@ -153,7 +153,8 @@ struct dedup_reader *dedup_reader_new(struct keeper *keeper)
                                   .kind = PG_LANE_OPTIONAL,
                                   .statement_timeout_ms =
                                       (uint64_t)keeper->settings.statement_timeout_ms};
-    d->lane = pg_lane_new(keeper->loop, &lane);
+    d->lane = keeper->settings.share_connections ? pg_lane_share(keeper->timers_lane)
+                                                 : pg_lane_new(keeper->loop, &lane);
     d->timer.fire = reader_tick;
     d->rest.fire = reader_rested;
     reader_tick(&d->timer);

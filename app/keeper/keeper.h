@@ -18,6 +18,7 @@ struct keeper {
     struct slot slot;
     struct pg_lane *lane;
     struct cipher *cipher;          /* NULL without QUEEN_ENCRYPTION_KEY */
+    struct pg_lane *timers_lane;    /* owned by timers.c */
     struct store store;             /* for the spool, the outbox and schedules */
     struct buf hashes;              /* the store's scratch */
     struct dedup_suspects suspects; /* the store's scratch */

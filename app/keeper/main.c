@@ -95,7 +95,7 @@ static bool keeper_start(struct keeper *k, struct err *err)
         return false;
     struct pg_lane_config lane = {.name = "keeper",
                                   .conninfo = k->settings.database_url,
-                                  .connections = CONNECTIONS,
+                                  .connections = k->settings.share_connections ? 1 : CONNECTIONS,
                                   .channel = OUTBOX_CHANNEL,
                                   .notified = outbox_notified,
                                   .owner = k,

@@ -339,7 +339,7 @@ struct timers *timers_new(struct keeper *keeper, struct hints *hints, struct err
                                   .connections = 1,
                                   .statement_timeout_ms =
                                       (uint64_t)keeper->settings.statement_timeout_ms};
-    t->lane = pg_lane_new(keeper->loop, &lane);
+    t->lane = keeper->timers_lane = pg_lane_new(keeper->loop, &lane);
     if (!loop_watch(keeper->loop, &t->in, fd, EPOLLIN, timers_read, err))
         die("cannot watch the FIFO of timers: %s", err->text);
     pg_periodic_start(&t->fire, keeper->loop, t->lane);

@@ -62,6 +62,7 @@ struct pg_lane {
     uint64_t lost, lost_ms;
     double mean_ms; /* of the last jobs, each counted as at most twice BACKLOG_MS */
     bool closing;
+    unsigned sharers; /* owners beside the first */
     /* The log tells states, not attempts. */
     bool outage_logged, refusal_logged;
     bool at_limit; /* why the first connection last failed */
@@ -456,10 +457,14 @@ void lane_job_again(struct pg_lane *lane, struct pg_job *job)
         pg_job_withdraw(job);
 }
 
-void pg_lane_free(struct pg_lane *lane)
+struct pg_lane *pg_lane_share(struct pg_lane *lane)
 {
-    if (lane == NULL)
-        return;
+    lane->sharers++;
+    return lane;
+}
+
+static void lane_close(struct pg_lane *lane)
+{
     lane->closing = true;
     for (int i = 0; i < lane->connection_count; i++) {
         struct connection *c = &lane->connections[i];
@@ -481,6 +486,18 @@ void pg_lane_free(struct pg_lane *lane)
     loop_task_cancel(lane->loop, &lane->dispatch_task);
     loop_timer_cancel(lane->loop, &lane->grow_timer);
     LIST_REMOVE(lane, link);
+}
+
+void pg_lane_free(struct pg_lane *lane)
+{
+    if (lane == NULL)
+        return;
+    if (!lane->closing)
+        lane_close(lane);
+    if (lane->sharers > 0) {
+        lane->sharers--;
+        return;
+    }
     free(lane->warmups);
     free(lane);
 }

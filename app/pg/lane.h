@@ -124,6 +124,10 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
 /* Makes a new lane warm up its connections (warmup.h). warm_session_v1 must know its name. */
 void pg_lane_warm(struct pg_lane *lane);
 
+/* Returns the lane for one more owner. Each owner calls pg_lane_free(), and the first such call
+ * ends the jobs of all. */
+struct pg_lane *pg_lane_share(struct pg_lane *lane);
+
 /* Queued and running jobs get PG_NOT_SENT or PG_UNKNOWN. */
 void pg_lane_free(struct pg_lane *lane);
 

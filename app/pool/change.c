@@ -44,10 +44,10 @@ static struct vacancy vacancy_count(const struct pool *pool)
     /* One attempt decides: a second one might find a connection that has just become free. */
     PGconn *pg = pg_connect_blocking(s->database_url, PQERRORS_VERBOSE, false, &refusal);
     if (pg == NULL && pg_limit_reached(refusal.text))
-        vacancy.instead = running * SIZING_WORKER_LANES;
+        vacancy.instead = running * sizing_worker_lanes(s);
     else if (pg != NULL && capacity_count(pg, 0, &vacant, &ignored) &&
              capacity_count(pg, sizing_most_connections(s, running), &capacity, &ignored))
-        vacancy = (struct vacancy){vacant, capacity - sizing_least_connections(0)};
+        vacancy = (struct vacancy){vacant, capacity - sizing_least_connections(s, 0)};
     PQfinish(pg);
     return vacancy;
 }
@@ -74,7 +74,8 @@ static bool start_fitted(struct pool *pool, struct generation *next, struct err 
     bool counted =
         !next->provisional && capacity_count(pg, 0, &before, err) && before != CAPACITY_POOLED;
     bool started = (next->provisional && running > 0) || pool_replace(pool, next, err);
-    int64_t taken = ((int64_t)pool->current.size - (int64_t)running) * SIZING_WORKER_LANES;
+    int64_t taken = ((int64_t)pool->current.size - (int64_t)running) *
+                    sizing_worker_lanes(&pool->current.settings);
     uint64_t deadline = clock_mono_ms() + CONNECT_MS;
     while (started && counted && !pool->stopping && clock_mono_ms() < deadline &&
            capacity_count(pg, 0, &now, err) && now > before - taken && now > 1)
@@ -97,7 +98,7 @@ static bool replace_workers(struct pool *pool, struct generation *next, int clie
         generation_fit(next, pg, pool->current.size, err);
         PQfinish(pg);
     }
-    int64_t needed = (int64_t)next->size * SIZING_WORKER_LANES;
+    int64_t needed = (int64_t)next->size * sizing_worker_lanes(&next->settings);
     struct vacancy vacancy = vacancy_count(pool);
     if (pool_count(pool, CHILD_RETIRING) > 0 &&
         (vacancy.beside < needed || !has_slots(pool, next, err))) {

@@ -112,7 +112,7 @@ static bool generation_find_size(struct generation *g, struct err *err)
 
 void generation_fit(struct generation *g, PGconn *pg, size_t running, struct err *err)
 {
-    int64_t capacity = 0, own = sizing_least_connections((int64_t)running);
+    int64_t capacity = 0, own = sizing_least_connections(&g->settings, (int64_t)running);
     g->provisional = pg == NULL || !capacity_count(pg, own, &capacity, err);
     if (g->provisional && g->size > 1)
         logger_warn("pool", "one worker runs until the database answers: %s", err->text);

@@ -109,11 +109,13 @@ static void worker_signal(struct loop_io *io, uint32_t events)
 
 static void worker_gauge_lanes(struct worker *w)
 {
-    const struct pg_lane *lanes[] = {w->push_lane,    w->pop_lane,   w->ack_lane,
+    const struct pg_lane *lanes[] = {w->ack_lane,     w->pop_lane,   w->push_lane,
                                      w->admin_lane,   w->kv_lane,    w->transaction_lane,
                                      w->streams_lane, w->report_lane};
     size_t up = 0, idle = 0, waiting = 0;
     for (size_t i = 0; i < sizeof lanes / sizeof *lanes; i++) {
+        if (i > 0 && lanes[i] == w->ack_lane) /* shared */
+            continue;
         up += pg_lane_up(lanes[i]);
         idle += pg_lane_idle(lanes[i]);
         waiting += pg_lane_queued(lanes[i]);
@@ -152,6 +154,14 @@ static struct pg_lane *worker_lane(struct worker *w, const char *name, int64_t c
                                     .idle = idle,
                                     .owner = w};
     return pg_lane_new(w->loop, &config);
+}
+
+/* Renewals have a line of their own in the ack lane, so other short calls can join it. */
+static struct pg_lane *worker_shareable_lane(struct worker *w, const char *name,
+                                             int64_t connections, unsigned lock_timeout_ms)
+{
+    return w->settings.share_connections ? pg_lane_share(w->ack_lane)
+                                         : worker_lane(w, name, connections, lock_timeout_ms, NULL);
 }
 
 /* A lane has few connections, so statements that wait for locks hold up all the others. They give
@@ -201,10 +211,11 @@ static bool worker_start(struct worker_process *p, struct err *err)
     pg_lane_warm(w->push_lane);
     pg_lane_warm(w->pop_lane);
     pg_lane_warm(w->ack_lane);
-    w->admin_lane = worker_lane(w, "admin", s->admin_connections, lock_ms, NULL);
-    w->kv_lane = worker_lane(w, "kv", s->kv_connections, lock_ms, NULL);
-    w->transaction_lane = worker_lane(w, "transaction", s->transaction_connections, lock_ms, NULL);
-    w->streams_lane = worker_lane(w, "streams", s->streams_connections, lock_ms, NULL);
+    w->admin_lane = worker_shareable_lane(w, "admin", s->admin_connections, lock_ms);
+    w->kv_lane = worker_shareable_lane(w, "kv", s->kv_connections, lock_ms);
+    w->transaction_lane =
+        worker_shareable_lane(w, "transaction", s->transaction_connections, lock_ms);
+    w->streams_lane = worker_shareable_lane(w, "streams", s->streams_connections, lock_ms);
     /* A bulk change needs many locks in one try, and this lane's calls expect slow ones ahead. */
     w->report_lane = worker_lane(w, "report", s->report_connections, 4 * lock_ms, NULL);
     w->timers_fifo = -1;
