@@ -1,10 +1,11 @@
 // One call of a handler: the `job` that it gets, and the outcome of whatever it does.
 import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
-import { errorText, hasStatus, PermanentError } from './errors.mjs';
+import { errorText, hasStatus, PermanentError, Postponed } from './errors.mjs';
 import { checkRange, pathOf } from './input.mjs';
 import { toJson } from './json.mjs';
 import { lookUpJob } from './queues.mjs';
+import { storeReceipt } from './receipts.mjs';
 import { catchingStrays } from './stray_errors.mjs';
 
 const LEASE_LOST = 'the job was cancelled, or its lease has expired';
@@ -14,6 +15,9 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
  * @typedef {object} RunningJob
  * @property {string} id
  * @property {string} queue
+ * @property {unknown} payload as it was added
+ * @property {Record<string, string>} headers
+ * @property {(tx: import('./database.mjs').Transaction) => Promise<boolean>} once false if another attempt has committed its receipt
  * @property {number} attempt 1 for the first
  * @property {boolean} lastAttempt whether a failure now makes the job dead
  * @property {AbortSignal} signal aborts when the job must stop, as after a cancel or a timeout
@@ -22,7 +26,7 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
  *
  * @typedef {(payload: any, job: RunningJob) => unknown} Handler
  * @typedef {Record<string, Handler>} Handlers by queue
- * @typedef {{ queue: string, partition?: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown }} Delivery
+ * @typedef {{ queue: string, partition?: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown, headers?: Record<string, string> }} Delivery
  * @typedef {{ status: 'completed' | 'failed' | 'dlq' | 'retry', resultJson?: string, thrown?: unknown, delaySeconds?: number }} Outcome
  */
 
@@ -65,7 +69,8 @@ export class Attempt {
         const call = async () => {
             try {
                 signal.throwIfAborted();
-                const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone });
+                const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone,
+                    payload: data, headers: this.#delivery.headers ?? {}, once: this.once });
                 if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
                 return { status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) };
             } catch (thrown) {
@@ -118,11 +123,14 @@ export class Attempt {
         throw error;
     };
 
+    /** The fake replaces it. @type {RunningJob['once']} */
+    once = (tx) => storeReceipt(tx, this.#delivery);
+
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {
         checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
         if (this.#verdict?.status !== 'failed') this.#verdict = { status: 'retry', delaySeconds: seconds };
-        throw new Error('the job is postponed');
+        throw new Postponed('the job is postponed');
     };
 
     /** Reports go one at a time, so that a handler need not await them. @type {RunningJob['progress']} */

@@ -30,6 +30,9 @@ export class PermanentError extends Error {
     name = 'PermanentError';
 }
 
+/** What job.postpone() throws. */
+export class Postponed extends Error {}
+
 /** @type {(error: unknown, ...statuses: number[]) => error is QueenError} */
 export const hasStatus = (error, ...statuses) => error instanceof QueenError && statuses.includes(error.status);
 

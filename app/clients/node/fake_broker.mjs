@@ -13,6 +13,7 @@
  * @property {string} [runAt]
  * @property {string} [uniqueKey]
  * @property {import('./input.mjs').Flow} [flow]
+ * @property {Record<string, string>} [headers]
  * @property {unknown} [progress]
  * @property {unknown} [result]
  */
@@ -39,12 +40,12 @@ export class FakeBroker {
     #options = new Map();
 
     /** @param {string} queue */
-    optionsOf = (queue) => ({ leaseScope: 'message', retryLimit: 3, ...this.#options.get(queue) });
+    optionsOf = (queue) => ({ leaseScope: 'message', retryLimit: 3, paused: false, ...this.#options.get(queue) });
 
     /** @type {typeof fetch} */
     fetch = async (url, { method = '', body } = {}) => {
         const { pathname, searchParams } = new URL(String(url)), path = pathname.split('/').slice(3).map(decodeURIComponent);
-        const answer = path[0] === 'flows' ? this.#flow(path[1], searchParams.get('state')) : this.#answer(method, path, body && JSON.parse(String(body)));
+        const answer = this.#answer(method, path, body && JSON.parse(String(body)), Object.fromEntries(searchParams));
         this.release();
         return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
     };
@@ -68,10 +69,28 @@ export class FakeBroker {
         return { key, scheduled, held: only('held').length, open: only('open').length, failed: only('failed').length, jobs: (state ? only(state) : all).map(shown), nextAfter: null };
     }
 
-    /** @type {(method: string, path: string[], body: any) => any} */
-    #answer(method, [route, queue, name, action], body) {
+    /** @type {(queue: string, query: Record<string, string>) => object} */
+    #page(queue, { state, limit = '100', after = '-1' }) {
+        const all = this.jobs.filter((job, place) => place > Number(after) && job.queue === queue && job.state === (state ?? job.state));
+        const page = all.slice(0, Number(limit));
+        return { jobs: page.map(shown), nextAfter: page.length < all.length ? String(this.jobs.indexOf(all[page.length]) - 1) : null };
+    }
+
+    /** @param {Record<string, import('./task_options.mjs').Definition>} queues */
+    #define(queues) {
+        for (const [queue, { options, schedules = {} }] of Object.entries(queues)) {
+            this.#answer('POST', ['configure'], { queue, options });
+            for (const [key, schedule] of Object.entries(schedules)) this.#answer('PUT', ['schedules', queue, key], schedule);
+        }
+        return { warnings: [] };
+    }
+
+    /** @type {(method: string, path: string[], body: any, query?: Record<string, string>) => any} */
+    #answer(method, [route, queue, name, action], body, query = {}) {
+        if (route === 'flows') return this.#flow(queue, query.state);
+        if (route === 'definitions') return this.#define(body.queues);
         if (route === 'push') return body.items.map(this.#push);
-        if (route === 'jobs') return this.#act(this.#find(queue, name), action, body);
+        if (route === 'jobs') return name ? this.#act(this.#find(queue, name), action, body) : this.#page(queue, query);
         if (route === 'timers') return body.map(this.#setTimer);
         if (route === 'schedules') {
             const others = this.schedules.filter((each) => each.queue !== queue || each.key !== name), deleted = others.length < this.schedules.length;
@@ -86,9 +105,9 @@ export class FakeBroker {
     #find = (queue, id) => this.jobs.filter((job) => job.queue === queue && job.id === id).at(-1);
 
     /** @param {any} item */
-    #store({ queue, transactionId: id, payload, uniqueKey, flow, delaySeconds, deliverAt: runAt }) {
+    #store({ queue, transactionId: id, payload, uniqueKey, flow, delaySeconds, deliverAt: runAt, headers }) {
         const state = delaySeconds > 0 || runAt ? 'scheduled' : flow?.after ? 'held' : 'ready';
-        this.jobs.push({ queue, id, payload, uniqueKey, flow, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null });
+        this.jobs.push({ queue, id, payload, uniqueKey, flow, delaySeconds, runAt, state, attempts: 0, failures: 0, lastError: null, ...(headers && { headers }) });
     }
 
     /** @param {any} item */
@@ -102,6 +121,7 @@ export class FakeBroker {
     /** @param {any} timer */
     #setTimer = (timer) => {
         const job = this.#find(timer.queue, timer.timerKey);
+        if (job?.state === 'scheduled' && (job.headers || timer.headers)) job.headers = timer.headers;
         if (job?.state === 'scheduled') Object.assign(job, { delaySeconds: timer.delaySeconds, runAt: timer.deliverAt, payload: timer.data });
         else this.#store({ ...timer, transactionId: timer.txn, payload: timer.data });
     };

@@ -1,6 +1,7 @@
 // Checks the caller's arguments, and gives them the broker's names.
 import { randomUUID } from 'node:crypto';
 
+export const JOB_OPTIONS = ['id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow'];
 // Finds dryRun in the source of `send(payload, dryRun = false)`.
 const SECOND_WITH_DEFAULT = /^[^(=]*\(\s*(?:[\w$]+|\{[^()]*?\}|\[[^()]*?\])\s*,\s*([\w$]+)\s*=/;
 
@@ -24,7 +25,7 @@ const SECOND_WITH_DEFAULT = /^[^(=]*\(\s*(?:[\w$]+|\{[^()]*?\}|\[[^()]*?\])\s*,\
  */
 
 /** @type {(value: unknown) => boolean} */
-const isRecord = (value) => Object.prototype.toString.call(value) === '[object Object]';
+export const isRecord = (value) => Object.prototype.toString.call(value) === '[object Object]';
 
 /** @type {(options: object, ...names: string[]) => void} */
 export function checkOptions(options, ...names) {
@@ -62,6 +63,10 @@ export function pathOf(route, ...names) {
     return [route, ...names.map(encodeURIComponent)].join('/');
 }
 
+/** @type {(fields: object) => string} */
+export const queryOf = (fields) =>
+    Object.entries(fields).filter(([, value]) => value != null).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
+
 /** A number or an object with a text of its own can stand for an id. @type {(id: unknown, reaction: 'throw' | 'warn') => void} */
 export function checkId(id, reaction) {
     if (typeof id === 'string' || !String(id).startsWith('[object ')) return;
@@ -84,6 +89,12 @@ export function requiredTimeOf(when) {
     checkOptions(when, 'delaySeconds', 'runAt');
     if ((when.delaySeconds ?? when.runAt) == null) throw new TypeError('delaySeconds or runAt is required');
     return timeOf(when);
+}
+
+/** @type {(queue: string, key: string, payload: unknown, when: When) => object} */
+export function timerOf(queue, key, payload, when) {
+    pathOf('', queue, key);
+    return { op: 'schedule', queue, timerKey: key, txn: key, data: payload, ...requiredTimeOf(when) };
 }
 
 /** The broker checks the limits, but would see NaN as no limit. @param {Flow} flow */
@@ -113,7 +124,7 @@ function addOptionsOf(given) {
 export function itemOf(queue, payload, given) {
     const options = addOptionsOf(given);
     if (payload === undefined) throw new TypeError('a job needs a payload, which may be null');
-    checkOptions(options, 'id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow');
+    checkOptions(options, ...JOB_OPTIONS);
     const flow = options.flow ?? undefined;
     if (flow !== undefined) checkFlow(flow);
     if (flow && options.uniqueKey != null) throw new TypeError('give flow or uniqueKey, not both');

@@ -1,12 +1,18 @@
 // The calls that an application makes.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Broker, POLL_SECONDS } from './broker.mjs';
+import { execute, warnOfPool } from './database.mjs';
+import { FirstUses } from './definitions.mjs';
 import { endpoint } from './endpoint.mjs';
 import { hasStatus, isNotFound } from './errors.mjs';
+import { FakeBroker } from './fake_broker.mjs';
+import { Fake } from './fake_run.mjs';
 import { Groups } from './groups.mjs';
-import { checkId, checkOptions, itemOf, pathOf, requiredTimeOf } from './input.mjs';
+import { checkId, checkOptions, itemOf, pathOf, queryOf, requiredTimeOf, timerOf } from './input.mjs';
 import { toJson } from './json.mjs';
 import { Queues } from './queues.mjs';
+import { Task } from './task.mjs';
+import { workOf } from './task_handlers.mjs';
 import { Worker } from './worker.mjs';
 
 const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which the broker answers at once if there is no such queue.
@@ -42,10 +48,20 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @property {string | null} nextAfter the `after` of the next page
  */
 
+/** @typedef {ReturnType<typeof partsOf>} Parts */
+
+/**
+ * @param {Broker} broker
+ * @param {string} [group]
+ */
+function partsOf(broker, group) {
+    return { broker, queues: new Queues(broker), groups: new Groups(broker, group), firstUses: new FirstUses(broker), isFake: false };
+}
+
 export class Jobs {
-    #broker;
-    #queues;
-    #groups;
+    /** @type {Parts} */
+    #parts;
+    #realParts;
 
     /**
      * @param {object} [options]
@@ -57,9 +73,27 @@ export class Jobs {
     constructor(options = {}) {
         const { url = process.env.QUEEN_URL || 'http://127.0.0.1:6632', token = process.env.QUEEN_TOKEN, group, fetch, ...others } = options;
         if (Object.keys(others).length > 0) console.warn('Queen warns: new Jobs() ignores all but an object with url, token, group and fetch');
-        this.#broker = new Broker(url, token, fetch);
-        this.#queues = new Queues(this.#broker);
-        this.#groups = new Groups(this.#broker, group);
+        this.#realParts = partsOf(new Broker(url, token, fetch), group);
+        this.#parts = this.#realParts;
+    }
+
+    /**
+     * Declares a task. It makes no request.
+     * @template [Input=unknown]
+     * @template [Output=Input]
+     * @param {string} name of its queue
+     * @param {import('./task_options.mjs').TaskOptions<Input, Output>} [options]
+     * @returns {Task<Input, Output>}
+     */
+    define(name, options = {}) {
+        return new Task({ jobs: this, parts: () => this.#parts, push: (...batch) => this.#push(...batch) }, name, options);
+    }
+
+    /** For unit tests: this object and its tasks use a new, empty store in memory, until its restore(). */
+    fake() {
+        const memory = new FakeBroker(), broker = new Broker('http://queen.invalid', '', memory.fetch);
+        this.#parts = { ...partsOf(broker), isFake: true };
+        return new Fake(memory, broker, () => { this.#parts = this.#realParts; });
     }
 
     /**
@@ -68,17 +102,18 @@ export class Jobs {
      * @param {import('./queues.mjs').QueueOptions} [options]
      */
     createQueue(queue, options) {
-        return this.#queues.create(queue, options);
+        return this.#parts.queues.create(queue, options);
     }
 
     /**
-     * Runs jobs in this process until the worker's stop(). Earlier queues go first.
+     * Runs jobs in this process until the worker's stop(). Tasks take turns; of handlers by queue name, earlier ones go first.
      * What a function returns is the job's result, and what it throws is the job's error.
-     * @param {import('./attempt.mjs').Handlers} handlers
-     * @param {import('./worker.mjs').WorkOptions} [options]
+     * @param {import('./task_handlers.mjs').Work} handlers
+     * @param {import('./task_handlers.mjs').WorkOptions} [options]
      */
     work(handlers, options = {}) {
-        return new Worker({ broker: this.#broker, queues: this.#queues, groups: this.#groups }, handlers, options);
+        if (this.#parts.isFake) throw new Error('FakeJobs has no worker; call run(handlers)');
+        return new Worker(this.#parts, ...workOf(handlers, options));
     }
 
     /**
@@ -117,20 +152,22 @@ export class Jobs {
 
     /**
      * Adds the job when the client's open transaction commits. The client must be connected to Queen's database.
-     * @param {{ query(text: string, values: unknown[]): Promise<unknown> }} client such as one of node-postgres
+     * @param {import('./database.mjs').Transaction} client
      * @param {string} queue
      * @param {unknown} payload
      * @param {AddOptions} [options]
      * @returns {Promise<string>} the id, which finds no job if another one with the key was waiting
      */
     async addInTransaction(client, queue, payload, options = {}) {
+        if (this.#parts.isFake) return this.add(queue, payload, options);
         const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(queue, payload, options);
-        if ('idleCount' in client) console.warn('Queen warns: addInTransaction got a pool, so the job is added outside your transaction');
+        warnOfPool('addInTransaction', client);
         // The second argument of push is the partition.
-        const [call, ...values] = flow ? ['push_flow($1::text, $2::text, $3::jsonb', toJson(payload), toJson(flow)]
+        const [call, ...values] = flow ? ['push_flow($1::text, $2::text, $3::text::jsonb', toJson(payload), toJson(flow)]
             : [`${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text`, uniqueKey ?? null, toJson(payload)];
-        await client.query(`select queen.${call}, $4::text, $5::float8, $6::timestamptz)`, [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null]);
-        void this.#queues.check(queue); // The caller's transaction must not wait for the broker.
+        await execute(client, `select queen.${call}, $4::text, $5::float8, $6::timestamptz)::text`,
+            [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null]);
+        void this.#parts.queues.check(queue); // The caller's transaction must not wait for the broker.
         return transactionId;
     }
 
@@ -143,9 +180,8 @@ export class Jobs {
      * @returns {Promise<string>} the job's id, which is the key
      */
     async debounce(queue, key, payload, when) {
-        pathOf('', queue, key);
-        await this.#broker.request('POST', 'timers', [{ op: 'schedule', queue, timerKey: key, txn: key, data: payload, ...requiredTimeOf(when) }]);
-        await this.#queues.check(queue);
+        await this.#parts.broker.request('POST', 'timers', [timerOf(queue, key, payload, when)]);
+        await this.#parts.queues.check(queue);
         return key;
     }
 
@@ -170,8 +206,8 @@ export class Jobs {
      */
     async schedule(queue, key, payload, options) {
         checkOptions(options, 'cron', 'timezone', 'everySeconds', 'overlap');
-        await this.#broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
-        await this.#queues.check(queue);
+        await this.#parts.broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
+        await this.#parts.queues.check(queue);
     }
 
     /**
@@ -180,7 +216,7 @@ export class Jobs {
      * @returns {Promise<boolean>} false if there was no such schedule
      */
     async unschedule(queue, key) {
-        return (await this.#broker.request('DELETE', pathOf('schedules', queue, key))).deleted;
+        return (await this.#parts.broker.request('DELETE', pathOf('schedules', queue, key))).deleted;
     }
 
     /** @type {(queue: string, id: string) => Promise<Job | null>} */
@@ -197,8 +233,7 @@ export class Jobs {
      */
     async flow(key, options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const query = Object.entries(options).filter(([, value]) => value != null).map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
-        const status = await this.#broker.request('GET', `${pathOf('flows', key)}?${query.join('&')}`);
+        const status = await this.#parts.broker.request('GET', `${pathOf('flows', key)}?${queryOf(options)}`);
         return { ...status, jobs: status.jobs.map((/** @type {Job} */ job) => ({ ...job, id: job.transactionId, payload: job.data })) };
     }
 
@@ -210,6 +245,7 @@ export class Jobs {
      * @returns {Promise<Job | null>} null if the job has not appeared
      */
     async wait(queue, id, seconds = 30) {
+        if (this.#parts.isFake) return this.get(queue, id);
         checkId(id, 'warn');
         const deadline = performance.now() + seconds * 1000;
         if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');
@@ -251,26 +287,26 @@ export class Jobs {
      * @param {string} [secret] the runner's, which keeps others from calling the function
      */
     handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
-        return endpoint(this.#broker, this.#queues, work, secret);
+        return endpoint(this.#parts.broker, this.#parts.queues, work, secret);
     }
 
-    /** @type {(queue: string, items: { transactionId: string, flow?: object }[]) => Promise<Added[]>} */
-    async #push(queue, items) {
+    /** @type {(queue: string, items: { transactionId: string, flow?: object }[], parts?: Parts) => Promise<Added[]>} */
+    async #push(queue, items, parts = this.#parts) {
         if (items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')) throw new TypeError('id must be a string');
         /** @type {{ status: string, transaction_id: string, error?: string, flow?: object }[]} */
-        const results = await this.#broker.request('POST', 'push', { items });
+        const results = await parts.broker.request('POST', 'push', { items });
         const failure = results.find(({ status }) => status === 'failed');
         if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
         if (items.some(({ flow }, i) => flow && !results[i].flow)) throw new Error('Queen stored the job without its flow; upgrade every host to 0.8.0 or later');
-        await this.#queues.check(queue);
+        await parts.queues.check(queue);
         return results.map((result) => ({ id: result.transaction_id, duplicate: result.status === 'duplicate' }));
     }
 
     /** @type {(queue: string, id: string, query: Record<string, string>) => Promise<Job | null>} */
     async #read(queue, id, query) {
         try {
-            return await this.#groups.within(queue, (consumerGroup = '') =>
-                this.#broker.request('GET', `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`));
+            return await this.#parts.groups.within(queue, (consumerGroup = '') =>
+                this.#parts.broker.request('GET', `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`));
         } catch (error) {
             if (isNotFound(error)) return null;
             throw error;
@@ -280,7 +316,7 @@ export class Jobs {
     /** @type {(queue: string, id: string, action: string, body: object, tooLate: string[]) => Promise<boolean>} */
     async #change(queue, id, action, body, tooLate) {
         try {
-            await this.#groups.within(queue, (consumerGroup) => this.#broker.request('POST', `${pathOf('jobs', queue, String(id))}/${action}`, { ...body, consumerGroup }));
+            await this.#parts.groups.within(queue, (consumerGroup) => this.#parts.broker.request('POST', `${pathOf('jobs', queue, String(id))}/${action}`, { ...body, consumerGroup }));
             return true;
         } catch (error) {
             if (isNotFound(error) || (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))) return false;

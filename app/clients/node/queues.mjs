@@ -2,8 +2,8 @@
 import { isNotFound, requestFailure } from './errors.mjs';
 import { pathOf } from './input.mjs';
 
-const KEEP_MS = 60_000;
-const LOOKUP = { seconds: 2 }; // An add or a job waits for these requests, and can do without them.
+export const KEEP_MS = 60_000;
+export const LOOKUP = { seconds: 2 }; // An add or a job waits for these requests, and can do without them.
 
 /**
  * @typedef {object} CommonQueueOptions

@@ -16,18 +16,12 @@ function reach(point, job) {
     process.kill(process.pid, job.payload.signal);
 }
 
-async function once(tx, job) {
-    const { rows } = await tx.query('select queen.once($1, $2, $3, $4)', [job.partitionId, job.offset, job.consumerGroup, job.id]);
-    return rows[0].once;
-}
-
-async function credit(payload, running) {
-    const { amount } = payload, job = { ...await jobs.get(running.queue, running.id), ...running, payload };
+async function credit({ amount }, job) {
     const tx = await pool.connect();
     try {
         await tx.query('begin');
         reach('begun', job);
-        const first = await once(tx, job);
+        const first = await job.once(tx);
         reach('receipt', job);
         await tx.query('update balance set guarded = guarded + $1, unguarded = unguarded + $2 where name = $3', [first ? amount : 0, amount, job.queue]);
         await tx.query('commit');
@@ -40,4 +34,4 @@ async function credit(payload, running) {
     reach('committed', job);
 }
 
-jobs.work({ node: credit }, { concurrency: 4, leaseSeconds: 3 });
+jobs.work([jobs.define('node', { maxDeliveries: 0 }).handle(credit)], { concurrency: 4, leaseSeconds: 3 });

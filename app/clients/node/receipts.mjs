@@ -1,0 +1,16 @@
+// job.once: stores a receipt in the handler's own transaction.
+import { execute } from './database.mjs';
+
+// A local setting reaches the next statement only inside a transaction, whatever the driver.
+const MARK = "select set_config('queen.in_transaction', $1::text, true)";
+const ONCE = `select case when current_setting('queen.in_transaction', true) = 'on'
+    then queen.once($1::text::uuid, $2::text::bigint, $3::text, $4::text)::text end as first`;
+
+/** @type {(tx: import('./database.mjs').Transaction, job: import('./attempt.mjs').Delivery & { partitionId?: string }) => Promise<boolean>} */
+export async function storeReceipt(tx, { partitionId, offset, consumerGroup, transactionId }) {
+    if (!partitionId) throw new Error('job.once needs a job from work()');
+    if (await execute(tx, MARK, ['on']) !== 'on') throw new TypeError('job.once needs a query(text, values) that resolves to the rows');
+    const first = await execute(tx, ONCE, [partitionId, String(offset), consumerGroup, transactionId]);
+    if (first == null) throw new Error('job.once needs an open transaction; otherwise the receipt would commit without your writes');
+    return first === 'true';
+}
