@@ -90,6 +90,8 @@ class _Reported:
 
 
 class Attempt:
+    ends_when_stopped = False  # If so, the ack waits for its end, so that no retry can overlap it.
+
     def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False) -> None:
         self._fake = fake  # In a unit test, a result that is not JSON fails the job, and the test keeps its connections.
         self._broker = broker

@@ -35,6 +35,10 @@ class JobPostponed(BaseException):
     """Ends a handler that has called `job.postpone`."""
 
 
+class FailedInChild(Exception):
+    """Carries the error_text of an exception in a child process."""
+
+
 def has_status(error: Exception, *statuses: int) -> bool:
     return isinstance(error, QueenError) and error.status in statuses
 
@@ -47,6 +51,8 @@ def is_not_found(error: Exception) -> bool:
 
 def error_text(error: BaseException, *, headline: bool = True) -> str:
     """Never raises. Lists of jobs show only the first line, so the headline repeats the end of the traceback."""
+    if isinstance(error, FailedInChild):
+        return str(error)
     try:
         head = traceback.format_exception_only(error) if headline and error.__traceback__ else []
         return "".join(head + traceback.format_exception(error))

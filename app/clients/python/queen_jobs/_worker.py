@@ -37,7 +37,8 @@ class Worker:
     """Must be made in the event loop for its async handlers."""
 
     def __init__(self, broker: Broker, group: str | None, handlers: Handlers | list[QueueWork], options: WorkOptions,
-                 stop_requests: Callable[[], int]) -> None:
+                 stop_requests: Callable[[], int], new_attempt: Callable[..., Attempt] = Attempt) -> None:
+        self._new_attempt = new_attempt
         self._handlers = {record.queue: record for record in records_of(handlers)}
         self._options, self._stop_requests = options, stop_requests
         self._concurrency, self._lease_seconds = int(options.concurrency), math.ceil(options.lease_seconds)
@@ -206,6 +207,8 @@ class Worker:
         message, attempt = slot.message, self._spawn(self._attempt(slot))
         self._time(slot)
         outcome = await slot.outcome
+        if slot.attempt and slot.attempt.ends_when_stopped:
+            await attempt
         if slot.attempt and not attempt.done():
             self._interrupted.add(slot)
             attempt.add_done_callback(lambda _: self._interrupted.remove(slot))
@@ -236,7 +239,7 @@ class Worker:
         self._leases.check(slot)
         if self._is_stopping() or slot.outcome.done():
             return slot.give_back()
-        slot.attempt = Attempt(self._broker, slot.message, self._handlers[slot.message["queue"]].handler, last)
+        slot.attempt = self._new_attempt(self._broker, slot.message, self._handlers[slot.message["queue"]].handler, last)
         try:
             outcome = await slot.attempt.run(self._handler_loop)
         except RuntimeError as error:  # The process has no thread left.
