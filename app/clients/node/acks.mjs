@@ -36,7 +36,7 @@ export async function sendAcks(broker, { consumerGroup, acknowledgments, next },
             if (hasStatus(error, 400, 413) && acknowledgments.some(({ result }) => result !== undefined)) {
                 // A result is too large or too deep. Single acks find it.
                 const alone = acknowledgments.length === 1, results = [];
-                if (alone) console.warn(notStored('result', messages[0], error));
+                if (alone) broker.warn(notStored('result', messages[0], error));
                 for (const [i, ack] of acknowledgments.entries()) {
                     const single = { consumerGroup, acknowledgments: [alone ? { ...ack, result: undefined } : ack] };
                     results.push(...(await sendAcks(broker, single, [messages[i]], mayRepeat)).results);
@@ -44,7 +44,7 @@ export async function sendAcks(broker, { consumerGroup, acknowledgments, next },
                 return { results };
             }
             if (!mayRepeat()) return { results: acknowledgments.map(() => ({ success: false, error: requestFailure(error) })) };
-            if (failures === 0) console.warn(`The worker cannot ack, and will try again: ${requestFailure(error)}`);
+            if (failures === 0) broker.warn(`The worker cannot ack, and will try again: ${requestFailure(error)}`);
             await broker.pause(backoffMs(failures));
         }
     }

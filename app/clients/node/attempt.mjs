@@ -63,7 +63,7 @@ export class Attempt {
     }
 
     /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
-    run(work, lastAttempt, onBadResult = console.warn) {
+    run(work, lastAttempt, onBadResult = this.#broker.warn) {
         const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
         /** @type {() => Promise<Outcome>} */
         const call = async () => {
@@ -98,7 +98,7 @@ export class Attempt {
         this.lostLease = true;
         this.stop(LEASE_LOST);
         if (how === 'refused' && (await lookUpJob(this.#broker, this.#delivery))?.state === 'cancelled') return;
-        console.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`);
+        this.#broker.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`);
     }
 
     /** @type {<Result>(call: () => Result) => Result} */
@@ -112,7 +112,7 @@ export class Attempt {
 
     /** @param {unknown} thrown */
     #onStray = (thrown) => {
-        if (this.#ended) console.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`);
+        if (this.#ended) this.#broker.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`);
         this.stop('the job has failed', failureOf(thrown));
     };
 
@@ -149,7 +149,7 @@ export class Attempt {
             await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, { leaseId, consumerGroup, offset, progress });
         } catch (error) {
             if (hasStatus(error, 409)) this.loseLease('refused');
-            else console.warn(notStored('progress', this.#delivery, error));
+            else this.#broker.warn(notStored('progress', this.#delivery, error));
         }
     }
 }

@@ -26,7 +26,7 @@ export class Groups {
         const [oldest] = groups.sort((a, b) => (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'));
         if (groups.length > 1) {
             const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;
-            console.warn(`Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`);
+            broker.warn(`Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`);
         }
         return oldest?.name ?? DEFAULT_GROUP;
     }

@@ -86,7 +86,7 @@ export class Leases {
         } catch (error) {
             if (!isNews()) return;
             if (lease.state === 'held') lease.state = 'failing';
-            console.warn(`The worker cannot renew a lease, and will try again: ${requestFailure(error)}`);
+            this.#broker.warn(`The worker cannot renew a lease, and will try again: ${requestFailure(error)}`);
         }
     }
 }

@@ -54,15 +54,15 @@ export class Queues {
         } catch (error) {
             if (!isNotFound(error)) throw error;
             await this.create(queue, {}, broker);
-            console.warn(`Queen warns: the queue ${queue} did not exist, so the worker has created it`);
+            broker.warn(`Queen warns: the queue ${queue} did not exist, so the worker has created it`);
         }
-        await this.check(queue);
+        await this.check(queue, broker);
     }
 
     /** Warns unless it is a job queue. @param {string} queue */
-    async check(queue) {
+    async check(queue, broker = this.#broker) {
         const knowledge = await this.#lookUp(queue);
-        if (knowledge.problem && !knowledge.warned) console.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
+        if (knowledge.problem && !knowledge.warned) broker.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
         knowledge.warned = true;
     }
 

@@ -1,0 +1,35 @@
+// Tells the application of a worker's warnings and failed jobs. Nothing that its logger or onError does can harm the worker.
+import { errorText } from './errors.mjs';
+
+/** @typedef {import('./attempt.mjs').RunningJob} RunningJob */
+
+export class Reports {
+    #logger;
+    #onError;
+
+    /** @param {import('./work_options.mjs').WorkOptions} options */
+    constructor({ logger, onError }) {
+        this.#logger = logger;
+        this.#onError = onError;
+    }
+
+    /** @type {(text: string, fields?: object) => void} */
+    warn = async (text, fields = {}) => {
+        try {
+            await (this.#logger ? this.#logger.warn(fields, text) : console.warn(text));
+        } catch {
+            console.warn(text);
+        }
+    };
+
+    /** Resolves when onError has ended, and never rejects. @type {(job: RunningJob, error: unknown, text: string) => Promise<void>} */
+    async failure(job, error, text) {
+        const fields = { queue: job.queue, jobId: job.id, attempt: job.attempt };
+        this.warn(`The job ${job.id} of ${job.queue} failed in attempt ${job.attempt}: ${text}`, fields);
+        try {
+            await this.#onError?.(error, job);
+        } catch (thrown) {
+            this.warn(`onError failed for the job ${job.id} of ${job.queue}: ${errorText(thrown)}`, fields);
+        }
+    }
+}
