@@ -30,6 +30,17 @@ export class PermanentError extends Error {
     name = 'PermanentError';
 }
 
+// A process may load this package by both import and require, so each copy recognises the other's errors.
+for (const [name, type] of Object.entries({ QueenError, PermanentError })) {
+    const brand = Symbol.for(`queen-jobs.${name}`);
+    Object.defineProperty(type.prototype, brand, { value: true });
+    Object.defineProperty(type, Symbol.hasInstance, {
+        value(/** @type {unknown} */ error) {
+            return this === type ? brand in Object(error) : Object.prototype.isPrototypeOf.call(this.prototype, Object(error));
+        },
+    });
+}
+
 /** What job.postpone() throws. */
 export class Postponed extends Error {}
 
