@@ -74,7 +74,7 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
         fs.writeFileSync(`${project}/guide.py`, `${app}jobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
         fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\n[mypy-psycopg]\nignore_missing_imports = True\n');
         const check = (...targets) => run(mypy, ['-m', 'mypy', '--strict', '--python-version', '3.10', '--python-executable', python, ...targets], { cwd: project });
-        await check('guide.py', ...writeApps(project, 'python', 'py'));
+        await check('guide.py', `${checkout}/tests/clients/libraries/task_types.py`, ...writeApps(project, 'python', 'py'));
         await check('queen/app/clients/python/queen_jobs');
     });
 });

@@ -1,4 +1,5 @@
 """Sends the definitions of tasks to the broker, which merges them with what operators have set."""
+import asyncio
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -23,6 +24,7 @@ class FirstUses:
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
         self._known_until: dict[str, float] = {}
+        self._requests: dict[tuple[asyncio.AbstractEventLoop, str], asyncio.Task[None]] = {}
 
     def __reduce__(self) -> tuple[object, ...]:
         return FirstUses, (self._broker,)
@@ -30,9 +32,23 @@ class FirstUses:
     async def create(self, queue: str, options: Mapping[str, object]) -> None:
         """Creates the queue unless it exists. It checks again each minute, because a queue can be deleted."""
         if (until := self._known_until.get(queue)) is None:
-            await send_definitions(self._broker, "definitions/create", {queue: {"options": options}})
-            self._known_until[queue] = time.monotonic() + KEEP_SECONDS
+            await (self._send(queue, options) if self._broker.blocks else self._share(queue, options))
         elif until < time.monotonic():
             self._known_until[queue] = time.monotonic() + KEEP_SECONDS
             with suppress(Exception):
-                await send_definitions(self._broker, "definitions/create", {queue: {"options": options}}, LOOKUP_SECONDS)
+                await self._send(queue, options, LOOKUP_SECONDS)
+
+    async def _share(self, queue: str, options: Mapping[str, object]) -> None:
+        """A first use can be thousands of concurrent adds."""
+        try:
+            key = asyncio.get_running_loop(), queue
+        except RuntimeError:  # Another kind of event loop, such as trio's.
+            return await self._send(queue, options)
+        if key not in self._requests:
+            self._requests[key] = asyncio.create_task(self._send(queue, options))
+            self._requests[key].add_done_callback(lambda _: self._requests.pop(key))
+        await asyncio.shield(self._requests[key])
+
+    async def _send(self, queue: str, options: Mapping[str, object], seconds: float = REQUEST_SECONDS) -> None:
+        await send_definitions(self._broker, "definitions/create", {queue: {"options": options}}, seconds)
+        self._known_until[queue] = time.monotonic() + KEEP_SECONDS

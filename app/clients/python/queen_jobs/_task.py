@@ -17,7 +17,8 @@ from ._errors import QueenError, is_not_found
 from ._input import camel_case, check_names, check_range, headers_of, item_of, name_of, path_of, present, timer_of, to_json
 from ._schema import Schema
 from ._signature import names_job
-from ._task_types import AddOptions, NewTaskJob, QueueOptions, Recurrence, Schedule, State, TaskJob, TaskOptions, TaskPage, Time
+from ._task_types import (AddOptions, BatchOptions, NewTaskJob, QueueOptions, RateLimit, Recurrence, Schedule, State, TaskJob, TaskOptions,
+                          TaskPage, Time)
 from ._tracing import trace_headers
 
 if TYPE_CHECKING:
@@ -37,6 +38,9 @@ class BaseTask(Generic[T, P, R]):
         given = present(**options)
         for option in RANGES.keys() & given:
             check_range(option, given[option], *RANGES[option])
+        check_names(given.get("rate_limit", {}), RateLimit, "rate_limit")
+        if not isinstance(given.get("schedules", {}), Mapping):
+            raise TypeError('schedules must be a dict by key, such as {"nightly": {"cron": "0 2 * * *"}}')
         functools.update_wrapper(self, function, updated=())
         self.name, self.options = name_of(name), options
         self.function: Callable[..., R] = function
@@ -58,7 +62,11 @@ class BaseTask(Generic[T, P, R]):
         return self.function.__qualname__  # Like a function, a task is pickled by name and is never copied.
 
     def _dump(self, payload: object) -> object:
-        return self._schema.dump(payload) if self._schema else payload
+        if self._schema:
+            return self._schema.dump(payload)
+        if hasattr(payload, "model_dump"):
+            raise TypeError(f"to take a model, the task {self.name} needs the option schema={type(payload).__name__}")
+        return payload
 
     def _schedule_of(self, schedule: Mapping[str, Any]) -> dict[str, object]:
         check_names(schedule, Schedule, "a schedule")
@@ -101,12 +109,12 @@ class AsyncTask(BaseTask[T, P, R]):
 
     async def add_or_find(self, payload: T, **options: Unpack[AddOptions]) -> Added:
         check_names(options, AddOptions, "add")
-        tx = options.pop("tx", None)
+        tx = _take_tx(options)
         return (await self._add([self._item_of(trace_headers(), payload, **options)], tx))[0]
 
-    async def add_many(self, jobs: Iterable[NewTaskJob[T]], *, tx: Transaction | None = None,
-                       headers: Mapping[str, str] | None = None) -> builtins.list[Added]:
-        shared, items = {**trace_headers(), **(headers or {})}, []
+    async def add_many(self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]) -> builtins.list[Added]:
+        check_names(options, BatchOptions, "add_many")
+        tx, shared, items = _take_tx(options), {**trace_headers(), **(options.get("headers") or {})}, []
         for job in jobs:
             if not isinstance(job, Mapping) or "payload" not in job:
                 raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
@@ -207,10 +215,9 @@ class Task(BaseTask[T, P, R]):
         """Like `add`, but also tells whether the job was a duplicate. With `tx`, that is not known yet, and is False."""
         return complete(self._async.add_or_find(payload, **options))
 
-    def add_many(self, jobs: Iterable[NewTaskJob[T]], *, tx: Transaction | None = None,
-                 headers: Mapping[str, str] | None = None) -> builtins.list[Added]:
+    def add_many(self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]) -> builtins.list[Added]:
         """Adds the jobs in one request or statement. If it raises, some may be stored, so give them ids before you repeat it."""
-        return complete(self._async.add_many(jobs, tx=tx, headers=headers))
+        return complete(self._async.add_many(jobs, **options))
 
     def debounce(self, key: str, payload: T, *, headers: Mapping[str, str] | None = None, **time: Unpack[Time]) -> str:
         """Runs one job after the last call with this key, which is its id."""
@@ -251,6 +258,13 @@ class Task(BaseTask[T, P, R]):
 
     def resume(self) -> None:
         complete(self._async.resume())
+
+
+def _take_tx(options: BatchOptions) -> Transaction | None:
+    """Django's `with transaction.atomic() as tx` gives None. Such a job would outlast a rollback."""
+    if options.get("tx", ...) is None:
+        raise TypeError("tx is None; pass a session or a connection, such as django.db.connection, or leave tx out")
+    return options.pop("tx", None)
 
 
 def _snake_case(value: Any) -> Any:

@@ -26,7 +26,7 @@ class RateLimit(TypedDict):
 class QueueOptions(TypedDict, total=False):
     retry_limit: int
     retry_delay: int  # Milliseconds.
-    retry_backoff: float
+    retry_backoff: int
     retry_delay_max: int  # Milliseconds.
     max_deliveries: int
     max_concurrency: int  # Over all workers.
@@ -66,12 +66,15 @@ class Time(TypedDict, total=False):
     run_at: datetime | None
 
 
-class AddOptions(Time, total=False):
+class BatchOptions(TypedDict, total=False):
+    headers: Mapping[str, str] | None
+    tx: Transaction
+
+
+class AddOptions(Time, BatchOptions, total=False):
     id: str | None
     unique_key: str | None
     flow: Flow | None
-    headers: Mapping[str, str] | None
-    tx: Transaction | None
 
 
 class NewTaskJob(GenericDict, Generic[T]):

@@ -1,5 +1,6 @@
 """Continues a trace in a job. An application that traces has imported OpenTelemetry, so this package never loads it."""
 import sys
+from collections import UserDict
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from importlib import import_module
@@ -9,6 +10,13 @@ from ._attempt import RunningJob
 
 MAX_HEADER_LENGTH = 2048  # Baggage can come from a visitor, and must not take a job's headers over the broker's limit.
 _NO_SPAN = nullcontext()
+
+
+class _AnyCase(UserDict[str, str]):
+    """A job's header names are in lower case, unlike those of some propagators."""
+
+    def get(self, key: str, default: Any = None) -> Any:
+        return self.data.get(key.lower(), default)
 
 
 def trace_headers() -> dict[str, str]:
@@ -26,11 +34,16 @@ def span_of(job: RunningJob) -> AbstractContextManager[None]:
 @contextmanager
 def _span(trace: Any, job: RunningJob) -> Iterator[None]:
     context = import_module("opentelemetry.context")
-    token = context.attach(import_module("opentelemetry.propagate").extract(job.headers))
+    token = context.attach(import_module("opentelemetry.propagate").extract(_AnyCase(job.headers)))
     attributes = {"messaging.system": "queen", "messaging.operation.type": "process",
                   "messaging.destination.name": job.queue, "messaging.message.id": job.id}
     try:
-        with trace.get_tracer("queen_jobs").start_as_current_span(f"process {job.queue}", None, trace.SpanKind.CONSUMER, attributes):
-            yield
+        tracer = trace.get_tracer("queen_jobs")
+        with tracer.start_as_current_span(f"process {job.queue}", None, trace.SpanKind.CONSUMER, attributes) as span:
+            try:
+                yield
+            finally:
+                if job.signal.is_set():
+                    span.set_status(trace.StatusCode.ERROR, "the job was told to stop")
     finally:
         context.detach(token)
