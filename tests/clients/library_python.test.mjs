@@ -24,7 +24,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     async function unittest(t, module, program = python, path = []) {
         const { url, runDir } = context.instance;
-        const tests = start(context, ['-m', 'unittest', module], { program, env: {
+        const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program, env: {
             QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
             PYTHONPATH: [`${checkout}/app/clients/python`, `${checkout}/tests/clients/libraries`, ...path].join(':'),
         } });
@@ -33,6 +33,8 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     }
 
     for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
+
+    it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes'].map((name) => `test_task_${name}`)));
 
     it('passes test_eager_tasks.py', async (t) => {
         const recent = await recentPython();

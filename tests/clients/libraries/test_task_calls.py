@@ -117,14 +117,22 @@ class Definitions(TaskCase):
         self.assertLessEqual({("retryLimit", 7), ("leaseScope", "message")}, options_of(task).items())
 
     def test_concurrent_first_uses_share_a_request(self):
-        requests = []
-        task = AsyncJobs(token=lambda: requests.append(1) or "token").task(self.task().name)(echo)
+        requests, payload, reader = [], {}, self.task()
+        jobs = AsyncJobs(token=lambda: requests.append(1) or "token")
+        task = jobs.task(reader.name)(echo)
+
+        async def debounce(key):
+            payload["key"] = key
+            await task.debounce(key, payload, delay_seconds=3600)
 
         async def main():
-            await asyncio.gather(*(task.debounce(key, 1, delay_seconds=3600) for key in "abc"))
+            await asyncio.gather(*map(debounce, "abc"))
+            self.assertEqual(len(requests), 4)
+            await asyncio.gather(*(jobs.debounce(task.name, key, 1, delay_seconds=3600) for key in "def"))
+            self.assertEqual(len(requests), 8)
 
         asyncio.run(main())
-        self.assertEqual(len(requests), 4)
+        self.assertEqual(reader.get("a")["payload"], {"key": "a"})
 
     def test_a_worker_applies_and_undoes_but_respects_an_operator(self):
         def start(task):

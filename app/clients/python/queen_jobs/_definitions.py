@@ -29,11 +29,15 @@ class FirstUses:
     def __reduce__(self) -> tuple[object, ...]:
         return FirstUses, (self._broker,)
 
+    def is_due(self, queue: str) -> bool:
+        """It is due again each minute, because a queue can be deleted."""
+        return self._known_until.get(queue, 0) < time.monotonic()
+
     async def create(self, queue: str, options: Mapping[str, object]) -> None:
-        """Creates the queue unless it exists. It checks again each minute, because a queue can be deleted."""
-        if (until := self._known_until.get(queue)) is None:
+        """Creates the queue unless it exists."""
+        if queue not in self._known_until:
             await (self._send(queue, options) if self._broker.blocks else self._share(queue, options))
-        elif until < time.monotonic():
+        else:
             self._known_until[queue] = time.monotonic() + KEEP_SECONDS
             with suppress(Exception):
                 await self._send(queue, options, LOOKUP_SECONDS)

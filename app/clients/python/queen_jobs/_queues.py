@@ -37,6 +37,7 @@ class Queues:
         self._broker = broker
         self._known: dict[str, Knowledge] = {}
         self._checks: dict[str, threading.Thread] = {}
+        self._checking: set[str] = set()
 
     def __reduce__(self) -> tuple[object, ...]:
         return Queues, (self._broker,)  # Threads and readings of the clock mean nothing in another process.
@@ -61,8 +62,14 @@ class Queues:
         await self.check(queue)
 
     async def check(self, queue: str) -> None:
-        """Warns unless it is a job queue."""
-        knowledge = await self._look_up(queue)
+        """Warns unless it is a job queue. Of concurrent callers, only the first checks."""
+        if queue in self._checking:
+            return
+        self._checking.add(queue)
+        try:
+            knowledge = await self._look_up(queue)
+        finally:
+            self._checking.discard(queue)
         if knowledge.problem:
             log.warning("Queen warns: the queue %s %s", queue, knowledge.problem)
         knowledge.problem = None

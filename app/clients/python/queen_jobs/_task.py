@@ -4,6 +4,7 @@ from __future__ import annotations
 import builtins
 import functools
 import inspect
+import json
 import re
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
@@ -171,8 +172,13 @@ class AsyncTask(BaseTask[T, P, R]):
             raise RuntimeError(f"the queue {self.name} is protected, so only an admin can pause or resume it")
 
     async def _request(self, method: str, path: str, body: object) -> Any:
-        await self._calls._first_uses.create(self.name, self._queue_options)
-        return await self._calls._broker.request(method, path, body)
+        return await self._calls._broker.request(method, path, await self._after_first_use(body))
+
+    async def _after_first_use(self, body: object) -> Any:
+        if self._calls._first_uses.is_due(self.name):
+            body = json.loads(to_json(body))  # The caller may change its payload meanwhile.
+            await self._calls._first_uses.create(self.name, self._queue_options)
+        return body
 
     def _item_of(self, shared: Mapping[str, str], payload: T, headers: Mapping[str, str] | None = None, **options: Any) -> dict[str, Any]:
         item = item_of(self.name, self._dump(payload), **options)
@@ -184,8 +190,7 @@ class AsyncTask(BaseTask[T, P, R]):
         if tx is not None and self.options.get("encryption_enabled"):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
         if tx is None or self._calls._is_fake:
-            await self._calls._first_uses.create(self.name, self._queue_options)
-            return await self._calls._store(self.name, items)
+            return await self._calls._store(self.name, await self._after_first_use(items))
         rows = [[to_json(item["payload"]), {**{name: item[name] for name in item.keys() - {"queue", "payload"}}, "jobQueue": True}]
                 for item in items]
         await self._calls._execute(tx, ADD_ALL, (self.name, to_json(rows)), "a task of AsyncJobs")
