@@ -1,0 +1,97 @@
+"""Runs Django's tasks and sends their signals. A receiver's error is only logged, so that finished work does not run again."""
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
+import inspect
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from asgiref.sync import sync_to_async
+from django.db import reset_queries
+from django.tasks import TaskContext, TaskResult, TaskResultStatus
+from django.tasks.signals import task_finished, task_started
+from django.utils import timezone
+from django.utils.json import normalize_json
+
+from .._attempt import Handler, RunningJob
+from .._errors import PermanentError, error_text
+from .._input import to_json
+from .._jobs import Jobs
+from .._task import Task
+from .._task_handlers import Around, handler_of, work_of
+from .._work_options import QueueWork
+from ._registry import find_task
+from ._results import WORKER_ID, error_of, result_of_payload, update
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Context(TaskContext):
+    job: RunningJob
+
+
+class _Run:
+    def __init__(self, alias: str, job: RunningJob) -> None:
+        self._job, now = job, timezone.now()
+        self.result: TaskResult = update(result_of_payload(alias, job.queue, job.id, job.payload), status=TaskResultStatus.RUNNING,
+                                         started_at=now, last_attempted_at=now, worker_ids=[WORKER_ID] * job.attempt)
+        self.args = ([Context(task_result=self.result, job=job)] if self.result.task.takes_context else []) + self.result.args
+
+    def start(self) -> None:
+        if self._job._delivery:  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
+            reset_queries()
+        self._send(task_started)
+
+    def succeed(self, value: object) -> object:
+        try:
+            to_json(value := normalize_json(value))
+        except (TypeError, ValueError) as error:
+            raise PermanentError(f"the task's return value is not JSON: {error}") from error
+        if self._decides():
+            self._send(task_finished, status=TaskResultStatus.SUCCESSFUL, finished_at=timezone.now(), _return_value=value)
+        return value
+
+    def fail(self, error: BaseException, *, lost: bool = False) -> None:
+        if (lost or self._decides()) and (self._job.last_attempt or isinstance(error, PermanentError)):
+            self._send(task_finished, status=TaskResultStatus.FAILED, finished_at=timezone.now(), errors=[error_of(error_text(error))])
+
+    def _decides(self) -> bool:
+        """What a stopped or postponed task does is no outcome."""
+        return not (self._job.signal.is_set() or self._job._delays)
+
+    def _send(self, signal: Any, **fields: object) -> None:
+        signal.send_robust(type(self.result.task.get_backend()), task_result=update(self.result, **fields))
+
+
+def run_plain(alias: str, payload: object, job: RunningJob) -> object:
+    (run := _Run(alias, job)).start()
+    try:
+        return run.succeed(run.result.task.call(*run.args, **run.result.kwargs))
+    except BaseException as error:
+        run.fail(error)
+        raise
+
+
+async def _run_async(alias: str, payload: object, job: RunningJob) -> object:
+    await sync_to_async((run := _Run(alias, job)).start)()
+    try:
+        return await sync_to_async(run.succeed)(await run.result.task.func(*run.args, **run.result.kwargs))
+    except BaseException as error:
+        await sync_to_async(run.fail)(error)
+        raise
+
+
+def report_lost(alias: str, error: BaseException, job: RunningJob) -> None:
+    with suppress(LookupError, PermanentError):
+        _Run(alias, job).fail(error, lost=True)
+
+
+def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]:
+    """A queue has both kinds of task. Async ones share the process's event loop, so that they can share clients."""
+    def handle(plain: Handler, payload: Any, job: RunningJob) -> object:
+        is_async = False
+        with suppress(LookupError, TypeError, AttributeError):  # `plain` reports a bad payload.
+            is_async = inspect.iscoroutinefunction(find_task(payload["task"]).func)
+        return (in_loop if is_async else plain)(payload, job)
+
+    in_loop = handler_of(Task(jobs._calls, alias, partial(_run_async, alias), {}), around)
+    return [replace(record, handler=partial(handle, record.handler)) for record in work_of(jobs.tasks.values(), around)]

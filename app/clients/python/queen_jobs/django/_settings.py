@@ -1,0 +1,51 @@
+"""Makes a client from a backend's settings. Each of Django's queues is one of its tasks."""
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
+from collections.abc import Collection, Mapping
+from functools import partial
+from typing import Any, TypedDict
+
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
+
+from .._credentials import Token
+from .._fake import FakeJobs
+from .._input import check_names
+from .._jobs import Jobs
+from ._running import run_plain
+
+
+class Options(TypedDict, total=False):
+    URL: str
+    TOKEN: Token
+    DATABASE: str  # The one that has the schema queen.
+    QUEUE_OPTIONS: Mapping[str, Mapping[str, Any]]
+
+
+def jobs_of(alias: str, queues: Collection[str], options: Options, *, fake: bool) -> Jobs:
+    try:
+        check_names(options, Options, "the backend")
+        by_queue, database = options.get("QUEUE_OPTIONS", {}), options.get("DATABASE")
+        if not queues:
+            raise ValueError("QUEUES must name each queue")
+        if unknown := set(by_queue) - set(queues):
+            raise ValueError(f"QUEUE_OPTIONS names {unknown.pop()!r}, which is not in QUEUES")
+        if database and database not in connections:
+            raise ValueError(f"DATABASE must be a name in DATABASES, not {database!r}")
+        jobs = FakeJobs() if fake else Jobs(options.get("URL"), options.get("TOKEN"))
+        for queue in sorted(queues):
+            given = dict(by_queue.get(queue, {}))
+            if "schema" in given:
+                raise ValueError(f"the queue {queue} cannot have a schema")
+            if database and given.get("encryption_enabled"):
+                raise ValueError(f"the encrypted queue {queue} needs a backend without DATABASE")
+            given["schedules"] = {key: _schedule_of(key, **schedule) for key, schedule in dict(given.get("schedules", {})).items()}
+            jobs.task(queue, **given)(partial(run_plain, alias))
+        return jobs
+    except (TypeError, ValueError) as error:
+        raise ImproperlyConfigured(f"TASKS[{alias!r}]: {error}") from None
+
+
+def _schedule_of(key: str, /, task: object = None, args: object = (), kwargs: object = None, **times: object) -> dict[str, object]:
+    if not (isinstance(task, str) and isinstance(args, (list, tuple)) and isinstance(kwargs, (dict, type(None)))) or "payload" in times:
+        raise TypeError(f"the schedule {key} needs the path of a task, and takes a list args and a dict kwargs instead of a payload")
+    return {"payload": {"task": task, "args": args, "kwargs": kwargs or {}}, **times}
