@@ -3,17 +3,20 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QueenError } from './errors.mjs';
 import { fromJson, toJson } from './json.mjs';
+import { isHangUp, isHttpUntouched, isPlainUrl, sendDirectly } from './transport.mjs';
 
 export const POLL_SECONDS = 30;
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
+const REPEATABLE = 'definitions/create'; // A part of a task's add, which must outlast a closed connection.
 const MIN_SECRET_LENGTH = 8; // A shorter token, such as "x", also occurs in an answer's own words.
 
 /** The pause after a failed request grows to five seconds. It is random, so that workers do not return together. @type {(failures: number) => number} */
 export const backoffMs = (failures) => Math.min(200 * 2 ** failures, 5000) * (1 - Math.random() / 2);
 
 /** @typedef {string | (() => string | undefined | Promise<string | undefined>)} Token */
+/** @typedef {{ seconds?: number, controller?: AbortController }} Limits */
 
-/** fetch would refuse a bad token with an error that quotes it. @type {(given: string | undefined) => string} */
+/** fetch would refuse a bad token with an error that quotes it. @type {(given: unknown) => string} */
 function cleanToken(given) {
     const token = String(given || '').trim();
     if (/[^\t -~\x80-\xff]/.test(token)) throw new TypeError('the token has a character that a header cannot hold');
@@ -26,6 +29,7 @@ export class Broker {
     #url;
     #token;
     #fetch;
+    #plainUrl;
     /** @type {Set<AbortController>} */
     #requests = new Set();
     #closing = new AbortController();
@@ -39,6 +43,16 @@ export class Broker {
         this.#url = url.replace(/\/+$/, '');
         this.#token = token;
         this.#fetch = send;
+        this.#plainUrl = isPlainUrl(this.#url);
+    }
+
+    get url() {
+        return this.#url;
+    }
+
+    /** Whether requests bypass fetch, which they do only if the application cannot tell. */
+    get isDirect() {
+        return !this.#fetch && this.#plainUrl && isHttpUntouched();
     }
 
     /** The copy can be closed by itself. */
@@ -61,28 +75,44 @@ export class Broker {
         return sleep(Math.max(ms, 0), undefined, { signal: this.#closing.signal }).catch(() => {});
     }
 
+    /** Calls a token function now, in the caller's context. @type {(signal?: AbortSignal) => string | Promise<string>} */
+    token(signal) {
+        const source = this.#token, given = typeof source === 'function' ? source() : source;
+        if (typeof source !== 'function' || typeof given !== 'object') return cleanToken(given);
+        const until = (/** @type {AbortSignal} */ end) => Promise.race([given, once(end, 'abort').then(() => Promise.reject(end.reason))]).then(cleanToken);
+        return signal ? until(signal) : this.#within({}, until);
+    }
+
     /**
      * @param {string} method
      * @param {string} path
-     * @param {object} [body]
-     * @param {{ seconds?: number, controller?: AbortController }} [limits]
+     * @param {object | string} [body] a string is JSON already
+     * @param {Limits & { token?: string }} [options]
      * @returns {Promise<any>} null for an answer without content
      */
-    async request(method, path, body, { seconds = REQUEST_SECONDS, controller = new AbortController() } = {}) {
-        this.#closing.signal.throwIfAborted();
-        const expire = () => controller.abort(Object.assign(new Error(`Queen did not answer within ${seconds} seconds`), { name: 'TimeoutError' }));
-        const timer = setTimeout(expire, seconds * 1000), { signal } = controller, given = this.#token;
-        this.#requests.add(controller);
-        try {
-            const json = toJson(body);
-            const token = cleanToken(typeof given === 'function' ? await Promise.race([given(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]) : given);
+    request(method, path, body, options = {}) {
+        return this.#within(options, async (signal) => {
+            const json = typeof body === 'string' ? body : toJson(body);
+            const given = options.token ?? this.token(signal), token = typeof given === 'string' ? given : await given;
             const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-            const response = await (this.#fetch ?? fetch)(`${this.#url}/api/v1/${path}`, { method, headers, body: json, signal });
+            const send = async () => (this.isDirect ? sendDirectly : this.#fetch ?? fetch)(`${this.#url}/api/v1/${path}`, { method, headers, body: json, signal });
+            const response = await send().catch((error) => (path === REPEATABLE && isHangUp(error) ? send() : Promise.reject(error)));
             const warning = response.headers.get('Queen-Warning');
             if (warning) this.warn(`Queen warns: ${warning}`);
             const text = await response.text();
             if (!response.ok) throw new QueenError(response.status, token.length < MIN_SECRET_LENGTH ? text : text.replaceAll(token, '[token]'));
             return response.status === 204 ? null : fromJson(text);
+        });
+    }
+
+    /** @type {<Result>(limits: Limits, call: (signal: AbortSignal) => Promise<Result>) => Promise<Result>} */
+    async #within({ seconds = REQUEST_SECONDS, controller = new AbortController() }, call) {
+        this.#closing.signal.throwIfAborted();
+        const expire = () => controller.abort(Object.assign(new Error(`Queen did not answer within ${seconds} seconds`), { name: 'TimeoutError' }));
+        const timer = setTimeout(expire, seconds * 1000);
+        this.#requests.add(controller);
+        try {
+            return await call(controller.signal);
         } catch (error) {
             throw this.#withoutPassword(error);
         } finally {

@@ -11,6 +11,7 @@ import { Groups } from './groups.mjs';
 import { checkId, checkOptions, itemOf, pathOf, queryOf, requiredTimeOf, timerOf } from './input.mjs';
 import { toJson } from './json.mjs';
 import { Queues } from './queues.mjs';
+import { push } from './shared_adds.mjs';
 import { Task } from './task.mjs';
 import { workOf } from './task_handlers.mjs';
 import { Worker } from './worker.mjs';
@@ -293,8 +294,7 @@ export class Jobs {
     /** @type {(queue: string, items: { transactionId: string, flow?: object }[], parts?: Parts) => Promise<Added[]>} */
     async #push(queue, items, parts = this.#parts) {
         if (items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')) throw new TypeError('id must be a string');
-        /** @type {{ status: string, transaction_id: string, error?: string, flow?: object }[]} */
-        const results = await parts.broker.request('POST', 'push', { items });
+        const results = await push(parts.broker, queue, items);
         const failure = results.find(({ status }) => status === 'failed');
         if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
         if (items.some(({ flow }, i) => flow && !results[i].flow)) throw new Error('Queen stored the job without its flow; upgrade every host to 0.8.0 or later');
