@@ -32,7 +32,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
         assert.equal((await tests.ended).code, 0, tests.err);
     }
 
-    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
+    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
     it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes'].map((name) => `test_task_${name}`)));
 

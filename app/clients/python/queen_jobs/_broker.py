@@ -12,13 +12,15 @@ from urllib.error import URLError
 
 import httpx
 
-from ._connections import async_client, blocking_client
+from ._connections import Request
 from ._credentials import Token, bearer, split_url, without_secret
 from ._errors import QueenError, log
 from ._input import to_json
+from ._transport import is_direct, is_hang_up, send
 
 POLL_SECONDS = 30
 REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit.
+REPEATABLE = "definitions/create"  # A part of a task's add, which must outlast a closed connection.
 
 T = TypeVar("T")
 
@@ -54,27 +56,42 @@ class Broker:
         else:
             await asyncio.sleep(seconds)
 
+    @property
+    def url(self) -> str:
+        return self._url
+
+    def is_direct(self) -> bool:
+        return is_direct(self._url)
+
+    async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
+        return self._basic or await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
+
     async def request(self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS) -> Any:
         """Returns None for an answer without content. Raises an OSError if there is no answer."""
+        request = await self.authorization(seconds), method, path, None if body is None else to_json(body), seconds
+        try:
+            return await self.send(*request)
+        except URLError as error:
+            if path != REPEATABLE or not is_hang_up(error.__cause__):
+                raise
+        return await self.send(*request)
+
+    async def send(self, authorization: str | None, method: str, path: str, text: str | None, seconds: float = REQUEST_SECONDS) -> Any:
+        """Like `request`, for a caller that has the header and the JSON already."""
         headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
-        if authorization := self._basic or await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop):
+        if authorization:
             headers["Authorization"] = authorization
         try:
-            request = httpx.Request(method, f"{self._url}/api/v1/{path}", content=None if body is None else to_json(body),
-                                    headers=headers, extensions={"timeout": httpx.Timeout(seconds).as_dict()})
+            request = Request(method, self._url, f"/api/v1/{path}", headers, text.encode() if text else None, seconds)
+            response = await send(request, blocks=self.blocks)
         except httpx.InvalidURL:
             if "@" not in self._url:
                 raise
             raise httpx.InvalidURL("Queen's URL is not valid; percent-encode its password") from None  # httpx would quote a part of it.
-        try:
-            if self.blocks:
-                response = blocking_client(self._url).send(request, follow_redirects=method == "GET")
-            else:
-                response = await (await async_client(self._url)).send(request, follow_redirects=method == "GET")
         except httpx.ReadTimeout as error:
             raise TimeoutError(f"Queen did not answer within {seconds} seconds") from error
         except httpx.RequestError as error:
-            raise URLError(f"no answer from Queen at {request.url.netloc.decode()}: {error!r}") from error
+            raise URLError(f"no answer from Queen at {httpx.URL(self._url).netloc.decode()}: {error!r}") from error
         if warning := response.headers.get("Queen-Warning"):
             log.warning("Queen warns: %s", warning)
         if not response.is_success:

@@ -14,6 +14,7 @@ from ._errors import QueenError, is_not_found
 from ._groups import Groups
 from ._input import Flow, camel_case, item_of, name_of, path_of, present, time_of, timer_of, to_json
 from ._queues import Queues
+from ._shared_adds import push
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
 
@@ -185,7 +186,7 @@ class Calls:
         return added
 
     async def _store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        results = await self._broker.request("POST", "push", {"items": items})
+        results = await push(self._broker, queue, items)
         for item, result in zip(items, results):
             if result["status"] == "failed":
                 raise RuntimeError(f"Queen did not store the job: {result.get('error')}")

@@ -1,0 +1,116 @@
+"""Requests that bypass httpx, and must behave like it."""
+import asyncio
+import gzip
+import os
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from unittest.mock import patch
+from urllib.error import URLError
+
+import httpx
+from case import jobs
+from queen_jobs import AsyncJobs, Jobs
+from queen_jobs._broker import Broker
+from relay import Relay, RelayCase
+
+
+class Blocking(RelayCase):
+    client = Jobs
+
+    def setUp(self):
+        super().setUp()
+        self.loop = asyncio.new_event_loop()
+        self.addCleanup(self.loop.close)
+        self.addCleanup(lambda: self.finish(self.loop.shutdown_asyncgens()))
+
+    def finish(self, call):
+        return self.loop.run_until_complete(call) if asyncio.iscoroutine(call) else call
+
+    def push(self, url=None):
+        return self.finish(self.client(url or self.relay.url).add(self.queue, 1))
+
+    def test_uses_httpx_only_if_it_is_patched(self):
+        with self.assertNoLogs(level="INFO"):  # httpx logs each request.
+            self.push()
+        with (patch("httpx.HTTPTransport.handle_request", side_effect=LookupError),
+              patch("httpx.AsyncHTTPTransport.handle_async_request", side_effect=LookupError)):
+            self.assertRaises(LookupError, self.push)
+
+    def test_a_proxy(self):
+        with patch.dict(os.environ, http_proxy=self.relay.url, no_proxy=""), patch("queen_jobs._connections._is_this_host", lambda _: False):
+            self.push((behind := Relay()).url)
+        self.assertEqual([len(self.relay.pushes), len(behind.pushes)], [1, 0])
+
+    def test_certificates(self):
+        with tempfile.TemporaryDirectory() as folder:
+            subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 "
+                           "-keyout key -out cert".split(), cwd=folder, check=True, capture_output=True)
+            (tls := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(f"{folder}/cert", f"{folder}/key")
+            self.assertRaisesRegex(URLError, "ConnectError.*CERTIFICATE_VERIFY_FAILED", self.push, Relay(tls).url)
+            with patch.dict(os.environ, SSL_CERT_FILE=f"{folder}/cert"):
+                self.relay = Relay(tls)
+                self.test_avoids_a_closed_connection()
+
+    def test_a_compressed_answer_and_a_redirect(self):
+        self.relay.on_push = lambda push: push.answer(201, gzip.compress(push.forward()[1]), {"Content-Encoding": "gzip"})
+        self.assertEqual(self.finish(self.client(f"{self.relay.url}/moved").get(self.queue, self.push()))["data"], 1)
+
+    def test_errors(self):
+        with socket.socket() as deaf, self.assertRaises(URLError) as raised:
+            deaf.bind(("127.0.0.1", 0))
+            self.push(f"http://127.0.0.1:{deaf.getsockname()[1]}")
+        self.assertIsInstance(raised.exception.__cause__, httpx.ConnectError)
+        self.push()
+        self.relay.on_push = lambda push: threading.Event().wait()
+        with self.assertRaisesRegex(TimeoutError, "did not answer within 0.2 seconds"):
+            self.finish(Broker(self.relay.url, None, blocks=self.client is Jobs).request("POST", "push", {"items": []}, 0.2))
+
+    def test_avoids_a_closed_connection(self):
+        self.push()
+        for each in self.relay.connections:
+            socket.socket.shutdown(each.connection, socket.SHUT_WR)
+        time.sleep(0.05)  # The connection is idle.
+        self.push()
+        self.assertEqual(self.stored(), 2)
+
+    def test_adds_if_the_server_closes_a_connection_as_it_is_used(self):
+        jobs.create_queue(self.queue, dedup_window_seconds=3600)
+        task = self.client(self.relay.url).task(self.queue)(lambda payload: None)
+        for add in self.push, self.push, lambda: self.finish(task.add(1)):
+            add()
+            for each in self.relay.connections:
+                each.doomed = True
+        self.assertEqual(self.stored(), 3)
+
+    def test_repeats_once_and_only_if_the_queue_drops_repeats(self):
+        self.relay.on_push = lambda push: push.forward()
+        for window, totals in (0, [1, 1]), (3600, [3, 2]):
+            jobs.create_queue(self.queue, dedup_window_seconds=window)
+            self.assertRaises(URLError, self.push)
+            self.assertEqual([len(self.relay.pushes), self.stored()], totals)
+
+
+class Async(Blocking):
+    client = AsyncJobs
+
+    def test_forks_and_ends_quietly_with_and_without_aiohttp(self):
+        for first in "", "sys.modules['aiohttp'] = None":
+            ended = subprocess.run([sys.executable, "-c", f"""
+import asyncio, atexit, gc, os, sys
+{first}
+from queen_jobs import AsyncJobs, Jobs
+def add(run):
+    Jobs().add("{self.queue}", 1), run(AsyncJobs().add("{self.queue}", 1))
+closed, kept = asyncio.new_event_loop(), asyncio.new_event_loop()
+add(closed.run_until_complete), closed.close(), add(kept.run_until_complete), gc.collect()
+if os.fork():
+    os.wait(), atexit.register(add, kept.run_until_complete)
+else:
+    add(asyncio.run)"""], capture_output=True, text=True)
+            self.assertEqual([ended.returncode, ended.stderr], [0, ""])
+        self.assertEqual(self.stored(), 16)
