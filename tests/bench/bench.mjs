@@ -7,7 +7,7 @@
 //   QUEEN_BENCH_LIMIT_SECONDS (8400)  of the whole run; an unfinished section keeps its figures and their date
 //   QUEEN_BENCH_SECONDS (3)           of a load, unless its part has another default; 2 for the brokers
 //   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure; 2 for the brokers
-//   QUEEN_BENCH_MINUTES (10)          of the part sustained
+//   QUEEN_BENCH_MINUTES (10)          of the parts sustained and endurance
 //   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
 //   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
 //   QUEEN_BENCH_OUTPUT                another directory for the page; the README then stays
@@ -84,7 +84,7 @@ async function publish(sections) {
     for (const run of missing()) {
         const leftMs = deadline - Date.now();
         if (leftMs <= 0) break;
-        results[run.name] = await runPart(run, Math.min(leftMs, PART_LIMIT_MS));
+        results[run.name] = await runPart(run, Math.min(leftMs, PART_LIMIT_MS + (run.extraMs ?? 0)));
         save();
     }
     if (missing().length === 0) return;

@@ -45,10 +45,11 @@ export function conditions() {
   return { delayMs: FSYNC_DELAY_MS, fsyncMs, stolenPercent: 100 * (now.stolen - start.stolen) / Math.max(now.all - start.all, 1) };
 }
 
-/** @param {Conditions[]} runs on one disk @returns {string} */
+/** @param {Conditions[]} runs @param {keyof Conditions} figure @param {number} digits */
+const range = (runs, figure, digits) => [...new Set([Math.min, Math.max].map((end) => end(...runs.map((run) => run[figure])).toFixed(digits)))].join('–');
+
+/** @param {Conditions[]} runs @returns {string} */
 export function describeConditions(runs) {
-  const range = (/** @type {keyof Conditions} */ figure, /** @type {number} */ digits) => (
-    [...new Set([Math.min, Math.max].map((end) => end(...runs.map((run) => run[figure])).toFixed(digits)))].join(' to '));
-  const added = runs[0].delayMs > 0 ? `, of which ${runs[0].delayMs} ms were added` : '';
-  return `An fsync took ${range('fsyncMs', 2)} ms${added}, and ${range('stolenPercent', 1)}% of the CPU time was stolen.`;
+  const disks = [...new Set(runs.map(({ delayMs }) => delayMs))].map((delayMs) => runs.filter((run) => run.delayMs === delayMs));
+  return `fsync ${disks.map((disk) => range(disk, 'fsyncMs', 2)).join(' and ')} ms, ${range(runs, 'stolenPercent', 1)}% stolen`;
 }

@@ -5,14 +5,14 @@ import { sleep, until } from '../lib/wait.mjs';
 import { onPeerDatabase } from './everyday.mjs';
 import { PG_BOSS_VERSION } from './job_systems.mjs';
 import { addBacklog, jobsFrom } from './jobs.mjs';
-import { packageJobs, pgBossJobs } from './library_systems.mjs';
+import { pgBossJobs, taskJobs } from './library_systems.mjs';
 import { onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round } from './report.mjs';
 import { isSelected } from './selection.mjs';
 import { evenly, runLoad } from './waits.mjs';
 
-export const FLOW_LOAD = { slots: 10, concurrency: 3, patienceMs: 10_000 };
+const FLOW_LOAD = { slots: 10, concurrency: 3, patienceMs: 10_000 };
 const { slots, concurrency, patienceMs } = FLOW_LOAD;
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
@@ -69,7 +69,7 @@ const showFigure = (/** @type {number} */ figure) => (Number.isFinite(figure) ? 
 export const flows = () => onPeerDatabase((peer) => onPlainInstance({ workers: '' }, async (/** @type {Instance} */ queen) => {
   let queues = 0;
   for (const [name, load] of Object.entries(LOADS).filter(([title]) => isSelected(title))) {
-    const systems = [{ host: queen, make: packageJobs, runs: [] }, { host: peer, make: pgBossJobs, runs: [] }];
+    const systems = [{ host: queen, make: taskJobs, runs: [] }, { host: peer, make: pgBossJobs, runs: [] }];
     for (let i = 0; i < RUNS; i++) {
       for (const { host, make, runs } of systems) runs.push(await load((keyOf) => make(host, `flows${queues++}`, { limit: keyOf && { keyOf, concurrency } }), host));
     }

@@ -106,7 +106,7 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
 }
 
 export const installJobPeers = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit',
-  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`, `pg-boss@${PG_BOSS_VERSION}`]);
+  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`, `pg-boss@${PG_BOSS_VERSION}`, 'ioredis@6.2.0']);
 
 export const requirePeer = createRequire(`${DIRECTORY}/`);
 export const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;

@@ -1,83 +1,74 @@
-// The rates of the Node and Python workers with their defaults, beside other job libraries on the same PostgreSQL.
+// The rates of Queen's tasks with their defaults, beside other job libraries with their best settings.
 //
-//   QUEEN_BENCH_LOADS='Node, empty'   only the loads whose names match this regular expression
-//   QUEEN_BENCH_SECONDS (4)           of a run of empty jobs; mixed ones take three times as long
-import path from 'node:path';
-import { pythonWith } from '../clients/venv.mjs';
-import { checkout, run } from '../lib/instance.mjs';
-import { sleep, until } from '../lib/wait.mjs';
-import { databaseOf, GRAPHILE_VERSION, graphileJobs, installJobPeers, PG_BOSS_VERSION } from './job_systems.mjs';
-import { addBacklog, JOB_LOAD, runMixed } from './jobs.mjs';
-import { packageJobs, pgBossJobs } from './library_systems.mjs';
+//   QUEEN_BENCH_LOADS='Node, empty.*graphile'   a regular expression that selects among the names "LANGUAGE, LOAD, LIBRARY"; Queen always runs
+//   QUEEN_BENCH_SECONDS (2)                     of a run, after its warm-up
+import fs from 'node:fs';
+import { databaseOf, installJobPeers } from './job_systems.mjs';
+import { startProcess } from './libraries/process.mjs';
 import { onPlainInstance } from './measure.mjs';
-import { RUNS } from './patterns.mjs';
-import { compared, line } from './report.mjs';
-import { isSelected } from './selection.mjs';
+import { RUNS, SECONDS } from './patterns.mjs';
+import { withBroker } from './peers.mjs';
+import { brokers } from './peers/brokers.mjs';
+import { line, median, round, showRatio } from './report.mjs';
+import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
-export const LIBRARY_LOAD = { concurrency: 10, jobs: 20000, localQueue: 100 };
-export const secondsOf = (/** @type {boolean} */ mixed) => Number(process.env.QUEEN_BENCH_SECONDS || 4) * (mixed ? 3 : 1);
+/** @typedef {{title: string, callers?: number, slots?: number, handlerMs?: number}} Load either callers add jobs, or slots run them
+ * @typedef {{url: string, runDir: string, database: string, valkeyPort?: string}} Servers
+ * @typedef {Load & Servers & {system: string, name: string, backlog: number, warmupSeconds: number, seconds: number}} Run
+ *   name is for the queue, and for the schema or database of a peer */
 
-/** @typedef {import('../lib/instance.mjs').Instance} Instance
- * @typedef {(instance: Instance, name: string, mixed: boolean) => Promise<number>} Rate jobs that start for the first time, per second */
+export const EMPTY_JOBS = { title: 'empty jobs, 10 slots', slots: 10, handlerMs: 0 };
 
-/** @type {(open: (instance: Instance, name: string) => Promise<import('./job_systems.mjs').JobSystem>) => Rate} */
-const inNode = (open) => async (instance, name, mixed) => {
-  const system = await open(instance, name), started = new Set();
-  await addBacklog(system, LIBRARY_LOAD.jobs);
-  await instance.psql('analyze');
-  let began = 0, finish = () => {};
-  const rate = new Promise((resolve) => (finish = () => resolve(1000 * started.size / (performance.now() - began))));
-  const stop = await system.consume(LIBRARY_LOAD.concurrency, async ({ n }) => {
-    const first = !started.has(n);
-    began ||= performance.now();
-    if (started.add(n).size === LIBRARY_LOAD.jobs) finish();
-    if (mixed) await runMixed(n, first);
-  });
-  await until(() => began, 'the first job starts');
-  sleep(began + 1000 * secondsOf(mixed) - performance.now()).then(finish);
-  return rate.finally(stop);
+/** @type {Load[]} */
+const LOADS = [
+  { title: 'add, 1 caller', callers: 1 },
+  { title: 'add, 64 callers', callers: 64 },
+  EMPTY_JOBS,
+  { title: 'jobs of 10 ms, 100 slots', slots: 100, handlerMs: 10 },
+];
+
+export const LANGUAGES = {
+  Node: { script: 'contestant.mjs', backlogPerSecond: 12_500, systems: ['Queen', 'graphile-worker', 'pg-boss', 'BullMQ'] },
+  Python: { script: 'contestant.py', backlogPerSecond: 5000, systems: ['Queen', 'awa', 'PgQueuer', 'Procrastinate'] },
 };
 
-/** @type {(system: string) => Rate} */
-const inPython = (system) => async ({ url, runDir }, name, mixed) => {
-  const load = JSON.stringify({ ...JOB_LOAD, ...LIBRARY_LOAD, seconds: secondsOf(mixed), system, name, mixed, url, database: databaseOf(runDir) });
-  const env = { ...process.env, PYTHONPATH: path.join(checkout, 'app/clients/python') };
-  return Number(await run(await pythonWith('procrastinate'), ['-B', path.join(checkout, 'tests/bench/python_workers.py'), load], { env }));
-};
+const VALKEY = brokers.find(({ peer }) => peer === 'redis');
 
-/** @type {Record<string, Record<string, Rate>>} */
-const SYSTEMS = {
-  Node: {
-    Queen: inNode(packageJobs),
-    [`graphile-worker ${GRAPHILE_VERSION}`]: inNode(graphileJobs),
-    'graphile-worker, tuned': inNode((instance, name) => graphileJobs(instance, name, { localQueue: LIBRARY_LOAD.localQueue })),
-    [`pg-boss ${PG_BOSS_VERSION}`]: inNode((instance, name) => pgBossJobs(instance, name, { tuned: false })),
-    'pg-boss, tuned': inNode(pgBossJobs),
-  },
-  Python: { Queen: inPython('queen'), 'Procrastinate 3.10.0': inPython('procrastinate') },
-};
-
-/** @param {Instance} instance @param {string} load @param {Record<string, Rate>} systems @param {boolean} mixed */
-async function alternate(instance, load, systems, mixed) {
-  const turns = Object.entries(systems), runs = [];
-  for (let i = 0; i < RUNS; i++, turns.reverse()) {
-    runs[i] = {};
-    for (const [turn, [system, rate]] of turns.entries()) runs[i][system] = await rate(instance, `run${i}_${turn}`, mixed);
+/** The median jobs per second of each system. A system keeps its process for all its runs, and each run has a new queue.
+ * @param {keyof LANGUAGES} language @param {Load} load @param {string[]} systems @param {string} [valkeyPort]
+ * @returns {Promise<Record<string, number>>} */
+export const ratesOf = (language, load, systems, valkeyPort) => onPlainInstance({ workers: '' }, async (instance) => {
+  const { script, backlogPerSecond } = LANGUAGES[language], { url, runDir } = instance, turns = [];
+  const backlog = load.slots ? Math.ceil(backlogPerSecond * SECONDS) : 0;
+  const shared = { ...load, url, runDir, database: databaseOf(runDir), valkeyPort, backlog, warmupSeconds: 0.3, seconds: SECONDS };
+  try {
+    for (const system of systems) turns.push({ system, rates: [], ...await startProcess(script) });
+    for (let i = 0; i < RUNS; i++, turns.reverse()) {
+      for (const { system, rates, ask } of turns) {
+        const name = `run${i}`;
+        rates.push(await ask({ ...shared, system, name }));
+        await instance.psql(`drop schema if exists ${name} cascade`);
+      }
+    }
+  } finally {
+    await Promise.all(turns.map(({ end }) => end()));
   }
-  for (const peer of Object.keys(systems).slice(1)) {
-    const [ours, theirs, ratio] = compared(runs.map((rates) => [rates.Queen, rates[peer]]));
-    line('Libraries', ['load', 'Queen, jobs/s', 'other library', 'its jobs/s', 'ratio'], [load, ours, peer, theirs, ratio]);
-  }
-}
+  return Object.fromEntries(turns.map(({ system, rates }) => [system, round(median(rates))]));
+});
 
 export async function libraries() {
-  await installJobPeers();
-  const { warn } = console;
-  console.warn = (text) => String(text).includes('the first try fails') || warn(text);
-  for (const [language, systems] of Object.entries(SYSTEMS)) {
-    for (const kind of ['empty', 'mixed']) {
-      const load = `${language}, ${kind}`;
-      if (isSelected(load)) await onPlainInstance({ workers: '' }, (/** @type {Instance} */ instance) => alternate(instance, load, systems, kind === 'mixed'));
+  const contests = Object.entries(LANGUAGES)
+    .flatMap(([language, { systems }]) => LOADS.map((load) => (
+      { language, load, selected: systems.filter((system) => isSelected(`${language}, ${load.title}, ${system}`)) })))
+    .filter(({ selected }) => selected.length > 0);
+  if (contests.length === 0) throw new Error(`no load matches ${LOAD_PATTERN}; their names are like "Node, ${EMPTY_JOBS.title}, pg-boss"`);
+  if (contests.some(({ language }) => language === 'Node')) await installJobPeers();
+  for (const { language, load, selected } of contests) {
+    const systems = [...new Set(['Queen', ...selected])], needsValkey = systems.includes('BullMQ');
+    if (needsValkey && !fs.existsSync(VALKEY.program)) throw new Error('BullMQ needs Valkey: run tests/bench/install-peers.sh');
+    const rates = await (needsValkey ? withBroker(VALKEY, ({ ports }) => ratesOf(language, load, systems, ports[0])) : ratesOf(language, load, systems));
+    for (const system of systems) {
+      line(language, ['load', 'library', 'jobs/s', "Queen's ratio"], [load.title, system, rates[system], showRatio(rates.Queen / rates[system])]);
     }
   }
 }

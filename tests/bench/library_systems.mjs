@@ -1,46 +1,63 @@
-// The package queen-jobs and pg-boss, behind the interface of job_systems.mjs.
+// Queen's tasks, pg-boss and BullMQ on Valkey, behind the interface of job_systems.mjs.
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { databaseOf, requirePeer } from './job_systems.mjs';
 
-export const PG_BOSS_BATCH = 10;
+const PG_BOSS_FETCHERS = 10;
 
 /** @typedef {import('./job_systems.mjs').Job} Job
  * @typedef {{keyOf: (job: Job) => string, concurrency: number}} Limit of the jobs that have the same key
  * @typedef {import('./job_systems.mjs').JobSystem & {fanIn: (members: Job[], final: Job) => Promise<unknown>}} FlowSystem */
 
 /** @param {{url: string}} instance @param {string} queue @param {{limit?: Limit}} [settings] @returns {Promise<FlowSystem>} */
-export async function packageJobs({ url }, queue, { limit } = {}) {
-  const jobs = new Jobs({ url });
-  await jobs.createQueue(queue);
+export async function taskJobs({ url }, queue, { limit } = {}) {
+  const jobs = new Jobs({ url }), task = jobs.define(queue);
   const flowOf = (/** @type {Job} */ job) => limit && { flow: { key: `${queue}-${limit.keyOf(job)}`, concurrency: limit.concurrency } };
   return {
-    add: (payloads) => jobs.addMany(queue, payloads.map((payload) => ({ payload, ...flowOf(payload) }))),
-    fanIn: (members, final) => jobs.addMany(queue,
+    add: (payloads) => (payloads.length === 1 ? task.add(payloads[0], flowOf(payloads[0]))
+      : task.addMany(payloads.map((payload) => ({ payload, ...flowOf(payload) })))),
+    fanIn: (members, final) => task.addMany(
       [...members.map((payload) => ({ payload, flow: { key: queue } })), { payload: final, flow: { key: queue, after: 'completed' } }]),
-    consume: async (concurrency, handle) => jobs.work({ [queue]: (job) => handle(job) }, { concurrency }).stop,
+    consume: async (concurrency, handle) => jobs.work([task.handle((job) => handle(job))], { concurrency }).stop,
   };
 }
 
-/** With `tuned`, it listens for new jobs, fetches batches without a pause and has its shortest intervals. A batch's jobs run in turn.
- * @param {{runDir: string}} instance @param {string} schema @param {{tuned?: boolean, limit?: Limit}} [settings] @returns {Promise<FlowSystem>} */
-export async function pgBossJobs({ runDir }, schema, { tuned = true, limit } = {}) {
+/** It fetches and completes batches without a pause, and has its shortest intervals. The fetchers divide the slots among them.
+ * `notify` shortens waits, but slows concurrent adds.
+ * @param {{runDir: string}} instance @param {string} schema @param {{batchSize?: number, notify?: boolean, limit?: Limit}} [settings] @returns {Promise<FlowSystem>} */
+export async function pgBossJobs({ runDir }, schema, { batchSize = 10, notify = true, limit } = {}) {
   const { PgBoss } = await import(requirePeer.resolve('pg-boss'));
-  const boss = new PgBoss({ connectionString: databaseOf(runDir), schema, ...(tuned && { useListenNotify: true, flowIntervalSeconds: 1 }) });
+  const boss = new PgBoss({ connectionString: databaseOf(runDir), schema, useListenNotify: notify, flowIntervalSeconds: 1 });
   const name = 'jobs', groupOf = (/** @type {Job} */ job) => limit && { group: { id: limit.keyOf(job) } };
   await boss.start();
-  await boss.createQueue(name, { notify: tuned });
+  await boss.createQueue(name, { notify });
   return {
     add: (jobs) => (jobs.length === 1 ? boss.send(name, jobs[0], groupOf(jobs[0])) : boss.insert(name, jobs.map((data) => ({ data, ...groupOf(data) })))),
     fanIn: (members, final) => boss.flow([...members.map((data) => ({ ref: `${data.n}`, name, data })),
       { ref: 'final', name, data: final, dependsOn: members.map(({ n }) => `${n}`) }]),
-    async consume(localConcurrency, handle) {
-      const pace = tuned && { batchSize: PG_BOSS_BATCH, burstWhenBatchFull: true, pollingIntervalSeconds: 0.5, notifyPollingIntervalSeconds: 0.5 };
-      await boss.work(name, { localConcurrency, perJobResults: true, ...pace, ...(limit && { groupConcurrency: limit.concurrency }) }, async (batch) => {
-        const results = [];
-        for (const { id, data } of batch) results.push({ id, status: await handle(data).then(() => 'completed', () => 'failed') });
-        return results;
+    async consume(slots, handle) {
+      const localConcurrency = Math.min(slots, PG_BOSS_FETCHERS);
+      const pace = { batchSize, burstWhenBatchFull: true, pollingIntervalSeconds: 0.5, notifyPollingIntervalSeconds: 0.5 };
+      await boss.work(name, { localConcurrency, ...pace, ...(limit && { groupConcurrency: limit.concurrency }) }, async (batch) => {
+        const waiting = batch.values();
+        await Promise.all(Array.from({ length: slots / localConcurrency }, async () => {
+          for (const { data } of waiting) await handle(data);
+        }));
       });
       return () => boss.stop();
+    },
+  };
+}
+
+/** @param {string} port of Valkey @param {string} name @returns {Promise<import('./job_systems.mjs').JobSystem>} */
+export async function valkeyJobs(port, name) {
+  const { Queue, Worker } = requirePeer('bullmq'), connection = { host: '127.0.0.1', port: Number(port) };
+  const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
+  await queue.waitUntilReady();
+  return {
+    add: (jobs) => (jobs.length === 1 ? queue.add('job', jobs[0]) : queue.addBulk(jobs.map((data) => ({ name: 'job', data })))),
+    async consume(concurrency, handle) {
+      const worker = new Worker(name, ({ data }) => handle(data), { connection, concurrency });
+      return () => worker.close().then(() => queue.close());
     },
   };
 }

@@ -31,25 +31,22 @@ describe('the performance page', () => {
         assert.equal(new Set(names).size, names.length);
     });
 
-    it("gives the median of each rate once for each disk, above that disk's conditions", (t) => {
+    it("gives the median of each rate once for each disk, above the conditions", (t) => {
         const page = pageOf(t, [
             ...[9000, 20000, 12000].map((rate) => rateOf(QUEEN, 'push 1', rate)),
             ...[24000, 50000, 1000].map((rate) => rateOf('Valkey streams', 'push 1', rate, { ...PLAIN, fsyncMs: 0.35, stolenPercent: 9 })),
             rateOf(QUEEN, 'push 1', 3000, SLOW),
         ]);
-        assert.deepEqual(sectionOf(page, '## Throughput').match(/^(\*\*|\| push 1 |An fsync).*/gm), [
-            '**Plain disk**',
+        assert.deepEqual(sectionOf(page, '## Message brokers').match(/(^\| push 1\b|fsync).*/gm), [
             '| push 1 | 12,000 | not measured | not measured | 24,000 (0.50×) |',
-            'An fsync took 0.20 to 0.35 ms, and 1.0 to 9.0% of the CPU time was stolen.',
-            '**Slow disk**',
-            '| push 1 | 3,000 | not measured | not measured | not measured |',
-            'An fsync took 4.30 ms, of which 4 ms were added, and 2.0% of the CPU time was stolen.',
+            '| push 1, slow disk | 3,000 | not measured | not measured | not measured |',
+            'fsync 0.20–0.35 and 4.30 ms, 1.0–9.0% stolen.*',
         ]);
     });
 
     it('takes the median of an even number of runs between the middle ones', (t) => {
         const lines = [9, 0.2, 0.1, 0].map((ms) => ({ heading: 'Latency', cells: [QUEEN, 200, ms, 40, 0.5] }));
-        assert.ok(pageOf(t, lines).includes('| Queen | 0.15 | 40 | 0.5 |'));
+        assert.ok(pageOf(t, lines).includes('| Queen | 0.15 | 40 |'));
     });
 
     it('keeps the figures and dates of the sections that were not measured', (t) => {
@@ -59,12 +56,21 @@ describe('the performance page', () => {
         assert.equal(others(page), others(read('docs/performance.md')));
     });
 
-    it('gives the README the lowest and highest figures of both disks', (t) => {
-        const speed = headlineOf(pageOf(t, [[PLAIN, 1200], [SLOW, 100]].flatMap(([machine, ours]) => [
-            rateOf(QUEEN, 'pop 1 + ack', ours, machine), rateOf(QUEEN, 'pop 100 + ack', 9 * ours, machine),
-            rateOf(QUEEN, 'push 1', ours, machine), rateOf('Valkey streams', 'push 1', 400, machine),
-        ])));
-        assert.match(speed, /^## Speed\n\n.* 100 to 1,200 .* 900 to 10,800 .* 0.25 to 3.00 .*$/);
+    it('tells the README where Queen is faster and where it is slower', (t) => {
+        const contest = (heading, load, rates, machine = PLAIN) => Object.entries(rates).map((cells) => ({ heading, cells: [load, ...cells], machine }));
+        const page = pageOf(t, [
+            ...contest('Node', 'add, 1 caller', { Queen: 500, 'pg-boss': 400, BullMQ: 1000 }),
+            ...contest('Python', 'add, 1 caller', { Queen: 500, awa: 250, PgQueuer: 800 }),
+            ...contest('Node', 'add, 64 callers', { Queen: 900, 'pg-boss': 400 }),
+            ...contest('Python', 'add, 64 callers', { Queen: 900, awa: 400 }),
+            ...contest('Node', 'empty jobs, 10 slots', { Queen: 80, 'graphile-worker': 100 }, SLOW),
+            rateOf(QUEEN, 'push 100', 900), rateOf('Valkey streams', 'push 100', 400),
+            rateOf(QUEEN, 'push 1', 100, SLOW), rateOf('Valkey streams', 'push 1', 400, SLOW),
+        ]);
+        assert.ok(page.includes('| add, 1 caller | 500 | 250 (2.00×) | 800 (0.63×) | not measured |'));
+        const [faster, slower] = headlineOf(page).split('\n').slice(2);
+        assert.match(faster, /on PostgreSQL at sequential adds in Node and concurrent adds, and than Valkey with batches/);
+        assert.match(slower, /BullMQ and PgQueuer at sequential adds, than graphile-worker at .* slow disk, and than Valkey with single .* 0.25 /);
         assert.equal(headlineOf(pageOf(t, [])), undefined);
     });
 
@@ -79,7 +85,7 @@ describe('the performance page', () => {
             { heading: 'Worker', header: [...'abcd'], cells: [4100, 0.3, 12, 6] },
             { heading: 'The worker against the previous build', header: [...'abcd'], cells: ['jobs/s', 4100, 857, '4.78'] },
         ]);
-        for (const row of ['| NATS JetStream | 1.5 | 7 | 0.4 |', '| Queen | not measured |', '| 4,100 | 0.3 | 12 | 6 |']) assert.ok(page.includes(row), row);
+        for (const row of ['| NATS JetStream | 1.5 | 7 |', '| Queen | not measured |', '| 4,100 | 0.3 | 12 | 6 |']) assert.ok(page.includes(row), row);
         assert.doesNotMatch(page, /\| 857/);
     });
 
@@ -88,12 +94,7 @@ describe('the performance page', () => {
         assert.ok(pageOf(t, lines).includes('| pop 1 + ack | 1.5 | 140 | 500 |\n'));
     });
 
-    it("has every figure of the README's headline, which includes the worst ratio", () => {
-        const numbers = (text) => text.match(/\d+([.,]\d+)*/g);
-        const page = read('docs/performance.md');
-        const headline = numbers(/^## Speed\n([^]+?)^#/m.exec(read('README.md'))[1]);
-        assert.deepEqual(headline.filter((number) => !numbers(page).includes(number)), []);
-        const worst = Math.min(...[...page.matchAll(/\(([\d.]+)×\)/g)].map((match) => Number(match[1])));
-        assert.ok(headline.map(Number).includes(worst), `the README does not mention ${worst}`);
+    it("is the source of the README's headline", () => {
+        assert.equal(sectionOf(read('README.md'), '## Speed'), headlineOf(read('docs/performance.md')));
     });
 });

@@ -1,11 +1,13 @@
 // The runs behind the performance page.
 import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { brokers } from './peers/brokers.mjs';
+import { SUSTAINED } from './soak.mjs';
 
-/** @typedef {{name: string, part: string, loads: string, delayMs: number}} Run loads is its QUEEN_BENCH_LOADS */
+/** @typedef {{name: string, part: string, loads: string, delayMs: number, extraMs?: number}} Run
+ *   loads is its QUEEN_BENCH_LOADS, and extraMs lengthens its time limit */
 
 /** Fewer than of the other parts, because each starts its broker anew. */
-export const BROKER_RUNS = Number(process.env.QUEEN_BENCH_RUNS || 2);
+const BROKER_RUNS = Number(process.env.QUEEN_BENCH_RUNS || 2);
 export const BROKER_LOADS = '^(push|pop|ack) |^latency at 200$';
 const EVERYDAY_LOADS = '^(jobs, queenctl work|ordered, autopilot)$|^graphile|^BullMQ|^application: (each job delayed|pushed by)';
 
@@ -19,8 +21,9 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   waits: onBothDisks(['waits']),
-  jobs: [...['Node, empty', 'Node, mixed', 'Python'].map((loads, i) => run('libraries', loads, 0, i + 1)), run('libraries', 'Node, empty', SLOW_DISK_MS)],
-  flows: [run('flows')],
+  jobs: [run('libraries', '^Node'), run('libraries', '^Python', 0, 2), run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
+  endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
+  flows: ['over 1,000 keys|final job', 'behind another'].map((loads, i) => run('flows', loads, 0, i + 1)),
   everyday: [run('everyday', EVERYDAY_LOADS)],
   work: [run('work', 'current')],
   sqs: [run('sqs', 'rates')],

@@ -2,9 +2,10 @@
 import os from 'node:os';
 import { describeConditions } from './conditions.mjs';
 import { median, showRatio } from './report.mjs';
+import { NO_TABLE } from './sections.mjs';
 
 export const show = (cell) => (cell === undefined ? 'not measured' : cell.toLocaleString('en-US', { maximumFractionDigits: 4 }));
-export const markdown = (header, rows) => [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(show).join(' | ')} |`).join('\n');
+const markdown = (header, rows) => [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(show).join(' | ')} |`).join('\n');
 export const ratio = (a, b) => (a && b ? showRatio(a / b) : undefined);
 
 export class Results {
@@ -25,8 +26,8 @@ export class Results {
    * @param {string} heading @param {string[]} [header] @param {unknown[][]} [rows] */
   table(heading, header, rows = this.rows(heading)) {
     const lines = this.lines.filter((line) => line.heading === heading);
-    if (lines.length === 0) return 'Not measured in this run.';
-    return `${markdown(header ?? lines[0].header, rows)}\n\n${describeConditions(lines.map(({ machine }) => machine))}`;
+    if (lines.length === 0) return NO_TABLE;
+    return `${markdown(header ?? lines[0].header, rows)}\n\n${caption(lines.map(({ machine }) => machine))}`;
   }
 
   /** The median of each remaining column, over the rows that start with `key`. */
@@ -46,8 +47,9 @@ export class Results {
   }
 }
 
-/** @returns {string} */
-export function whenAndWhere() {
-  const cpus = os.cpus(), memory = Math.round(os.totalmem() / 2 ** 30);
-  return `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus.length} cores (${cpus[0].model.trim()}) with ${memory} GiB of memory.`;
+/** It names the settings that depart from the page's method. @param {import('./conditions.mjs').Conditions[]} runs */
+function caption(runs) {
+  const cpus = os.cpus(), model = cpus[0].model.replace(/\(\w+\)|Intel|Processor|CPU|@.*/g, '').trim().replace(/ +/g, ' ');
+  const settings = ['QUEEN_BENCH_RUNS', 'QUEEN_BENCH_SECONDS'].filter((name) => process.env[name]).map((name) => `\`${name}=${process.env[name]}\``);
+  return `*${[new Date().toISOString().slice(0, 10), `${cpus.length} ${model} cores`, describeConditions(runs), ...settings].join(', ')}.*`;
 }

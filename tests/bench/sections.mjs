@@ -17,3 +17,12 @@ export function tableOf(page, heading, index = 0) {
   const lines = sectionOf(page, heading).match(/^\|.*(\n\|.*)+/gm)?.[index]?.split('\n') ?? [];
   return lines.filter((_, i) => i !== 1).map((row) => row.slice(2, -2).split(' | '));
 }
+
+export const NO_TABLE = 'Not measured for this version.';
+
+/** Replaces a section's tables, each with the caption below it. @param {string} page @param {string} heading @param {string[]} tables */
+export function withTables(page, heading, tables) {
+  const texts = sectionOf(page, heading).split(new RegExp(`^(?:\\|.*\n)+\n\\*.*\\*$|^${NO_TABLE}$`, 'm'));
+  if (texts.length !== tables.length + 1) throw new Error(`the section "${heading}" must have ${tables.length} tables with captions`);
+  return withSection(page, texts.map((text, i) => text + (tables[i] ?? '')).join(''));
+}

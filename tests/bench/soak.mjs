@@ -12,7 +12,7 @@ import { Traffic } from './traffic.mjs';
 export const SUSTAINED = { minutes: Number(process.env.QUEEN_BENCH_MINUTES || 10), rate: Number(process.env.QUEEN_BENCH_RATE || 300), consumers: 10 };
 
 /* PostgreSQL's defaults. With those of the private cluster, the run would end before the first checkpoint. */
-const CHECKPOINTS = { checkpoint_timeout: '5min', max_wal_size: '1GB' };
+export const CHECKPOINTS = { checkpoint_timeout: '5min', max_wal_size: '1GB' };
 const FIGURES = {
     minute: 'minute', rate: 'delivered/s', backlog: 'peak backlog', p50: 'median wait, ms', p99: '99th percentile, ms', checkpoint: 'checkpoint', vacuums: 'vacuums',
     diskMib: 'on disk, MiB', cores: 'cores', mib: 'memory, MiB', vacuumed: 'vacuumed tables',
@@ -20,6 +20,9 @@ const FIGURES = {
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
  * @typedef {Record<keyof FIGURES, any>} Minute */
+
+/** Of Queen's tables and indexes. @param {Instance} instance */
+export const storedBytes = async (instance) => Number(await instance.psql("select sum(pg_total_relation_size(relid)) from pg_stat_user_tables where schemaname = 'queen'"));
 
 /** Totals so far. @param {Instance} instance */
 async function state(instance) {
@@ -31,7 +34,7 @@ async function state(instance) {
         checkpointsBegun: log.split('checkpoint starting').length - 1,
         checkpointsEnded: log.split('checkpoint complete').length - 1,
         vacuumed: [...log.matchAll(/vacuum of table "\w+\.queen\.(\w+)"/g)].map((match) => match[1]),
-        bytes: Number(await instance.psql("select sum(pg_total_relation_size(relid)) from pg_stat_user_tables where schemaname = 'queen'")),
+        bytes: await storedBytes(instance),
     };
 }
 
