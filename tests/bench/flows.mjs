@@ -19,25 +19,28 @@ const { slots, concurrency, patienceMs } = FLOW_LOAD;
  * @typedef {(keyOf?: (job: {n: number}) => string) => Promise<import('./library_systems.mjs').FlowSystem>} Open makes a new queue
  * @typedef {(open: Open, host: Instance) => Promise<Record<string, number>>} Load one run, with its figures by their titles */
 
-/** @type {Load} */
+/** Its runs share one backlog, which takes a minute to add. @type {Load} */
 async function secondCustomer(open, host) {
-  const system = await open(({ n }) => (n < 0 ? 'second' : 'first'));
-  let runs = 0, started = 0;
+  const system = await open(({ n }) => (n < 0 ? 'second' : 'first')), started = new Map();
+  let runs = 0;
   await addBacklog(system, 100_000);
   await host.psql('analyze');
   const stop = await system.consume(slots, async ({ n }) => {
-    if (n < 0) started = performance.now();
+    if (n < 0) started.set(n, performance.now());
     runs++;
     await sleep(100);
   });
   await until(() => runs >= 3 * concurrency, "the first customer's jobs run", 6 * patienceMs);
-  await sleep(Math.random() * 500); // to meet any moment of a system's polling
-  const added = performance.now();
-  await system.add([{ n: -1 }]);
-  await until(() => started || performance.now() - added > patienceMs, 'the job starts, or the time is up', 2 * patienceMs);
-  const waitMs = started ? started - added : Infinity;
+  const waits = [];
+  for (let n = -1; n >= -RUNS; n--) {
+    await sleep(Math.random() * 500); // to meet any moment of a system's polling
+    const added = performance.now();
+    await system.add([{ n }]);
+    await until(() => started.has(n) || performance.now() - added > patienceMs, 'the job starts, or the time is up', 2 * patienceMs);
+    waits.push((started.get(n) ?? Infinity) - added);
+  }
   await stop();
-  return { 'wait, ms': waitMs };
+  return { 'wait, ms': median(waits) };
 }
 
 /** @type {Load} */
@@ -70,7 +73,7 @@ export const flows = () => onPeerDatabase((peer) => onPlainInstance({ workers: '
   let queues = 0;
   for (const [name, load] of Object.entries(LOADS).filter(([title]) => isSelected(title))) {
     const systems = [{ host: queen, make: taskJobs, runs: [] }, { host: peer, make: pgBossJobs, runs: [] }];
-    for (let i = 0; i < RUNS; i++) {
+    for (let i = 0; i < (load === secondCustomer ? 1 : RUNS); i++) {
       for (const { host, make, runs } of systems) runs.push(await load((keyOf) => make(host, `flows${queues++}`, { limit: keyOf && { keyOf, concurrency } }), host));
     }
     for (const figure of Object.keys(systems[0].runs[0])) {

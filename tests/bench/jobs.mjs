@@ -25,7 +25,7 @@ export const jobsFrom = (/** @type {number} */ first, /** @type {number} */ coun
 
 /** @param {JobSystem} system @param {number} count */
 export async function addBacklog(system, count) {
-  for (let first = 0; first < count; first += 5000) await system.add(jobsFrom(first, 5000));
+  for (let first = 0; first < count; first += 5000) await system.add(jobsFrom(first, Math.min(count - first, 5000)));
 }
 
 /** @param {number} n @param {boolean} first whether this is the job's first attempt */

@@ -23,7 +23,7 @@ export const SECTIONS = {
   waits: onBothDisks(['waits']),
   jobs: [run('libraries', '^Node'), run('libraries', '^Python', 0, 2), run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
   endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
-  flows: ['over 1,000 keys|final job', 'behind another'].map((loads, i) => run('flows', loads, 0, i + 1)),
+  flows: [run('flows')],
   everyday: [run('everyday', EVERYDAY_LOADS)],
   work: [run('work', 'current')],
   sqs: [run('sqs', 'rates')],
