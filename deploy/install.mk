@@ -77,7 +77,7 @@ install-docs:
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
 	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/queen_jobs.*
 	$(Q)$(call install_pages,docs/package.*,LINKS_OF_PACKAGE)
-	$(Q)set -e; for file in $(NODE_SOURCES) $(PYTHON_SOURCES); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
+	$(Q)set -e; for file in $(filter-out %.md,$(NODE_SOURCES) $(PYTHON_SOURCES)); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
 
 .PHONY: deb test-package test-systemd
 deb:

@@ -1,4 +1,4 @@
-// The calls of a task in Node, against a broker and against the fakes. tests/clients/node_*.test.mjs add other libraries.
+// The calls of a task in Node, against a broker and against the fakes. tests/clients/node_frameworks.test.mjs adds other libraries.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FakeJobs, Jobs, PermanentError } from '../../app/clients/node/index.mjs';
@@ -8,7 +8,7 @@ const HOUR = { delaySeconds: 3600 }, YEARLY = { cron: '0 3 1 7 *' };
 const offline = () => new Jobs({ fetch: () => assert.fail('a request was made') });
 
 describe('a task', () => {
-    const c = useQueen({ workers: 1 });
+    const c = useQueen();
     const connect = (options) => new Jobs({ url: c.instance.url, ...options });
     const optionsOf = async ({ name }) => (await c.queen.get(`/api/v1/resources/queues/${name}`)).json.options;
 

@@ -1,13 +1,13 @@
 // Compiles the sources into dist/: CommonJS for require, and declarations, because TypeScript ignores JSDoc in node_modules.
 // npm runs it with --optional before it packs or installs this folder. `import` needs no dist/, so that install works read-only or offline.
-import { execFileSync } from 'node:child_process';
+import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
+import os from 'node:os';
 
 const TESTS_TSC = '../../../tests/node_modules/typescript/bin/tsc';
-const TSC = fs.existsSync(TESTS_TSC) ? [TESTS_TSC]
-    : [String(process.env.npm_execpath), 'exec', '--yes', '--fetch-retries=0', '--fetch-timeout=60000', '--package=typescript@5.9.3', '--', 'tsc'];
-const FLAGS = ['--allowJs', '--noCheck', '--strict', '--declaration', '--esModuleInterop', '--target', 'es2022', '--module', 'commonjs'];
+const TSC = fs.existsSync(TESTS_TSC) ? `node ${TESTS_TSC}` : 'npx --yes --fetch-retries=0 --fetch-timeout=60000 --package=typescript@5.9.3 tsc';
+const FLAGS = '--allowJs --noCheck --strict --declaration --esModuleInterop --target es2022 --lib es2022,webworker --module commonjs';
 
 const sources = fs.readdirSync('.').filter((name) => name.endsWith('.mjs')).map((name) => [name, fs.readFileSync(name, 'utf8')]);
 const manifest = JSON.stringify({ type: 'commonjs', sources: createHash('sha256').update(JSON.stringify(sources)).digest('hex') });
@@ -15,13 +15,15 @@ const isCurrent = () => fs.existsSync('dist/package.json') && fs.readFileSync('d
 
 function build() {
     fs.rmSync('dist', { recursive: true, force: true });
-    const stage = fs.mkdtempSync('dist-');
+    fs.accessSync('.', fs.constants.W_OK);
+    const stage = fs.mkdtempSync(`${os.tmpdir()}/queen-jobs-`);
     try {
         // tsc never makes CommonJS of a file named .mjs.
         for (const [name, text] of sources) fs.writeFileSync(`${stage}/${name.replace('.mjs', '.js')}`, text.replaceAll(".mjs'", ".js'"));
-        execFileSync(process.execPath, [...TSC, ...FLAGS, '--outDir', `${stage}/dist`, `${stage}/index.js`], { stdio: 'inherit' });
-        fs.writeFileSync(`${stage}/dist/package.json`, manifest);
-        if (!isCurrent()) fs.renameSync(`${stage}/dist`, 'dist'); // Another install may have been faster.
+        execSync(`${TSC} ${FLAGS} --outDir "${stage}/dist" "${stage}/index.js"`, { stdio: 'inherit' });
+        if (isCurrent()) return; // Another install was faster.
+        fs.cpSync(`${stage}/dist`, 'dist', { recursive: true });
+        fs.writeFileSync('dist/package.json', manifest);
     } finally {
         fs.rmSync(stage, { recursive: true });
     }

@@ -286,6 +286,7 @@ export class Jobs {
      * @template Payload
      * @param {(payload: Payload, job: import('./attempt.mjs').RunningJob) => unknown} work
      * @param {string} [secret] the runner's, which keeps others from calling the function
+     * @returns {ReturnType<typeof endpoint>}
      */
     handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
         return endpoint(this.#parts.broker, this.#parts.queues, work, secret);

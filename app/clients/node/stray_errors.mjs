@@ -1,6 +1,7 @@
 // Keeps a handler from ending the process: by process.exit, or by an error in a timer, a listener or a promise that it does not await.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
+import { processWide } from './process_wide.mjs';
 
 /** @typedef {{ onError: (error: unknown) => void, onExit: (error: Error) => void }} Owner `onExit` throws to prevent the exit. */
 
@@ -53,15 +54,15 @@ function claimError() {
     else owners.enterWith(undefined);
 }
 
-/** The guards stay until each call has had its removeGuards(). */
-export function installGuards() {
+/** The guards stay until each call has had its remove(). */
+function install() {
     if (users++ > 0) return;
     restores = [watchMicrotasks(), watchExits()];
     syncBuiltinESMExports();
     process.on('uncaughtExceptionMonitor', claimError);
 }
 
-export function removeGuards() {
+function remove() {
     if (--users > 0) return;
     for (const restore of restores) restore();
     syncBuiltinESMExports();
@@ -73,4 +74,7 @@ export function removeGuards() {
  * While the guards are installed, the owner gets the errors of `call` that would end the process. The application's other errors still end it.
  * @type {<Result>(owner: Owner | undefined, call: () => Result) => Result}
  */
-export const catchingStrays = (owner, call) => (users > 0 ? owners.run(owner, call) : call());
+const catching = (owner, call) => (users > 0 ? owners.run(owner, call) : call());
+
+const guards = processWide('guards', () => ({ install, remove, catching }));
+export const installGuards = guards.install, removeGuards = guards.remove, catchingStrays = guards.catching;

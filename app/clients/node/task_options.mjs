@@ -33,7 +33,7 @@ const RANGES = { timeoutSeconds: [0.001, 2_000_000], concurrency: [1, 1000], pri
  * @property {number} [priority] a worker serves higher ones first; 0 by default
  * @property {number} [retryLimit] retries before a job is dead; 3 by default
  * @property {number} [retryDelay] milliseconds before the first retry
- * @property {number} [retryBackoff] the factor by which each further pause grows
+ * @property {number} [retryBackoff] the whole factor by which each further pause grows
  * @property {number} [retryDelayMax] milliseconds
  * @property {number} [maxDeliveries]
  * @property {number} [maxConcurrency] running jobs, over all workers

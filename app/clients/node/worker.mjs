@@ -7,6 +7,7 @@ import { Demand, MAX_AHEAD } from './demand.mjs';
 import { requestFailure } from './errors.mjs';
 import { Heartbeat } from './heartbeat.mjs';
 import { Leases } from './leases.mjs';
+import { processWide } from './process_wide.mjs';
 import { Reports } from './reports.mjs';
 import { Source } from './source.mjs';
 import { Starts } from './starts.mjs';
@@ -27,8 +28,8 @@ const PARTIAL_POLL_MS = 250; // The wait of a poll that leaves a queue out. Endi
 const EMPTY_POLL_MS = 500; // The least time for an empty poll, which a broker in maintenance answers at once.
 
 // A crash ends all workers of the process, so they share these.
-const changes = new Changes();
-const suspects = new Suspects(changes.notify);
+const changes = processWide('changes', () => new Changes());
+const suspects = processWide('suspects', () => new Suspects(changes.notify));
 
 /**
  * @typedef {import('./work_options.mjs').WorkOptions} WorkOptions

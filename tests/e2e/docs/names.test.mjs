@@ -14,7 +14,7 @@ const SQL_FUNCTION = /\b\w+_v\d+\b(?!\.sql)/g;
 function pathsBelow(folder) {
     return fs.readdirSync(path.join(checkout, folder), { withFileTypes: true }).flatMap((entry) => {
         const name = `${folder}/${entry.name}`;
-        if (['node_modules', '__pycache__'].includes(entry.name)) return [];
+        if (['node_modules', '__pycache__', 'dist'].includes(entry.name)) return [];
         return entry.isDirectory() ? [`${name}/`, ...pathsBelow(name)] : [name];
     });
 }
