@@ -42,7 +42,8 @@ class Blocking(RelayCase):
             self.assertRaises(LookupError, self.push)
 
     def test_a_proxy(self):
-        with patch.dict(os.environ, http_proxy=self.relay.url, no_proxy=""), patch("queen_jobs._connections._is_this_host", lambda _: False):
+        with (patch.dict(os.environ, http_proxy=self.relay.url, no_proxy=""),
+              patch("queen_jobs._connections._is_this_host", lambda _: False)):
             self.push((behind := Relay()).url)
         self.assertEqual([len(self.relay.pushes), len(behind.pushes)], [1, 0])
 
