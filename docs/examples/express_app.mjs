@@ -8,6 +8,11 @@ import pg from 'pg';
 import { Jobs, PermanentError } from 'queen-jobs';
 
 const jobs = new Jobs();
+/** @type {import('queen-jobs').Task<{ pages: number }>} */
+const orderExports = jobs.define('exports', { concurrency: 4 });
+/** @type {import('queen-jobs').Task<{ order: number }>} */
+const receipts = jobs.define('receipts', { timeoutSeconds: 30 });
+
 const database = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 database.on('error', (error) => console.warn(`An idle database connection was lost: ${error}`));
 const app = express().use(express.json());
@@ -27,23 +32,21 @@ function sendReceipt({ order }) {
     console.log(`Sent the receipt for order ${order}`); // Your work.
 }
 
-await jobs.createQueue('receipts');
-await jobs.createQueue('exports');
-const worker = jobs.work({ receipts: sendReceipt, exports: exportOrders });
+const worker = jobs.work([receipts.handle(sendReceipt), orderExports.handle(exportOrders)]);
 
 app.post('/exports', async (request, response) => {
-    const id = await jobs.add('exports', { pages: request.body?.pages }, { id: request.get('Idempotency-Key') });
+    const id = await orderExports.add({ pages: request.body?.pages }, { id: request.get('Idempotency-Key') });
     response.status(202).json({ id });
 });
 
 app.get('/exports/:id', async (request, response) => {
-    const job = await ('wait' in request.query ? jobs.wait('exports', request.params.id) : jobs.get('exports', request.params.id));
+    const job = await ('wait' in request.query ? orderExports.wait(request.params.id) : orderExports.get(request.params.id));
     if (job) response.json({ state: job.state, progress: job.progress ?? null, result: job.result ?? null });
     else response.sendStatus(404);
 });
 
 app.delete('/exports/:id', async (request, response) => {
-    response.json({ cancelled: await jobs.cancel('exports', request.params.id) });
+    response.json({ cancelled: await orderExports.cancel(request.params.id) });
 });
 
 // The order and its job are committed together, or not at all.
@@ -52,7 +55,7 @@ app.post('/orders', async (request, response) => {
     try {
         await client.query('begin');
         const { rows: [{ id }] } = await client.query('insert into orders (total) values ($1) returning id', [request.body?.total]);
-        await jobs.addInTransaction(client, 'receipts', { order: id }, { id: `receipt-${id}` });
+        await receipts.add({ order: id }, { id: `receipt-${id}`, tx: client });
         await client.query('commit');
         client.release();
         response.status(201).json({ id });

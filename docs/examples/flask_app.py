@@ -6,7 +6,7 @@ It has no login, so add yours before you publish it.
 """
 import os
 import time
-from typing import Any
+from typing import TypedDict
 from urllib.parse import quote
 
 import psycopg
@@ -19,7 +19,16 @@ jobs = Jobs()
 app = Flask(__name__)
 
 
-def export_orders(payload: dict[str, Any], job: RunningJob) -> dict[str, str]:
+class Export(TypedDict):
+    pages: int
+
+
+class Receipt(TypedDict):
+    order: int
+
+
+@jobs.task("exports", concurrency=4)
+def export_orders(payload: Export, job: RunningJob) -> dict[str, str]:
     pages = payload["pages"]
     if not isinstance(pages, int):
         raise PermanentError("pages must be a whole number")
@@ -29,34 +38,33 @@ def export_orders(payload: dict[str, Any], job: RunningJob) -> dict[str, str]:
     return {"link": f"/downloads/{quote(job.id, safe='')}.csv"}
 
 
-def send_receipt(payload: dict[str, Any]) -> None:
+@jobs.task("receipts", timeout_seconds=30)
+def send_receipt(payload: Receipt) -> None:
     print(f"Sent the receipt for order {payload['order']}", flush=True)  # Your work.
 
 
 @app.cli.command()
 def work() -> None:
     """Runs the jobs until SIGTERM."""
-    jobs.create_queue("receipts")
-    jobs.create_queue("exports")
-    jobs.work({"receipts": send_receipt, "exports": export_orders})
+    jobs.work([send_receipt, export_orders])
 
 
 @app.post("/exports")
 def start_export() -> ResponseReturnValue:
-    return {"id": jobs.add("exports", {"pages": request.get_json().get("pages")}, id=request.headers.get("Idempotency-Key"))}, 202
+    return {"id": export_orders.add({"pages": request.get_json().get("pages")}, id=request.headers.get("Idempotency-Key"))}, 202
 
 
 @app.get("/exports/<path:id>")
 def show_export(id: str) -> ResponseReturnValue:
-    job = jobs.wait("exports", id) if "wait" in request.args else jobs.get("exports", id)
+    job = export_orders.wait(id) if "wait" in request.args else export_orders.get(id)
     if job is None:
         abort(404)
-    return {"state": job["state"], "progress": job.get("progress"), "result": job.get("result")}
+    return {"state": job["state"], "progress": job["progress"], "result": job["result"]}
 
 
 @app.delete("/exports/<path:id>")
 def cancel_export(id: str) -> ResponseReturnValue:
-    return {"cancelled": jobs.cancel("exports", id)}
+    return {"cancelled": export_orders.cancel(id)}
 
 
 @app.post("/orders")
@@ -64,5 +72,5 @@ def place_order() -> ResponseReturnValue:
     """The order and its job are committed together, or not at all."""
     with psycopg.connect(os.environ["DATABASE_URL"]) as connection:
         [(id,)] = connection.execute("insert into orders (total) values (%s) returning id", [request.get_json().get("total")])
-        jobs.add_in_transaction(connection, "receipts", {"order": id}, id=f"receipt-{id}")
+        send_receipt.add({"order": id}, id=f"receipt-{id}", tx=connection)
     return {"id": id}, 201

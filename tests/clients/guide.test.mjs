@@ -1,16 +1,16 @@
-// Runs each task of the guide to jobs twice, unedited, with the installed packages.
+// Runs each example of the guide to jobs twice, unedited, with the installed packages.
 // The broker is set up as the guide says: in the application's database, without a superuser, and with a read-write token.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { finish, start } from '../e2e/ctl/program.mjs';
-import { startInstance } from '../lib/instance.mjs';
+import { run, startInstance } from '../lib/instance.mjs';
 import { blocksOf, proseOf } from '../lib/markdown.mjs';
-import { databaseUrl, psql, startPostgres } from '../lib/postgres.mjs';
+import { databaseUrl, postgresBin, psql, startPostgres } from '../lib/postgres.mjs';
 import { Queen, until } from '../lib/queen.mjs';
 import { quiet } from '../lib/quiet.mjs';
 import { bearer, SECRET, sign } from '../lib/tokens.mjs';
-import { GUIDE, programsOf } from './guide.mjs';
+import { allTasksOf, GUIDE, programsOf } from './guide.mjs';
 import { nodeProject, pythonProject } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
@@ -20,25 +20,26 @@ const LANGUAGES = {
 };
 const ADA = 'Mailed ada@example.com', BOB = 'Mailed bob@example.com';
 const PATIENCE_MS = 120000;
+const [role, grants, backupGrants] = blocksOf(GUIDE).filter((block) => block.language === 'sql');
 const quoted = (pattern) => pattern.exec(proseOf(GUIDE))[1];
 
 it('the guide has no other blocks than these tests and packages.test.mjs run', () => {
-    assert.deepEqual(blocksOf(GUIDE).map(({ language }) => language).filter((language) => !LANGUAGES[language]), ['console', 'console', 'sql', 'sql']);
+    assert.deepEqual(blocksOf(GUIDE).map(({ language }) => language).filter((language) => !LANGUAGES[language]),
+        ['console', 'console', 'sql', 'sql', 'sql', 'console']);
 });
 
 for (const [language, { install, interpreter, extension, callTest }] of Object.entries(LANGUAGES)) describe(`the guide in ${language}`, { timeout: 900000 }, () => {
     const programs = programsOf(language), context = {}, workers = [];
-    let postgres, queen, project, program, env;
+    let postgres, queen, project, program, env, url;
 
     before(async () => {
         [project, program, postgres] = [await install(), await interpreter(), await startPostgres()];
-        const [role, grants] = blocksOf(GUIDE).filter((block) => block.language === 'sql');
-        const url = quoted(/`QUEEN_DATABASE_URL=(.+?)`/).replace('HOST', `127.0.0.1:${postgres.port}`);
+        url = quoted(/`QUEEN_DATABASE_URL=(.+?)`/).replace('HOST', `127.0.0.1:${postgres.port}`);
         for (const sql of ['create role shop login', 'create database shop owner shop', role.text]) await postgres.psql(sql);
         context.instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url, JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
         queen = new Queen(context.instance);
         const token = await sign({ sub: 'shop', role: quoted(/needs the role `(.+?)`/) });
-        env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_TOKEN: token, PYTHONUNBUFFERED: '1',
+        env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_URL: undefined, PYTHONUNBUFFERED: '1',
             DATABASE_URL: databaseUrl([postgres], { user: 'shop', database: 'shop' }) };
         await psql(url, grants.text);
         await psql(env.DATABASE_URL, quoted(/`(create table .+?)`/));
@@ -76,41 +77,77 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
         await until(() => counts().then(({ ready, running, retrying }) => ready + running + retrying === 0), log, PATIENCE_MS);
         worker.child.kill('SIGTERM');
         await worker.ended;
-        await quiet(context.instance, postgres); // The poll of the ended worker must not get the next task's job.
+        await quiet(context.instance, postgres); // The poll of the ended worker must not get the next example's job.
         return lines();
     }
-    const mails = (count, meanwhile) => work(programs['Run a worker'].worker, 'mail', count, meanwhile);
-    const push = (queue, to, count = 1) => post('push', { items: Array(count).fill({ queue, payload: { to } }) });
+    const mails = (count, meanwhile) => work(programs['Run a first task'].worker, 'mail', count, meanwhile);
+    const push = (queue, payload, count = 1) => post('push', { items: Array(count).fill({ queue, payload }) });
+    const orders = async (total) => Number(await psql(env.DATABASE_URL, `select count(*) from orders where total = ${total}`));
 
-    /* The application leaves one delayed mail, which is due that long after its last call. */
-    async function assertDelays(app, id, seconds) {
-        const began = Date.now();
-        await runApp(app);
-        const { jobs } = await get('jobs/mail?state=scheduled');
-        assert.deepEqual(jobs.map((job) => job.transactionId), [id]);
-        const called = Date.parse(jobs[0].runAt) - seconds * 1000;
-        assert.ok(began <= called && called <= Date.now(), jobs[0].runAt);
+    /* The first worker's handler outlasts the grace time, so the second gets its job. */
+    async function deploy({ worker }, round) {
+        const tasks = allTasksOf(language), grace = round === 1 ? '0' : '25';
+        command('tasks', round === 2 ? tasks : tasks.replace(/console\.log\(.*\)/, 'new Promise(() => setInterval(() => {}, 1000, $&))')
+            .replace(/print\(.*\)/, '$&; import time; time.sleep(3600)'));
+        const args = blocksOf(GUIDE).at(-1).text.replace('25', grace).trim().split(' ').slice(2);
+        const running = worker ? start(...command('worker', worker.replace('25', grace))) : start(context, ['-C', project, program, ...args], { program: 'env', env });
+        workers.push(running);
+        if (round === 1) await push('mail', { to: 'ada@example.com' });
+        await until(() => running.out.includes(ADA), () => running.err, PATIENCE_MS);
+        running.child.kill('SIGTERM');
+        assert.equal((await running.ended).code, 0, running.err);
+        await quiet(context.instance, postgres);
     }
 
-    const TASKS = {
-        async 'Run a worker'() {
-            assert.deepEqual(await mails(1, () => push('mail', 'ada@example.com')), [ADA]);
-            assert.deepEqual([workers[0].code, workers[0].err], [0, '']);
+    const EXAMPLES = {
+        async 'Run a first task'({ app }) {
+            await runApp(app);
+            assert.deepEqual(await mails(1), [ADA]);
+            assert.equal(workers[0].err, '');
         },
-        async 'Add a job'({ app }) {
-            assert.deepEqual(await mails(1, () => runApp(app)), [ADA]);
+        async 'Check payloads'({ worker, app }, round) {
+            assert.deepEqual(await work(worker, 'invoices', 1, () => push('invoices', {}).then(() => runApp(app))), ['Billed 7']);
+            assert.deepEqual((await get('jobs/invoices?state=dead')).jobs.map((job) => job.attempts), Array(round).fill(1));
+        },
+        async 'Run many tasks'({ worker }, round) {
+            if (round === 1) return work(worker, 'urgent', 0, () => until(async () => (await get('jobs/news')).counts, 'the queue', PATIENCE_MS));
+            for (const [queue, count] of [['news', 100], ['mail', 1], ['urgent', 10]]) await push(queue, { to: queue }, count);
+            const lines = await work(worker, 'news', 111);
+            assert.deepEqual([lines[0], lines.at(-1)], ['Mailed urgent', 'Mailed news']);
         },
         async 'Add a job in your transaction'({ app }, round) {
             assert.deepEqual(await mails(1, () => runApp(app)), [ADA]);
-            assert.equal(await psql(env.DATABASE_URL, 'select count(*) from orders'), String(round));
+            assert.equal(await orders(30), round);
         },
-        async 'Retry and replay'({ worker, app }, round) {
-            assert.deepEqual(await work(worker, 'charges', 2, () => runApp(app, 'dead\n')), ['Giving up', 'Giving up']);
-            assert.equal((await get('jobs/charges')).counts.dead, round);
+        async 'Write only once'({ worker }, round) {
+            // The first attempt is postponed after its commit, so the second run gets the same job.
+            if (round === 1) {
+                const postponing = worker.replace(/\]\)(;?\n)$/, language === 'js' ? '], { around: async (job, run) => { await run(); job.postpone(3600); } })$1'
+                    : '], around=lambda job, run: (run(), job.postpone(3600)))$1');
+                workers.push(start(...command('worker', postponing)));
+                await until(async () => (await get('jobs/orders')).counts, () => workers[0].err, PATIENCE_MS);
+                await post('push', { items: [{ queue: 'orders', transactionId: 'order', payload: 40 }] });
+                await until(async () => (await get('jobs/orders/order')).state === 'retrying', () => workers[0].err, PATIENCE_MS);
+                workers[0].child.kill('SIGTERM');
+                await workers[0].ended;
+                await quiet(context.instance, postgres);
+            } else {
+                await work(worker, 'orders', 0, () => post('jobs/orders/order/run'));
+                assert.deepEqual((await get('jobs/orders/order')).history.map(({ outcome }) => outcome), ['postponed', 'completed']);
+            }
+            assert.equal(await orders(40), 1);
         },
         async 'Delay or move a job'({ app }, round) {
-            await assertDelays(app, 'reminder-7', 7200);
-            if (round === 2) assert.deepEqual(await mails(1, () => post('jobs/mail/reminder-7/run')), [ADA]);
+            const began = Date.now(), delays = { 'page-7': 600, 'reminder-7': 7200 };
+            await runApp(app);
+            const { jobs } = await get('jobs/mail?state=scheduled');
+            assert.deepEqual(jobs.map((job) => job.transactionId).sort(), Object.keys(delays));
+            for (const { runAt, transactionId } of jobs) {
+                const called = Date.parse(runAt) - delays[transactionId] * 1000;
+                assert.ok(began <= called && called <= Date.now(), runAt);
+                if (round === 2) await post(`jobs/mail/${transactionId}/run`);
+            }
+            if (round === 2) assert.deepEqual(await mails(2), [ADA, ADA]);
         },
         async 'Run a job every night'({ worker }) {
             const lines = await work(worker, 'reports', 1, async () => {
@@ -119,11 +156,6 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
             });
             assert.equal(lines[0], 'sales');
         },
-        'Show progress and a result': ({ worker, app }) => work(worker, 'exports', 0, () => runApp(app, '/downloads/orders.csv\n')),
-        async 'Run once after many edits'({ app }, round) {
-            await assertDelays(app, 'page-7', 600);
-            if (round === 2) assert.deepEqual(await mails(1, () => post('jobs/mail/page-7/run')), [ADA]);
-        },
         async 'Limit each customer'({ app }) {
             await runApp(app);
             for (const [key, held] of [['ada', 7], ['bob', 5]]) await until(async () => (await get(`flows/${key}`)).held === held, key, PATIENCE_MS);
@@ -131,36 +163,42 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
             assert.deepEqual((await mails(20)).sort(), [...Array(10).fill(ADA), ...Array(10).fill(BOB)]);
             assert.ok(Date.now() - began >= 1000, "Bob's sixth job waits for a cooldown");
         },
-        async 'Put urgent jobs first'({ worker }) {
-            await work(worker, 'urgent', 0);
-            await push('mail', 'bob@example.com', 10);
-            await push('urgent', 'ada@example.com', 10);
-            assert.equal((await work(worker, 'mail', 20))[0], ADA);
+        async 'Run a job after many others'({ app }) {
+            await runApp(app);
+            await until(async () => (await get('jobs/mail')).counts.held === 1, 'the final job is held', PATIENCE_MS);
+            assert.equal((await mails(3))[2], 'Mailed editor');
         },
-        async 'Run a job after many others'({ worker, app }) {
-            assert.match((await work(worker, 'albums', 1, () => runApp(app))).join(), /^Published without \[ ?'b.txt' ?\]$/);
+        async 'Log and trace jobs'({ worker }, round) {
+            if (round === 1) return assert.deepEqual(await work(worker, 'mail', 2, () => push('mail', { to: 'ada@example.com' })), ['Starting mail', ADA]);
+            await post('configure', { queue: 'mail', options: { retryLimit: 0 } });
+            assert.match((await work(worker, 'mail', 2, () => push('mail', null))).join(), /^Starting mail,Attempt 1 failed: .*(null|None)/);
         },
         'Write a unit test': ({ test }) => finish(context, command('signup', test + callTest)[1], { program, env: { QUEEN_URL: 'none' } }),
-        async Deploy({ worker }, round) {
-            if (round === 2) return assert.deepEqual(await work(worker, 'mail', 1), [ADA]);
-            // The first worker's handler outlasts the grace time, so the second gets its job.
-            const stubborn = start(...command('worker', worker.replace('25', '0').replace(/console\.log\(.*\)/, 'new Promise(() => setInterval(() => {}, 1000, $&))')
-                .replace(/print\(.*\)/, '$&; import time; time.sleep(3600)')));
-            workers.push(stubborn);
-            await push('mail', 'ada@example.com');
-            await until(() => stubborn.out.includes(ADA), () => stubborn.err, PATIENCE_MS);
-            stubborn.child.kill('SIGTERM');
-            await until(() => stubborn.code === 0, 'the worker exits');
-            await quiet(context.instance, postgres);
-        },
+        Deploy: deploy,
     };
 
-    it('has a test for each task', () => assert.deepEqual(Object.keys(programs), Object.keys(TASKS)));
+    it('has a test for each example', () => assert.deepEqual(Object.keys(programs).filter((heading) => !EXAMPLES[heading]), []));
 
-    for (const [heading, check] of Object.entries(TASKS)) for (const round of [1, 2]) {
+    for (const [heading, check] of Object.entries(EXAMPLES)) for (const round of [1, 2]) {
         it(`${heading}, run ${round}`, async (t) => {
             t.after(() => workers.splice(0).forEach(({ child }) => child.kill('SIGKILL')));
-            await check(programs[heading], round);
+            const files = programs[heading] ?? {};
+            if (files.tasks) command('tasks', files.tasks);
+            await check(files, round);
+        });
+    }
+
+    if (language === 'js') {
+        it("lets the application's role dump its tables together with the receipts, also after a migration", async () => {
+            const file = `${project}/shop.dump`, dump = () => run(`${postgresBin}/pg_dump`, ['-Fc', '-Z0', '-f', file, env.DATABASE_URL]);
+            await assert.rejects(dump(), /permission denied/);
+            await psql(url, backupGrants.text.repeat(2));
+            await psql(url, 'create table queen.of_a_later_release (id serial)');
+            await dump();
+            await postgres.psql('create database restored owner shop');
+            const restored = (user) => databaseUrl([postgres], { user, database: 'restored' });
+            await run(`${postgresBin}/pg_restore`, ['--single-transaction', '-d', restored('queen'), file]);
+            assert.equal(await psql(restored('shop'), 'select count(*) from queen.job_receipts, orders where total = 40'), '1');
         });
     }
 });

@@ -1,4 +1,4 @@
-// Installs the packages for jobs in each way that their guide shows, and type-checks its calls. guide.test.mjs runs its tasks.
+// Installs the packages for jobs in each way that their guide shows, and type-checks its calls. guide.test.mjs runs its examples.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { checkout, run } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
 import { quiet } from '../lib/quiet.mjs';
-import { GUIDE, programsOf } from './guide.mjs';
+import { allTasksOf, GUIDE, programsOf } from './guide.mjs';
 import { checkNodeTypes, nodeProject, packages, scratchWith } from './installed.mjs';
 import { pythonWith } from './venv.mjs';
 
@@ -33,8 +33,9 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
         }
     }
 
-    /* Writes the application's part of each task, and returns the names of the files. */
+    /* Writes the application's part of each example, and returns the names of the files. */
     function writeApps(project, language, extension) {
+        fs.writeFileSync(`${project}/tasks.${extension}`, allTasksOf(language));
         return Object.values(programsOf(language)).filter(({ app }) => app).map(({ app }, i) => {
             fs.writeFileSync(`${project}/app${i}.${extension}`, app);
             return `app${i}.${extension}`;
@@ -68,11 +69,12 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
             "$0" -m venv --without-pip venv
             pip() { "$0" -m pip --python venv/bin/python "$@" --quiet --no-compile -c flask.txt; }
             ${fromClone[2]}`, mypy], { cwd: project, env: { ...process.env, REPOSITORY: `file://${project}/queen` } });
-        const { 'Run a worker': { worker }, 'Add a job': { app } } = programsOf('python');
-        await runFirstJob(t, python, `${project}/first.py`, worker.replace('jobs.work', `${app}$&`));
+        const { tasks, worker, app } = programsOf('python')['Run a first task'];
+        fs.writeFileSync(`${project}/tasks.py`, tasks);
+        await runFirstJob(t, python, `${project}/first.py`, app + worker);
         // --strict refuses a comment that has no error to ignore.
-        fs.writeFileSync(`${project}/guide.py`, `${app}jobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
-        fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\n[mypy-psycopg]\nignore_missing_imports = True\n');
+        fs.writeFileSync(`${project}/guide.py`, `from tasks import jobs\njobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
+        fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\nuntyped_calls_exclude = tasks\n[mypy-psycopg,pydantic]\nignore_missing_imports = True\n[mypy-tasks]\nignore_errors = True\n');
         const check = (...targets) => run(mypy, ['-m', 'mypy', '--strict', '--python-version', '3.10', '--python-executable', python, ...targets], { cwd: project });
         await check('guide.py', `${checkout}/tests/clients/libraries/task_types.py`, ...writeApps(project, 'python', 'py'));
         await check('queen/app/clients/python/queen_jobs');
