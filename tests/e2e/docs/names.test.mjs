@@ -28,7 +28,7 @@ function exists(name) {
     return paths.some((known) => `/${known}`.endsWith(`/${name.replace(/^(\.\.\/)+/, '')}`));
 }
 
-for (const page of ['docs/architecture.md', 'app/worker/pop/README.md']) {
+for (const page of ['docs/architecture.md', ...['push', 'pop', 'ack'].map((folder) => `app/worker/${folder}/README.md`)]) {
     describe(page, () => {
         const named = (pattern) => readPage(page).match(pattern) ?? [];
 
