@@ -32,6 +32,6 @@ export function programsOf(language) {
         const words = Object.values(parts).join().match(/\w+/g);
         const tasks = definitions.filter((text) => text.match(DEFINED).some((name) => words.includes(name))).join('');
         const whole = (text) => text && IMPORTS[language](tasks.match(DEFINED)) + text;
-        return [heading, { tasks, worker: whole(parts.worker), app: whole(parts.app), test: parts.test }];
+        return [heading, { tasks, worker: whole(parts.worker), app: whole(parts.app), test: whole(parts.test) }];
     }));
 }

@@ -16,7 +16,7 @@ import { pythonWith } from './venv.mjs';
 
 const LANGUAGES = {
     js: { install: nodeProject, interpreter: () => process.execPath, extension: 'mjs', callTest: '' },
-    python: { install: pythonProject, interpreter: () => pythonWith('flask'), extension: 'py', callTest: 'test_signup()\n' },
+    python: { install: pythonProject, interpreter: () => pythonWith('django'), extension: 'py', callTest: 'test_signup()\n' },
 };
 const ADA = 'Mailed ada@example.com', BOB = 'Mailed bob@example.com';
 const PATIENCE_MS = 120000;
@@ -173,7 +173,8 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
             await post('configure', { queue: 'mail', options: { retryLimit: 0 } });
             assert.match((await work(worker, 'mail', 2, () => push('mail', null))).join(), /^Starting mail,Attempt 1 failed: .*(null|None)/);
         },
-        'Write a unit test': ({ test }) => finish(context, command('signup', test + callTest)[1], { program, env: { QUEEN_URL: 'none' } }),
+        // Without a token, any request would fail.
+        'Write a unit test': ({ test }) => finish(context, command('signup', test + callTest)[1], { program, env: { QUEEN_URL: env.QUEEN_URL } }),
         Deploy: deploy,
     };
 
