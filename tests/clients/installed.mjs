@@ -24,12 +24,12 @@ export function scratchWith(...files) {
 
 export const npmInstall = (cwd, ...args) => run('npm', ['install', '--offline', '--no-audit', '--no-fund', ...args], { cwd });
 
-/* It also has Express, pg and their types. */
+/* It also has what the guide and the Express example import. */
 export async function nodeProject(...files) {
     const [tarball] = await packages(), pinned = await projectWith(), project = scratchWith(...files);
     fs.rmdirSync(pinned);
     await npmInstall(project, tarball);
-    for (const name of ['express', 'pg', '@types']) fs.symlinkSync(path.join(pinned, '../node_modules', name), `${project}/node_modules/${name}`);
+    for (const name of ['express', 'pg', 'postgres', 'zod', '@types']) fs.symlinkSync(path.join(pinned, '../node_modules', name), `${project}/node_modules/${name}`);
     return project;
 }
 

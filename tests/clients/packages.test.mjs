@@ -35,7 +35,7 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
 
     /* Writes the application's part of each example, and returns the names of the files. */
     function writeApps(project, language, extension) {
-        fs.writeFileSync(`${project}/tasks.${extension}`, allTasksOf(language));
+        fs.writeFileSync(`${project}/tasks.${extension}`, (language === 'js' ? '// @ts-nocheck\n' : '') + allTasksOf(language)); // Its handlers have no types.
         return Object.values(programsOf(language)).filter(({ app }) => app).map(({ app }, i) => {
             fs.writeFileSync(`${project}/app${i}.${extension}`, app);
             return `app${i}.${extension}`;
