@@ -112,6 +112,8 @@ log_timezone = UTC
 # The keeper shrinks the WAL there as the disk fills (app/keeper/headroom.c).
 include_if_exists '../headroom.conf'
 END
+    # The standalone image's database port (container/standalone.sh).
+    [ ! -e "$pg/port.conf" ] || as_user tee -a "$pg/data/queen.conf" <<<"include '../port.conf'" >/dev/null
 }
 
 make_cluster() {

@@ -30,6 +30,12 @@ checkout=${here%/*}
 # shellcheck source=deploy/starter.sh
 . "$here/starter.sh"
 
+standalone() {
+    [ -e "$here/standalone.sh" ]
+}
+# shellcheck source=deploy/container/standalone.sh
+! standalone || . "$here/standalone.sh"
+
 installed() {
     [ -e "$here/defaults.env" ]
 }
@@ -416,6 +422,7 @@ start() {
     local private='' database
     database=$(settings_check "$RUN/bin/queenctl.program") || die "a setting is wrong"
     make_socket_directory
+    ! standalone || standalone_prepare
     if bundled_nginx_wanted; then
         as_user "$RUN/bin/front-end.sh" write
     fi & # while PostgreSQL starts
@@ -440,6 +447,7 @@ start() {
     else
         grep -E '^warning|newer release' "$RUN/log/migrate.log" >&2 || true
     fi
+    ! standalone || standalone_admit
     [ -z "$has_settings_file" ] || settings_withhold
     export QUEEN_RUN_DIR
     write_environment

@@ -97,6 +97,7 @@ processes_by_record() {
 refuse_foreign_pool() {
     ! has_pid_files || die "the instance in $RUN was started by hand: queen down stops it"
     await_units
+    pool_is_absent || ! standalone || die "another container uses this volume: stop it first"
     pool_is_absent || die "the instance in $RUN was started another way: stop it that way (systemctl stop queen.target)"
 }
 

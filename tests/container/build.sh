@@ -1,5 +1,5 @@
 #!/bin/bash
-# build.sh SUITE CFLAGS: builds the image localhost/queen without a registry or an engine, as root.
+# build.sh SUITE CFLAGS: builds the images localhost/queen and localhost/queen-standalone without a registry or an engine, as root.
 # The base is a minimal Debian SUITE from mmdebstrap. It and the layers stay in Buildah's storage,
 # which CONTAINERS_STORAGE_CONF names.
 set -euo pipefail
@@ -29,6 +29,12 @@ make_base() {
     buildah commit --quiet --rm "$container" "$base"
 }
 
+# The OCI format has no health checks.
+build() {
+    buildah bud --pull-never --isolation chroot --layers --format docker --build-arg BASE="$base" --build-arg CFLAGS="$cflags" \
+        --file deploy/container/Containerfile "$@" .
+}
+
 buildah inspect --type image "$base" >/dev/null 2>&1 || make_base
-buildah bud --pull-never --isolation chroot --layers --build-arg BASE="$base" --build-arg CFLAGS="$cflags" \
-    --file deploy/container/Containerfile --tag localhost/queen .
+build --target standalone --tag localhost/queen-standalone
+build --tag localhost/queen

@@ -9,9 +9,9 @@ import { until } from '../lib/wait.mjs';
 const buildah = async (...args) => (await run('buildah', args)).trim();
 
 /* Resolves to {name, root, config, remove()}. */
-export async function mountImage() {
-    const name = await buildah('from', '--pull-never', 'localhost/queen');
-    const { config } = JSON.parse(await buildah('inspect', name)).OCIv1;
+export async function mountImage(tag = 'localhost/queen') {
+    const name = await buildah('from', '--pull-never', tag);
+    const { config } = JSON.parse(await buildah('inspect', name)).Docker;
     return { name, root: await buildah('mount', name), config, remove: () => buildah('rm', name) };
 }
 

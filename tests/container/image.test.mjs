@@ -33,6 +33,26 @@ describe('the image', { timeout: 900000 }, () => {
         return container;
     }
 
+    it('on a platform, refuses pushes in an outage; with the spool, its stop warns of them', async (t) => {
+        const volumes = await makeVolumes(0), env = { PORT: port, DATABASE_URL: settings.QUEEN_DATABASE_URL, QUEEN_BIND: '127.0.0.1' };
+        t.after(() => volumes.remove());
+        for (const [more, expected] of [[{}, [503, 0, false]], [{ QUEEN_SPOOL: 'true' }, [201, 0, true]]]) {
+            const container = new Container(image, { uid: 10001, gid: 0, volumes, env: { ...env, ...more } }, ['queen', 'platform']);
+            try {
+                await container.logged(/Queen is up/);
+                await assertRoundTrip(url, 'platform');
+                assert.match(await container.exec('queen', 'platform', 'queenctl', 'doctor'), /works with 8/);
+                assert.match(await container.exec('queen', 'platform', 'queenctl', 'queues'), /platform/);
+                await server.ctl('stop');
+                const { status } = await curl(`${url}/api/v1/push`, '-d', '{"items":[{"queue":"platform","payload":1}]}').finally(() => container.stop('SIGTERM'));
+                await server.ctl('start');
+                assert.deepEqual([status, await container.ended, container.stdout.includes('WARNING: accepted messages')], expected);
+            } finally {
+                await container.stop('SIGKILL');
+            }
+        }
+    });
+
     describe('as a pod of a user without an account', () => {
         const uid = 1000770000, gid = pod.securityContext.fsGroup;
         let volumes, container;
