@@ -21,7 +21,7 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
-    'README.md': { sh: 1, console: 1, js: 1 }, // tests/clients/packages.test.mjs runs its first job.
+    'README.md': { sh: 2, console: 1, js: 1 }, // tests/clients/packages.test.mjs runs its first job.
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
@@ -32,7 +32,7 @@ const PAGES = {
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
-    'docs/recipes/testing.md': { sh: 3, text: 1 },
+    'docs/recipes/testing.md': { sh: 4, text: 1 }, // The last block needs a container engine.
     'docs/recipes/traces.md': { sh: 1, text: 1 },
     'docs/recipes/webhooks.md': { sh: 3, text: 3, console: 1 },
     'docs/runner.md': { sh: 1, text: 1, php: 1, ini: 1 },
