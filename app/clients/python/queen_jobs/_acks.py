@@ -24,7 +24,7 @@ class Message(Delivery, _Redelivery):
 
 def ack_of(message: Message, outcome: Outcome) -> Ack:
     ack = present(transactionId=message["transactionId"], partitionId=message["partitionId"], leaseId=message["leaseId"],
-                  status=outcome.status, delaySeconds=outcome.delay_seconds, result=json.loads(outcome.result_json or "null"))
+                  status=outcome.status, delaySeconds=outcome.delay_seconds, result=outcome.result_json and json.loads(outcome.result_json))
     if outcome.error is not None:
         # PostgreSQL can store neither half a surrogate pair nor NUL.
         ack["error"] = error_text(outcome.error)[:MAX_ERROR_LENGTH].encode(errors="replace").decode().replace("\0", " ")

@@ -17,7 +17,7 @@ from ._input import check_range, path_of, to_json
 from ._loop_guard import LoopGuard
 from ._loops import HandlerLoop, run_in_own_loop
 from ._receipts import FakeAnswer, once
-from ._signature import job_parameter
+from ._signature import takes_job
 from ._threads import in_thread
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
@@ -115,6 +115,8 @@ class Attempt:
             begun = self._call()
         elif inspect.iscoroutinefunction(self._work):
             begun = None
+        elif handler_loop:
+            begun = await handler_loop.in_thread(lambda: with_fresh_connections(self._call))
         else:
             begun = await asyncio.wrap_future(in_thread(lambda: with_fresh_connections(self._call)))
         if isinstance(begun, Outcome):
@@ -140,7 +142,7 @@ class Attempt:
         try:
             self._raise_if_stopped()
             self.started_at = time.monotonic()
-            result = self._work(self._delivery["data"], *([self._job] if job_parameter(self._work) else []))
+            result = self._work(self._delivery["data"], *([self._job] if takes_job(self._work) else []))
             return result if _is_pending(result) else self._end(self._success_of(result))
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread() and not self._task:
@@ -227,7 +229,7 @@ class Attempt:
 
 
 def _is_pending(result: object) -> bool:
-    return inspect.isawaitable(result) or isinstance(result, Future)
+    return result is not None and (inspect.isawaitable(result) or isinstance(result, Future))
 
 
 def not_stored(what: str, job: Delivery, error: Exception) -> str:

@@ -2,9 +2,26 @@
 import json
 import logging
 import traceback
-from typing import Any
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import Any, cast
 
-log = logging.getLogger("queen_jobs")
+worker_logger: ContextVar[logging.Logger | None] = ContextVar("worker_logger", default=None)
+_package_logger = logging.getLogger("queen_jobs")
+
+
+class _Log:
+    """Stands for the logger of the worker in whose context it is used, or else for the package's."""
+
+    def __getattr__(self, name: str) -> object:
+        def call(*args: object, **options: object) -> None:
+            with suppress(Exception):  # A broken filter or handler must not stop the worker.
+                getattr(logger, name)(*args, **options, stacklevel=2)
+
+        return call if (logger := worker_logger.get()) else getattr(_package_logger, name)
+
+
+log = cast(logging.Logger, _Log())
 
 
 class QueenError(Exception):

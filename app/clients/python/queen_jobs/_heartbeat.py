@@ -17,7 +17,7 @@ QUICK_REPEATS = 5
 
 class Heartbeat:
     def __init__(self, broker: Broker, queues: list[dict[str, str]], concurrency: int, leases: Callable[[], list[str]]) -> None:
-        """`queues` is complete by the time of run(). `leases` gives one for each job."""
+        """`queues` grows as they are prepared. `leases` gives one for each job."""
         self._broker, self._queues, self._concurrency, self._leases = broker, queues, concurrency, leases
         self._path = f"workers/{uuid.uuid4()}"
         self._started = False
@@ -42,7 +42,8 @@ class Heartbeat:
     def _body(self, state: str) -> dict[str, object]:
         leases = self._leases()
         return {"kind": "python", "host": socket.gethostname() or "unknown", "pid": os.getpid(), "state": state,
-                "queues": self._queues, "concurrency": self._concurrency, "running": len(leases), "leases": sorted(set(leases))}
+                "queues": list(self._queues), "concurrency": self._concurrency, "running": min(len(leases), self._concurrency),
+                "leases": sorted(set(leases))}
 
     async def _send(self, body: object, seconds: float) -> bool:
         try:

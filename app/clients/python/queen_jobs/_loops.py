@@ -4,6 +4,7 @@ import contextvars
 import socket
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from contextlib import closing, suppress
@@ -27,6 +28,8 @@ class HandlerLoop:
         self.seen_at = time.monotonic()  # When the loop last showed that it is not blocked.
         self._context = contextvars.copy_context()
         self._starts: list[Callable[[], Coroutine[Any, Any, None]]] = []
+        self._results: deque[tuple[asyncio.Future[Any], object]] = deque()  # On their way to the request loop.
+        self._is_announced = False
         self._open = self.loop.create_future()
         self._sentinel = self.loop.create_task(self._stay_open())
 
@@ -53,20 +56,35 @@ class HandlerLoop:
         caller = asyncio.get_running_loop()
         result: asyncio.Future[T] = caller.create_future()
 
-        def deliver(value: T) -> None:
-            if not result.done():
-                result.set_result(value)
-
         async def run() -> None:
             self.seen_at = time.monotonic()
             self._guard.cover_current_task()
-            value = await call()
-            _post(caller, lambda: deliver(value))
+            self._send_back(result, await call())
 
         if not self._starts:
             caller.call_soon(self._hand_over)
         self._starts.append(run)
         return result
+
+    def in_thread(self, call: Callable[[], T]) -> asyncio.Future[T]:
+        """Like `start`, for a plain handler."""
+        result: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+        in_thread(call).add_done_callback(lambda ended: self._send_back(result, ended.result()))
+        return result
+
+    def _send_back(self, result: asyncio.Future[T], value: T) -> None:
+        """Results share a wake-up too. It is sent at once, because the next handler may block this thread."""
+        self._results.append((result, value))
+        if not self._is_announced:
+            self._is_announced = True
+            _post(result.get_loop(), self._deliver)
+
+    def _deliver(self) -> None:
+        self._is_announced = False
+        while self._results:
+            result, value = self._results.popleft()
+            if not result.done():
+                result.set_result(value)
 
     def _hand_over(self) -> None:
         def create_tasks() -> None:

@@ -4,8 +4,11 @@ from collections.abc import Callable
 from functools import partial
 from inspect import Parameter
 from types import MethodType
+from weakref import WeakKeyDictionary
 
 from ._errors import log
+
+_takes_job: WeakKeyDictionary[Callable[..., object], bool] = WeakKeyDictionary()
 
 
 def job_parameter(work: Callable[..., object]) -> Parameter | None:
@@ -19,6 +22,16 @@ def job_parameter(work: Callable[..., object]) -> Parameter | None:
         return _second(inspect.signature(work))  # Looks into a partial or a callable object.
     except ValueError:  # Some built-in functions have no signature.
         return Parameter("args", Parameter.VAR_POSITIONAL)
+
+
+def takes_job(work: Callable[..., object]) -> bool:
+    """Reading a signature costs more than a short job."""
+    try:
+        if work not in _takes_job:
+            _takes_job[work] = bool(job_parameter(work))
+        return _takes_job[work]
+    except TypeError:  # It has no hash, or no weak reference.
+        return bool(job_parameter(work))
 
 
 def warn_of_lost_default(work: Callable[..., object], owner: str) -> None:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from ._acks import Message
 from ._attempt import Attempt, Outcome
+from ._source import Source
 
 
 @dataclass(eq=False)
@@ -16,9 +17,14 @@ class Lease:
 
 @dataclass(eq=False)
 class Slot:
+    source: Source
     message: Message
     later: list[Message]  # The next messages of an ordered partition.
     lease: Lease
+    alone: bool = False  # Whether it has its lease to itself, so that a crash counts against it.
+    holds: int = 1  # It counts in source.held until both its ack and a hung handler have let go.
+    task: asyncio.Task[None] | None = None  # From the start of its turn.
+    timer: asyncio.TimerHandle | None = None
     attempt: Attempt | None = None
     lost: bool = False  # Whether the job was cancelled, or has lost its lease.
     arrived_at: float = field(default_factory=time.monotonic)
@@ -39,6 +45,10 @@ class Slot:
     @property
     def is_between_threads(self) -> bool:
         return self.attempt is not None and not self.outcome.done() and (self.attempt.ended or self.started_at is None)
+
+    def let_go(self) -> None:
+        self.holds -= 1
+        self.source.held -= not self.holds
 
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():
