@@ -101,7 +101,7 @@ export class Broker {
             if (warning) this.warn(`Queen warns: ${warning}`);
             const text = await response.text();
             if (!response.ok) throw new QueenError(response.status, token.length < MIN_SECRET_LENGTH ? text : text.replaceAll(token, '[token]'));
-            return response.status === 204 ? null : fromJson(text);
+            return response.status === 204 ? null : fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
         });
     }
 

@@ -23,5 +23,5 @@ function watcher(report = warn) {
 /** @type {(value: unknown, report?: typeof warn) => string | undefined} */
 export const toJson = (value, report) => JSON.stringify(value, watcher(report));
 
-/** A reviver is slow, so only a text with a long number gets one. @type {(text: string) => any} */
-export const fromJson = (text) => JSON.parse(text, /\d{16}/.test(text) ? watcher() : undefined);
+/** A reviver is slow, so only a text with a long number gets one. @type {(text: string, report?: typeof warn) => any} */
+export const fromJson = (text, report) => JSON.parse(text, /\d{16}/.test(text) ? watcher(report) : undefined);

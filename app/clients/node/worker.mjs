@@ -19,6 +19,7 @@ import { recordsOf, settingsOf } from './work_options.mjs';
 
 const ACK_REQUESTS = 2; // While this many are open, further acks gather into one.
 const ACK_JOBS = MAX_AHEAD / ACK_REQUESTS; // So the broker serves one part while the worker runs the other.
+const PREPARATIONS = 4; // of queues, at a time
 const BLOCKED_MS = 500; // After handlers have blocked the event loop for this long, acks and renewals get a turn.
 const CATCH_UP_MS = 2000; // The longest such turn.
 const CLEAN_UP_MS = 2000; // A stop waits this long for the handlers that it has interrupted, and for their acks.
@@ -161,11 +162,14 @@ export class Worker {
         for (let failures = 0; this.#unprepared.length > 0 && !this.#stopping; failures++) {
             /** @type {Map<string, string[]>} */
             const problems = new Map();
-            for (const source of this.#unprepared) {
-                const problem = await this.#prepare(source).catch(requestFailure);
-                if (this.#stopping) return;
-                if (problem !== undefined) problems.set(problem, [...problems.get(problem) ?? [], source.work.queue]);
-            }
+            const rest = this.#unprepared.values();
+            await Promise.all(Array.from({ length: PREPARATIONS }, async () => {
+                for (const source of rest) {
+                    const problem = await this.#prepare(source).catch(requestFailure);
+                    if (problem !== undefined) problems.set(problem, [...problems.get(problem) ?? [], source.work.queue]);
+                }
+            }));
+            if (this.#stopping) return;
             for (const [problem, queues] of problems) this.#reports.warn(`The worker cannot poll, and will try again: ${problem} (for ${queues.join(', ')})`);
             this.#unprepared = this.#unprepared.filter(({ consumerGroup }) => consumerGroup === undefined);
             this.#started = this.#unprepared.every(({ work }) => work.prepare);

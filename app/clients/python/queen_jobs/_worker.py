@@ -7,7 +7,7 @@ import contextvars
 import math
 import os
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import closing
 from typing import Any
 
@@ -29,6 +29,7 @@ from ._turns import Turns
 from ._work_options import QueueWork, WorkOptions, records_of
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.
+PREPARATIONS = 4  # Of queues, at a time.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
 GATHER_ROUNDS = 20  # While jobs are on their way to or from another thread.
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
@@ -152,11 +153,9 @@ class Worker:
         unprepared, failures = list(self._sources.values()), 0
         while unprepared:
             problems: dict[str, list[str]] = {}
-            for source in unprepared:
-                try:
-                    await self._prepare(source)
-                except Exception as error:
-                    problems.setdefault(str(error), []).append(source.work.queue)
+            rest = iter(unprepared)
+            await asyncio.gather(*(self._prepare(rest, problems) for _ in range(PREPARATIONS)))
+            self._prepared[:] = [{"queue": queue, "consumerGroup": each.group} for queue, each in self._sources.items() if each.group]
             for problem, queues in problems.items():
                 log.warning("The worker cannot poll, and will try again: %s (for %s)", problem, ", ".join(queues))
             unprepared = [source for source in unprepared if source.group is None]
@@ -167,12 +166,15 @@ class Worker:
             await asyncio.sleep(backoff_seconds(failures))
             failures += 1
 
-    async def _prepare(self, source: Source) -> None:
-        if source.work.prepare:
-            await source.work.prepare(self._broker)
-        await self._queues.prepare(source.work.queue)
-        source.group = await self._groups.choose(source.work.queue)
-        self._prepared.append({"queue": source.work.queue, "consumerGroup": source.group})
+    async def _prepare(self, sources: Iterator[Source], problems: dict[str, list[str]]) -> None:
+        for source in sources:
+            try:
+                if source.work.prepare:
+                    await source.work.prepare(self._broker)
+                await self._queues.prepare(source.work.queue)
+                source.group = await self._groups.choose(source.work.queue)
+            except Exception as error:
+                problems.setdefault(str(error), []).append(source.work.queue)
 
     async def _poll(self) -> None:
         """A short poll comes first and after each error, because only an answer shows that the broker can be reached."""
