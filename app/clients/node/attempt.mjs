@@ -64,12 +64,15 @@ export class Attempt {
 
     /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
     run(work, lastAttempt, onBadResult = this.#broker.warn) {
-        const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery, { signal } = this.#controller;
+        const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery;
+        /** @type {{ signal: AbortSignal }} Node makes the signal at its first use, which is costly. */
+        let holder = this.#controller;
         /** @type {() => Promise<Outcome>} */
         const call = async () => {
             try {
-                signal.throwIfAborted();
-                const result = await work(data, { id, queue, attempt, lastAttempt, signal, progress: this.#progress, postpone: this.#postpone,
+                if (this.stopped) holder.signal.throwIfAborted();
+                const result = await work(data, { id, queue, attempt, lastAttempt, progress: this.#progress, postpone: this.#postpone,
+                    get signal() { return holder.signal; }, set signal(signal) { holder = { signal }; },
                     payload: data, headers: this.#delivery.headers ?? {}, once: this.once });
                 if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
                 return { status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) };
