@@ -1,0 +1,24 @@
+// The Node worker with tasks. tests/clients runs the same scenarios in Python.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { describe, it } from 'node:test';
+import { Source } from '../../app/clients/node/source.mjs';
+import { Turns } from '../../app/clients/node/turns.mjs';
+import { useQueen } from '../lib/queen.mjs';
+import { useNodeForm } from './form.mjs';
+import { taskScenarios } from './scenarios/tasks.mjs';
+
+describe('a Node worker of tasks', { concurrency: 3 }, () => {
+    const form = useNodeForm(useQueen());
+    fs.copyFileSync(new URL('task_driver.mjs', import.meta.url), `${form.project}/driver.mjs`);
+    taskScenarios(form);
+});
+
+it('no job starts before one that a crash would count against, and none beyond the concurrency of its task', async () => {
+    const [low, high] = [{}, { priority: 1, concurrency: 1 }].map((work) => new Source(work, { latestOptions: new Map() }));
+    const turns = new Turns([low, high], 2), started = [];
+    const all = [low, low, low, high, high, low].map(async (source, i) => await turns.take({ source, message: { deliveryAttempt: 1 }, alone: i === 5 }) && started.push(i));
+    for (const source of [low, low, low, high]) turns.end(source);
+    await Promise.all(all);
+    assert.deepEqual(started, [0, 1, 5, 3, 2, 4]);
+});
