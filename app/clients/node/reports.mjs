@@ -13,7 +13,7 @@ export class Reports {
         this.#onError = onError;
     }
 
-    /** @type {(text: string, fields?: object) => void} */
+    /** @type {(text: string, fields?: object) => Promise<void>} */
     warn = async (text, fields = {}) => {
         try {
             await (this.#logger ? this.#logger.warn(fields, text) : console.warn(text));

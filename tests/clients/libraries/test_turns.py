@@ -11,7 +11,8 @@ from queen_jobs._work_options import QueueWork
 class Waiting(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         low, high = (Source(QueueWork("q", print, **options), Queues(None)) for options in ({}, {"priority": 1, "concurrency": 1}))
-        self.slots = [Slot(source, {"deliveryAttempt": 1}, [], None, alone=i == 5) for i, source in enumerate([low, low, low, high, high, low])]
+        self.slots = [Slot(source, {"deliveryAttempt": 1}, [], None, alone=i == 5)
+                      for i, source in enumerate([low, low, low, high, high, low])]
         self.started = []
         self.turns = Turns([low, high], 2, lambda slot: self.started.append(self.slots.index(slot)))
         for slot in self.slots:

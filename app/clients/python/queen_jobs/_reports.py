@@ -22,7 +22,8 @@ class Reports:
         self.pending = 0  # Calls of on_error.
 
     def failure(self, job: RunningJob, error: BaseException) -> None:
-        log.error("The job %s of %s failed in attempt %d", job.id, job.queue, job.attempt, exc_info=(type(error), error, error.__traceback__))
+        log.error("The job %s of %s failed in attempt %d", job.id, job.queue, job.attempt,
+                  exc_info=(type(error), error, error.__traceback__))
         if self.pending >= MAX_PENDING:
             log.warning("on_error misses the job %s of %s, because %d of its calls have not ended", job.id, job.queue, self.pending)
         elif on_error := self._on_error:

@@ -38,7 +38,8 @@ class Turns:
         """A job is late if the running ones have turned out to be long."""
         now = time.monotonic()
         for source, line in list(self._lines.items()):
-            if late := {slot for slot in line if not only_late or now - slot.arrived_at > (QUICK_SECONDS if slot.alone else MAX_WAIT_SECONDS)}:
+            if late := {slot for slot in line
+                        if not only_late or now - slot.arrived_at > (QUICK_SECONDS if slot.alone else MAX_WAIT_SECONDS)}:
                 for slow in self._sources if source.running < source.limit else [source]:
                     slow.streak = 0
                 for slot in line:
