@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { checkout } from '../../lib/instance.mjs';
 import { readPage } from '../../lib/markdown.mjs';
 
-const FILE = /[\w/.-]*\w\.(?:c|h|sql|md|js|mjs|sh)\b/g;
+const FILE = /(?<![*\w])[\w/.-]*\w\.(?:c|h|sql|md|js|mjs|sh)\b/g;
 const FOLDER = /(?<=[`\s])[\w/]+\/(?=[`\s,])/g;
 const SQL_FUNCTION = /\b\w+_v\d+\b(?!\.sql)/g;
 
