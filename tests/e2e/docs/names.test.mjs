@@ -28,7 +28,7 @@ function exists(name) {
     return paths.some((known) => `/${known}`.endsWith(`/${name.replace(/^(\.\.\/)+/, '')}`));
 }
 
-for (const page of ['docs/architecture.md', ...['push', 'pop', 'ack'].map((folder) => `app/worker/${folder}/README.md`)]) {
+for (const page of ['docs/architecture.md', 'app/README.md', ...['push', 'pop', 'ack'].map((folder) => `app/worker/${folder}/README.md`)]) {
     describe(page, () => {
         const named = (pattern) => readPage(page).match(pattern) ?? [];
 
@@ -43,8 +43,8 @@ for (const page of ['docs/architecture.md', ...['push', 'pop', 'ack'].map((folde
     });
 }
 
-it('docs/architecture.md names every folder of app', () => {
+it('docs/architecture.md names every folder of app, except those inside the packages', () => {
     const folders = paths.filter((name) => /^app\/.+\/$/.test(name)).map((name) => name.replace(/^app\/(worker\/(?=.))?/, ''));
     const named = readPage('docs/architecture.md').match(FOLDER);
-    assert.deepEqual(folders.filter((name) => !named.includes(name)), []);
+    assert.deepEqual(folders.filter((name) => !named.includes(name) && !/^clients\/\w+\/./.test(name)), []);
 });
