@@ -15,7 +15,7 @@ const JEST = {
     moduleFileExtensions: ['js', 'json', 'ts'], testRegex: '.*\\.spec\\.ts$', transform: { '^.+\\.(t|j)s$': 'ts-jest' }, testEnvironment: 'node',
 };
 const COMPILER = { module: 'nodenext', target: 'es2023', isolatedModules: true, esModuleInterop: true, skipLibCheck: true, strict: true,
-    lib: ['es2023'], types: ['node', 'jest'] };
+    declaration: true, lib: ['es2023'], types: ['node', 'jest'] };
 
 describe('the Node package', () => {
     const c = useQueen({ workers: 1 });

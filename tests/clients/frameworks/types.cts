@@ -4,6 +4,9 @@ import { z } from 'zod';
 
 interface Mail { to: string }
 
+// With `declaration`, as in NestJS, tsc must be able to name each inferred type.
+export const inferred = (jobs: Jobs, task: Task) => [task.handle(() => {}), task.list(), jobs.work([]), jobs.fake().added()] as const;
+
 export async function use(jobs: Jobs = new FakeJobs()) {
     const mail: Task<Mail> = jobs.define<Mail>('mail', { retryLimit: 5, schedules: { a: { everySeconds: 60, payload: { to: 'a' } } } });
     const schema = z.object({ day: z.string().transform((day) => new Date(day)), pages: z.number().default(1) });
