@@ -4,20 +4,10 @@ import { describe, it } from 'node:test';
 import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { pythonWith } from './venv.mjs';
+import { pythonWith, recentPython } from './venv.mjs';
 
 const python = await pythonWith('django');
-const ask = async (expression) => (await run(python, ['-c', `import shutil, site, sys; print(${expression})`])).trim();
-
-/* Resolves to a Python with eager tasks: the system's, or else that of conda-forge if micromamba is there. */
-async function recentPython() {
-    if (Number(await ask('sys.version_info.minor')) >= 12) return python;
-    if (await ask('shutil.which("micromamba")') === 'None') return undefined;
-    const prefix = `${checkout}/build/clients/python-3.13`;
-    await run('sh', ['-ec', `[ -e "$0/installed" ] || { rm -rf "$0"
-        micromamba create --yes --quiet --no-pyc --prefix "$0" --override-channels --channel conda-forge python=3.13; touch "$0/installed"; }`, prefix]);
-    return `${prefix}/bin/python`;
-}
+const ask = async (expression) => (await run(python, ['-c', `import site; print(${expression})`])).trim();
 
 describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     const context = useQueen();
@@ -32,7 +22,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
         assert.equal((await tests.ended).code, 0, tests.err);
     }
 
-    for (const module of ['test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
+    for (const module of ['test_children', 'test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
     it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes'].map((name) => `test_task_${name}`)));
 

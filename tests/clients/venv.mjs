@@ -11,6 +11,23 @@ const PYTHON = fs.existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3
 process.env.PYTHONPYCACHEPREFIX = path.join(checkout, 'build/clients/pycache');
 delete process.env.PYTHONDONTWRITEBYTECODE;
 
+/* Resolves to Python 3.12 or later: the machine's, or else that of conda-forge if micromamba is there. */
+export async function recentPython() {
+    fs.mkdirSync(path.join(checkout, 'build/clients'), { recursive: true });
+    const prefix = path.join(checkout, 'build/clients/python-3.13');
+    return (await run('flock', [`${prefix}.lock`, 'sh', '-ec', `
+        for python in "$1" python3 python3.14 python3.13 python3.12; do
+            if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 12))' 2>/dev/null; then command -v "$python"; exit; fi
+        done
+        if [ ! -e "$0/installed" ]; then
+            command -v micromamba >/dev/null || exit 0
+            rm -rf "$0"
+            micromamba create --yes --quiet --no-pyc --prefix "$0" --override-channels --channel conda-forge python=3.13 >&2
+            touch "$0/installed"
+        fi
+        echo "$0/bin/python"`, prefix, PYTHON])).trim() || undefined;
+}
+
 /* Installs tests/clients/requirements/<name>.txt. Resolves to the path of the environment's python. */
 export async function pythonWith(name) {
     const requirements = path.join(checkout, 'tests/clients/requirements', `${name}.txt`);

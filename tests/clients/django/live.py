@@ -1,0 +1,124 @@
+"""The backend with a broker and a worker, outside Django's test runner. It runs in `manage.py shell`."""
+import asyncio
+import os
+import unittest
+from datetime import datetime, timedelta
+
+from case import PATIENCE_SECONDS, jobs, until
+from command import Command
+from django.conf import settings
+from django.core import mail
+from django.db import connection, transaction
+from django.tasks import default_task_backend as backend
+from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist, TaskResultMismatch
+from django.tasks.signals import task_enqueued
+from django.test import override_settings
+from django.utils import timezone
+from queen_jobs import PermanentError
+from shop.models import Order
+from shop.tasks import send
+from shop.views import count, fail, place_and_crash
+
+
+def with_options(**options):
+    return override_settings(TASKS={"default": {**settings.TASKS["default"], "OPTIONS": options}})
+
+
+def ended(result):
+    jobs.wait(*result.id.split(":"), PATIENCE_SECONDS)
+    result.refresh()
+    return result
+
+
+class Live(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        mail.outbox = []  # As on a site with the locmem backend.
+        with connection.schema_editor() as editor:
+            editor.create_model(Order)
+        jobs.create_queue("default", retry_limit=1, retry_delay=1)
+        cls.worker = Command(cls.addClassCleanup, "worker.log", *os.environ["WORKER"].split())
+        cls.worker.event("Running")
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.worker.process.terminate()
+        assert cls.worker.status() == 0, cls.worker.output()
+
+    def signals(self, result):
+        self.worker.event("signal", result.id, result.status)
+        return [status for [status] in self.worker.events("signal", result.id)]
+
+    def test_results(self):
+        enqueued = []
+        task_enqueued.connect(lambda task_result, **kwargs: enqueued.append(task_result.id), weak=False)
+        result = ended(send.enqueue(to="a"))
+        self.assertEqual((result.return_value, result.attempts, result.errors, enqueued), ("Mailed a", 1, [], [result.id]))
+        self.assertTrue(result.enqueued_at and result.started_at <= result.finished_at)
+        self.assertEqual(self.signals(result), ["RUNNING", "SUCCESSFUL"])
+        self.assertEqual(send.get_result(result.id).kwargs, {"to": "a"})
+        self.assertRaises(TaskResultMismatch, fail.get_result, result.id)
+        for id in "", "mail", "mail:..", "mail:\0", "other:1", "mail:1", "mail:" + "1" * 2000:
+            self.assertRaises(TaskResultDoesNotExist, send.get_result, id)
+
+    def test_a_commit_and_a_rollback(self):
+        for options in {"DATABASE": "default", "URL": "no broker"}, {}:
+            with with_options(**options), transaction.atomic():
+                with transaction.atomic():
+                    dropped = send.enqueue("dropped")
+                    transaction.set_rollback(True)
+                kept = send.enqueue("kept")
+                self.assertIsNone(jobs.get(*kept.id.split(":")))
+                self.assertRaises(ValueError, send.enqueue, float("nan"))
+            self.assertEqual(ended(kept).return_value, "Mailed kept")
+            self.assertRaises(TaskResultDoesNotExist, dropped.refresh)
+
+    def test_run_after_and_a_cancel(self):
+        time = timezone.now().replace(microsecond=0) + timedelta(days=1)
+        for aware in True, False:
+            with override_settings(USE_TZ=aware):
+                result = send.using(run_after=time if aware else timezone.make_naive(time), queue_name="default").enqueue("later")
+                self.assertEqual(send.get_result(result.id).status, "READY")
+            self.assertEqual(datetime.fromisoformat(jobs.get(*result.id.split(":"))["runAt"]), time)
+        jobs.cancel(*result.id.split(":"))
+        self.assertEqual((ended(result).status, result.attempts), ("FAILED", 0))
+
+    def test_once_and_an_async_task(self):
+        placed = ended(place_and_crash.enqueue(77))
+        self.assertEqual((placed.status, placed.errors[0].exception_class), ("SUCCESSFUL", ChildProcessError))
+        counted = ended(asyncio.run(count.aenqueue(total=77)))
+        self.assertEqual(counted.return_value, [1, counted.id, "MainThread"])
+        self.assertEqual(self.signals(counted), ["RUNNING", "SUCCESSFUL"])
+
+    def test_failures(self):
+        errors = {"plain": [KeyError] * 2, "permanent": [PermanentError], "result": [PermanentError], "crash": [ChildProcessError] * 2}
+        for how, classes in errors.items():
+            result = ended(fail.enqueue(how))
+            self.assertEqual([error.exception_class for error in result.errors], classes)
+            self.assertEqual(self.signals(result), ["RUNNING"] * len(classes) + ["FAILED"])
+
+    def test_a_payload_can_name_only_a_task(self):
+        for path, text in ("os.getpid", "is not a task"), ("this.s", "is not a task"), ([], "the payload of a Django task"):
+            id = jobs.add("default", {"task": path, "args": [], "kwargs": {}})
+            self.assertIn(text, jobs.wait("default", id, PATIENCE_SECONDS)["lastError"].splitlines()[0])
+            self.assertRaises(TaskResultDoesNotExist, backend.get_result, f"default:{id}")
+        self.assertNotIn("Zen of Python", self.worker.output())
+
+    def test_the_schedule(self):
+        ended(send.enqueue("first"))
+        self.assertEqual(os.system("queenctl schedule run mail nightly"), 0)
+        queue = jobs.task("mail")(lambda payload: None)
+        until(lambda: ["sales@example.com"] in [job["payload"]["args"] for job in queue.list(state="completed")["jobs"]])
+
+    def test_mistakes(self):
+        self.assertRaises(InvalidTask, send.using, priority=1)
+        self.assertRaisesRegex(RuntimeError, "test runner", backend.run)
+        for text, options in {
+            "DATABSE": {"DATABSE": "default"},
+            "a name in DATABASES": {"DATABASE": "other"},
+            "not in QUEUES": {"QUEUE_OPTIONS": {"other": {}}},
+            "retries": {"QUEUE_OPTIONS": {"mail": {"retries": 1}}},
+            "is not a task": {"QUEUE_OPTIONS": {"mail": {"schedules": {"a": {"every_seconds": 1, "task": "shop.tasks.sned"}}}}},
+        }.items():
+            with with_options(**options):
+                self.assertIn(text, next(backend.check()).msg)
