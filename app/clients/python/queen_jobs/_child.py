@@ -1,6 +1,5 @@
 """What a child process does: it makes one attempt at a time, until the worker closes its channel."""
 import asyncio
-import inspect
 import socket
 from collections.abc import Mapping
 from contextlib import closing
@@ -8,11 +7,10 @@ from contextlib import closing
 from ._attempt import Attempt, Handler, RunningJob
 from ._broker import Broker
 from ._channel import Channel
-from ._django import with_fresh_connections
 from ._errors import error_text, log
 from ._jobs import OnError
 from ._loops import HandlerLoop
-from ._threads import off_loop
+from ._reports import Reports
 
 
 async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler], on_error: OnError | None) -> None:
@@ -24,8 +22,8 @@ async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler]
             return channel.send(stopped=attempt.stop_reason)
         error = outcome.take_error()
         channel.send(outcome=vars(outcome), error=None if error is None else error_text(error))
-        if on_error and error is not None:
-            await _report(on_error, error, attempt._job)
+        if error is not None and (call := reports.call_on_error(attempt._job, error)):
+            await call
         channel.send(ready=True)
 
     def leave_if_failed(task: asyncio.Task[None]) -> None:
@@ -34,6 +32,7 @@ async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler]
             channel.close()
 
     with closing(await Channel.open(socket.socket(fileno=descriptor))) as channel, closing(HandlerLoop(contain=False)) as handler_loop:
+        reports = Reports(on_error, handler_loop, asyncio.create_task)
         broker = broker.with_mode(blocks=False)
         broker.token_loop = handler_loop.loop
         channel.send(ready=True)
@@ -48,11 +47,3 @@ async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler]
 
 def _missing(payload: object, job: RunningJob) -> None:
     raise LookupError(f"the application no longer has the task {job.queue}; restart the worker")
-
-
-async def _report(on_error: OnError, error: BaseException, job: RunningJob) -> None:
-    try:
-        if inspect.isawaitable(rest := await off_loop(lambda: with_fresh_connections(lambda: on_error(error, job)))):
-            await rest
-    except Exception:
-        log.exception("on_error failed for the job %s of %s", job.id, job.queue)
