@@ -216,4 +216,4 @@ purge: down
 # Targets that belong to one folder are defined there.
 include $(wildcard deploy/*.mk nginx/*/*.mk tests/*/*.mk)
 
--include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
+-include $(shell find $(BUILD) -type f -name '*.d' 2>/dev/null)

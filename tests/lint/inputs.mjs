@@ -9,7 +9,7 @@ import path from 'node:path';
 export function filesBelow(folder) {
     return fs.readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
         const file = path.join(folder, entry.name);
-        if (entry.isDirectory()) return ['node_modules', '__pycache__'].includes(entry.name) ? [] : filesBelow(file);
+        if (entry.isDirectory()) return ['node_modules', '__pycache__', 'dist'].includes(entry.name) ? [] : filesBelow(file);
         return entry.isFile() ? [file] : [];
     });
 }
