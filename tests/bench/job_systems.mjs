@@ -1,5 +1,6 @@
 // The job systems of the benchmark behind one interface, each with Node consumers in this process.
 import { EventEmitter, once } from 'node:events';
+import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
@@ -105,8 +106,13 @@ export async function queenJobs({ url }, queue, { pop = 'batch=1', localQueue = 
   };
 }
 
-export const installJobPeers = () => run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit',
-  `graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`, `pg-boss@${PG_BOSS_VERSION}`, 'ioredis@6.2.0']);
+export async function installJobPeers() {
+  const packages = [`graphile-worker@${GRAPHILE_VERSION}`, `bullmq@${BULLMQ_VERSION}`, `pg-boss@${PG_BOSS_VERSION}`, 'ioredis@6.2.0'];
+  const installed = path.join(DIRECTORY, 'installed');
+  if (fs.existsSync(installed) && fs.readFileSync(installed, 'utf8') === packages.join()) return;
+  await run('npm', ['install', '--prefix', DIRECTORY, '--ignore-scripts', '--prefer-offline', '--no-audit', ...packages]);
+  fs.writeFileSync(installed, packages.join());
+}
 
 export const requirePeer = createRequire(`${DIRECTORY}/`);
 export const databaseOf = (/** @type {string} */ runDir) => `postgres://queen@/queen?host=${runDir}/postgres`;

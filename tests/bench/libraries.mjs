@@ -47,6 +47,7 @@ export const ratesOf = (language, load, systems, valkeyPort) => onPlainInstance(
       for (const { system, rates, ask } of turns) {
         const name = `run${i}`;
         rates.push(await ask({ ...shared, system, name }));
+        if (!(rates.at(-1) > 0)) throw new Error(`${system} handled no job in ${SECONDS} s of "${load.title}"`);
         await instance.psql(`drop schema if exists ${name} cascade`);
       }
     }

@@ -21,7 +21,8 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   waits: onBothDisks(['waits']),
-  jobs: [run('libraries', '^Node'), run('libraries', '^Python', 0, 2), run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
+  jobs: [...['^Node, add', '^Node, .*slots', '^Python, add', '^Python, .*slots'].map((loads, i) => run('libraries', loads, 0, i + 1)),
+    run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
   endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
   flows: [run('flows')],
   everyday: [run('everyday', EVERYDAY_LOADS)],

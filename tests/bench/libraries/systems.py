@@ -88,11 +88,13 @@ async def with_pgqueuer(run: Run, handle: Handler) -> AsyncIterator[System]:
     async def keep_session(connection: object) -> None:
         """Saves the statement with which the pool resets a connection after each use."""
 
-    async with new_database(run) as database, asyncpg.create_pool(database, reset=keep_session) as pool, pool.acquire() as connection:
+    async with new_database(run) as database, asyncpg.create_pool(database, reset=keep_session) as pool:
+        connection = await asyncpg.connect(database)
         queries = Queries(AsyncpgDriver(connection) if run.get("callers") == 1 else AsyncpgPoolDriver(pool))
         await queries.install()
         yield System(database, lambda n: queries.enqueue("job", b"%d" % n),
                      lambda numbers: queries.enqueue(["job"] * len(numbers), [b"%d" % n for n in numbers], [0] * len(numbers)), work)
+        await connection.close()
 
 
 @asynccontextmanager
