@@ -57,6 +57,7 @@ describe('queen platform', { timeout: 300000 }, () => {
         const { instance } = first;
         await assertRoundTrip(`http://[::1]:${instance.port}`, 'six', '-g');
         await assertRoundTrip(instance.url, 'four');
+        assert.equal(await run(script, ['platform', 'printenv', 'QUEEN_BIND'], { env: { PATH: process.env.PATH, DATABASE_URL: 'a' } }), '0.0.0.0,::\n');
         assert.match(await instance.queenctl('export'), /six/);
         assert.match(await run(script, ['status'], { env: { ...instance.env, QUEEN_BIND: '' } }), /^healthy: http:..\[::1\]:/m);
         const check = (QUEEN_BIND) => run(script, ['platform', 'sh', '-c', '"$0" check 2>&1', `${instance.runDir}/bin/queenctl.program`], { env: { ...instance.env, QUEEN_BIND } });
