@@ -58,7 +58,7 @@ begin
         select x.ctid as place, x as cursor, x.committed, x.jobs_floor into k
         from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
         where x.ctid = (select r.place from queen.log_cursor_row_v1(s.id, p_groups[s.call]) as r)
-          and (s.jobs or x.committed = s.base_offset - 1) and x.batch_end is null and hold.reason is null
+          and (s.jobs and p_segments is not null or x.committed = s.base_offset - 1) and x.batch_end is null and hold.reason is null
         for update of x skip locked;
         if found then
             select p.queue_id as id, p.name as partition, u.*, least(s.count, p_budgets[s.call]) as take into q
