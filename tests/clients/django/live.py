@@ -17,7 +17,7 @@ from django.utils import timezone
 from queen_jobs import PermanentError
 from shop.models import Order
 from shop.tasks import send
-from shop.views import count, fail, place_and_crash
+from shop.views import count, fail, place_and_crash, query
 
 
 def with_options(**options):
@@ -96,6 +96,21 @@ class Live(unittest.TestCase):
             result = ended(fail.enqueue(how))
             self.assertEqual([error.exception_class for error in result.errors], classes)
             self.assertEqual(self.signals(result), ["RUNNING"] * len(classes) + ["FAILED"])
+
+    def test_a_traceback_is_whole_and_starts_outside_the_worker(self):
+        first, last = ended(query.enqueue(f"select '{'x' * 900}'::int")).errors
+        self.assertIn("in query", last.traceback)
+        self.assertNotIn("queen_jobs/", first.traceback + last.traceback)
+
+    def test_a_query_ends_with_its_process(self):
+        def is_running():
+            return connection.cursor().execute("select count(*) from pg_stat_activity where query = %s", result.args).fetchone()[0]
+
+        result = query.enqueue("select pg_sleep(600)")
+        until(is_running)
+        jobs.cancel(*result.id.split(":"))
+        until(lambda: not is_running())
+        until(lambda: "A child process was ended (the job was cancelled" in self.worker.output())
 
     def test_a_payload_can_name_only_a_task(self):
         for path, text in ("os.getpid", "is not a task"), ("this.s", "is not a task"), ([], "the payload of a Django task"):

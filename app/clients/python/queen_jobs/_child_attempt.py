@@ -30,7 +30,7 @@ class ChildAttempt(Attempt):
     def _stop_child(self) -> None:
         if (child := self._child) and not self.ended and child.answer and not child.answer.done():
             child.channel.send(stop=self.stop_reason)
-            child.kill_after(STOP_SECONDS)
+            child.kill_after(STOP_SECONDS, self.stop_reason)
 
     async def _run_in_child(self) -> Outcome:
         if not (child := await self._children.take(lambda: self.stop_reason)):

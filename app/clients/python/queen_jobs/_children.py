@@ -37,14 +37,15 @@ class Child:
         self._exit = asyncio.create_task(process.wait())
         self._exit.add_done_callback(lambda _: channel.close())  # A job's own forks may keep the socket open.
 
-    def kill_after(self, seconds: float) -> None:
-        self._deadlines.append(asyncio.get_running_loop().call_later(seconds, self.kill))
+    def kill_after(self, seconds: float, reason: str | None = None) -> None:
+        self._deadlines.append(asyncio.get_running_loop().call_later(seconds, self.kill, reason))
 
     def spare(self) -> None:
         while self._deadlines:
             self._deadlines.pop().cancel()
 
-    def kill(self) -> None:
+    def kill(self, reason: str | None = None) -> None:
+        self.stop_reason = self.stop_reason or reason
         self.spare()
         with suppress(ProcessLookupError, PermissionError):  # macOS refuses a group of zombies.
             os.killpg(self.process.pid, signal.SIGKILL)
@@ -133,7 +134,7 @@ class Children:
     async def _listen(self, child: Child) -> None:
         """Returns when the child has ended."""
         self._all.add(child)
-        child.kill_after(0 if self._closed else START_SECONDS)
+        child.kill_after(0 if self._closed else START_SECONDS, f"it was not ready after {START_SECONDS} seconds")
         while (message := await child.channel.receive()) and not self._closed:
             if "stopped" in message:  # The job may have left threads or processes behind, so its child is not used again.
                 child.stop_reason = message["stopped"]
@@ -144,7 +145,7 @@ class Children:
                 self._idle.append(child)
                 self.changed.set()
             elif child.answer and not child.answer.done():
-                child.kill_after(REPORT_SECONDS)
+                child.kill_after(REPORT_SECONDS, f"on_error ran longer than {REPORT_SECONDS} seconds")
                 child.answer.set_result(message)
         if child in self._idle:
             self._idle.remove(child)

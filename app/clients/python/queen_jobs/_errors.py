@@ -72,6 +72,9 @@ def error_text(error: BaseException, *, headline: bool = True) -> str:
         return str(error)
     try:
         head = traceback.format_exception_only(error) if headline and error.__traceback__ else []
-        return "".join(head + traceback.format_exception(error))
+        start = error.__traceback__  # The broker cuts the text, so the worker's own frames would crowd out the handler's.
+        while start and start.tb_next and start.tb_frame.f_globals.get("__name__", "").startswith("queen_jobs."):
+            start = start.tb_next
+        return "".join(head + traceback.format_exception(type(error), error, start))
     except Exception:
         return type(error).__name__

@@ -2,6 +2,7 @@
 import os
 import threading
 
+from django.db import connection
 from django.dispatch import receiver
 from django.tasks import task
 from django.tasks.signals import task_finished, task_started
@@ -29,6 +30,11 @@ def place_and_crash(context, total):
     place.call(context, total)
     if context.attempt == 1:
         os._exit(1)
+
+
+@task
+def query(sql):
+    connection.cursor().execute(sql)
 
 
 @task

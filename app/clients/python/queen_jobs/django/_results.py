@@ -47,6 +47,8 @@ def result_of_job(alias: str, job: Mapping[str, Any]) -> TaskResult:
     status, history = TaskResultStatus(STATUSES.get(job["state"], "READY")), job.get("history") or []
     starts = [each["started_at"] for each in (*history, job) if each.get("started_at")] or [None]
     errors = [each["error"] for each in history if each["error"]] or ([job["last_error"]] if job["last_error"] else [])
+    if job["last_error"] and job["last_error"].startswith(errors[-1]):
+        errors[-1] = job["last_error"]  # The history keeps less of it.
     if job["state"] == "cancelled":
         errors.append("queen_jobs.JobCancelled: the job was cancelled")
     return update(result_of_payload(alias, job["queue"], job["id"], job["payload"]), status=status, _return_value=job["result"],
