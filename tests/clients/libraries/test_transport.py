@@ -88,6 +88,13 @@ class Blocking(RelayCase):
                 each.doomed = True
         self.assertEqual(self.stored(), 3)
 
+    def test_repeats_no_other_request(self):
+        id = self.push()
+        for each in self.relay.connections:
+            each.doomed = True
+        with self.assertRaisesRegex(URLError, "RemoteProtocolError"):
+            self.finish(self.client(self.relay.url).get(self.queue, id))
+
     def test_repeats_once_and_only_if_the_queue_drops_repeats(self):
         self.relay.on_push = lambda push: push.forward()
         for window, totals in (0, [1, 1]), (3600, [3, 2]):
@@ -98,6 +105,15 @@ class Blocking(RelayCase):
 
 class Async(Blocking):
     client = AsyncJobs
+
+    def test_adds_if_the_server_closes_several_connections_as_one_is_used(self):
+        jobs.create_queue(self.queue, dedup_window_seconds=3600)
+        id = self.push()
+        self.finish(asyncio.wait([self.loop.create_task(AsyncJobs(self.relay.url).get(self.queue, id)) for _ in range(4)]))
+        for each in self.relay.connections:
+            each.doomed = True
+        self.push()
+        self.assertEqual(self.stored(), 2)
 
     def test_forks_and_ends_quietly_with_and_without_aiohttp(self):
         for first in "", "sys.modules['aiohttp'] = None":

@@ -19,13 +19,31 @@ ERRORS: dict[type[Exception], type[httpx.RequestError]] = {
 
 
 class _Connector(aiohttp.TCPConnector):
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        self.failures = 0
+        self._failures_at_opening: weakref.WeakKeyDictionary[object, int] = weakref.WeakKeyDictionary()
+
     def __del__(self, _warnings: Any = None) -> None:
         """aiohttp would log, and in a forked child it would remove the parent's sockets from the epoll that they share."""
 
-    def close_idle(self) -> None:
-        for idle in self._conns.values():
-            for protocol, _ in idle:
-                protocol.close()
+    async def connect(self, *args: Any, **options: Any) -> aiohttp.connector.Connection:
+        """Reuses no connection from before a failure, because a server closes its idle connections together."""
+        while True:
+            connection = await super().connect(*args, **options)
+            if self._failures_at_opening.setdefault(connection.protocol, self.failures) == self.failures:
+                return connection
+            connection.close()
+
+
+async def _without_repeat(request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:
+    """Hides the errors after which aiohttp would repeat a DELETE or a long poll. It never repeats a POST."""
+    try:
+        return await handler(request)
+    except aiohttp.ClientConnectorError:
+        raise
+    except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as error:
+        raise (aiohttp.ClientConnectionResetError if isinstance(error, OSError) else aiohttp.ClientError)(str(error)) from error
 
 
 class _Client:
@@ -42,7 +60,6 @@ class _Client:
                                     resolver=aiohttp.ThreadedResolver(), use_dns_cache=False, socket_factory=new_socket)
         self.session = aiohttp.ClientSession(connector=self.connector, cookie_jar=aiohttp.DummyCookieJar(), auto_decompress=False,
                                              skip_auto_headers=["Accept", "Accept-Encoding"], max_field_size=1 << 16)
-        self.session._retry_connection = False  # It would repeat a DELETE or a long poll.
 
     def __del__(self) -> None:
         """A detached session does not log that it is unclosed. The client is older, so a cycle's collection finalizes it first."""
@@ -60,11 +77,11 @@ async def send(request: Request) -> httpx.Response:
             await asyncio.sleep(0)
     timeout = aiohttp.ClientTimeout(total=3 * seconds, connect=seconds, sock_read=seconds)  # Only the total covers writing.
     try:
-        async with client.session.request(method, URL(url + path, encoded=True), data=content, headers=headers,
-                                          timeout=timeout, allow_redirects=False) as answer:
+        async with client.session.request(method, URL(url + path, encoded=True), data=content, headers=headers, timeout=timeout,
+                                          allow_redirects=False, middlewares=() if method == "POST" else (_without_repeat,)) as answer:
             body = await answer.read()
     except tuple(ERRORS) as error:
-        client.connector.close_idle()  # A server closes its idle connections together.
+        client.connector.failures += 1
         # A ClientResponseError holds the request's headers, with the token.
         cause = None if isinstance(error, aiohttp.ClientResponseError) else error
         raise next(ours for theirs, ours in ERRORS.items() if isinstance(error, theirs))(str(error)) from cause
