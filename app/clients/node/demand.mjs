@@ -90,9 +90,11 @@ export class Demand {
         const slots = Math.min((this.#concurrency - sum(others, (other) => (other.isQuick ? 0 : other.slots))) / parts, source.limit);
         const workMs = Math.min(this.#roundTripMs * ROUND_TRIPS, QUICK_MS);
         if (slots <= 0) return 0;
-        const extra = source.meanMs > workMs ? 0 : Math.min(slots * workMs / source.meanMs, source.streak,
+        const bytes = Math.min(MAX_AHEAD_BYTES / parts, MAX_AHEAD_BYTES - sum(others, (other) => (other.waiting > 0 ? other.heldBytes : 0)));
+        const extra = source.meanMs > workMs || source.latest.isLoneRepeat ? 0 : Math.min(slots * workMs / source.meanMs, source.streak,
             MAX_AHEAD / parts, MAX_AHEAD - sum(others, ({ waiting }) => waiting),
-            Math.min(MAX_AHEAD_BYTES / parts, MAX_AHEAD_BYTES - sum(others, (other) => other.waiting * other.jobBytes)) / source.jobBytes);
-        return Math.ceil(slots) + Math.max(Math.floor(extra), 0) - source.held - source.asked;
+            source.held + (bytes - source.heldBytes) / source.jobBytes);
+        const jobs = Math.ceil(slots) + Math.max(Math.floor(extra), 0) - source.held - source.asked;
+        return jobs === 1 && extra >= 1 ? 0 : jobs; // A crash would count against a single job while it waits.
     }
 }

@@ -9,13 +9,14 @@ export class Source {
     /** @type {string | undefined} set when the queue is ready to be polled */
     consumerGroup;
     held = 0; // jobs that have or need a slot
+    heldBytes = 0;
     asked = 0; // jobs that open requests can bring
     running = 0;
     waiting = 0;
     streak = 0; // quick jobs in a row
     meanMs = 0;
-    jobBytes = 1;
-    latest = { number: 0, at: -Infinity, jobs: 0 }; // answer
+    jobBytes = 1; // expected of the next jobs
+    latest = { number: 0, at: -Infinity, jobs: 0, jobBytes: 0, isLoneRepeat: false }; // answer
     #queues;
 
     /**
@@ -41,16 +42,17 @@ export class Source {
         return this.held > 0 || performance.now() - this.latest.at < BUSY_MS;
     }
 
-    /** Whether its jobs may be fetched ahead. Under a limit of the broker, a job that waits here would use up a place. */
+    /** Whether its jobs may be fetched ahead. Under a limit of the broker, a job that waits here would use up a place, or risk its only delivery. */
     get isQuick() {
         const options = this.#queues.latestOptions.get(this.work.queue);
-        return this.streak >= MIN_STREAK && !options?.maxConcurrency && !options?.rateLimit;
+        return this.streak >= MIN_STREAK && !options?.maxConcurrency && !options?.rateLimit && options?.maxDeliveries !== 1;
     }
 
     /** @type {(messages: import('./acks.mjs').Message[], number: number) => void} */
     noteAnswer(messages, number) {
-        this.latest = { number, at: performance.now(), jobs: messages.length };
-        this.jobBytes = Math.max(sizeOf(messages) / messages.length, this.jobBytes / 2);
+        const jobs = messages.length, jobBytes = Math.ceil(sizeOf(messages) / jobs);
+        this.latest = { number, at: performance.now(), jobs, jobBytes, isLoneRepeat: jobs === 1 && messages[0].deliveryAttempt > 1 };
+        this.jobBytes = Math.max(jobBytes, this.jobBytes / 2);
     }
 
     /** @param {number} ms for which a job has had its slot */

@@ -42,6 +42,7 @@ const suspects = processWide('suspects', () => new Suspects(changes.notify));
  * @property {Message} message
  * @property {Message[]} later the next messages of an ordered partition
  * @property {boolean} alone whether it has its lease to itself, so that a crash counts against it
+ * @property {number} bytes its share of the answer
  * @property {Attempt} attempt
  * @property {number} holds it counts in source.held until both its ack and a hung handler have let go
  */
@@ -216,13 +217,15 @@ export class Worker {
         /** @type {Map<string, Message[]>} */
         const partitions = new Map();
         for (const message of messages) partitions.set(message.partitionId, [...partitions.get(message.partitionId) ?? [], message]);
-        for (const partition of partitions.values()) this.#start(source, partition, messages.length === 1);
+        for (const partition of partitions.values()) this.#start(source, partition, messages.length === 1, source.latest.jobBytes);
     }
 
-    /** @type {(source: Source, partition: Message[], alone: boolean) => void} */
-    #start(source, [message, ...later], alone) {
+    /** @type {(source: Source, partition: Message[], alone: boolean, bytes: number) => void} */
+    #start(source, [message, ...later], alone, bytes) {
         source.held++;
-        this.#context.runInAsyncScope(() => this.#run({ source, message, later, alone, holds: 1, attempt: new Attempt(this.#jobBroker, message, this.#options.contain) }));
+        source.heldBytes += bytes;
+        this.#context.runInAsyncScope(() => this.#run({ source, message, later, alone, bytes, holds: 1,
+            attempt: new Attempt(this.#jobBroker, message, this.#options.contain) }));
     }
 
     /** @param {Slot} slot */
@@ -317,7 +320,7 @@ export class Worker {
             suspects.remove(slot.message);
             if (slot.later.length > 0) {
                 letGo(slot);
-                if (success && !leaseReleased) this.#start(slot.source, slot.later, false);
+                if (success && !leaseReleased) this.#start(slot.source, slot.later, false, slot.bytes);
             }
             this.#leases.remove(slot); // Only now, so that the later messages keep the lease's deadline.
             if (!success && !slot.attempt.stopped) this.#reports.warn(`The ack of the job ${slot.message.transactionId} of ${slot.message.queue} failed: ${error}`);
@@ -334,7 +337,9 @@ export class Worker {
 
 /** @param {Slot} slot */
 function letGo(slot) {
-    if (--slot.holds === 0) slot.source.held--;
+    if (--slot.holds > 0) return;
+    slot.source.held--;
+    slot.source.heldBytes -= slot.bytes;
 }
 
 /** @type {(slot: Slot) => void} */

@@ -1,11 +1,22 @@
-"""The order of jobs that were fetched ahead."""
+"""Which jobs are fetched ahead, and their order."""
 import unittest
+from unittest.mock import Mock
 
+from queen_jobs._demand import Demand
 from queen_jobs._queues import Queues
 from queen_jobs._slot import Slot
 from queen_jobs._source import Source
 from queen_jobs._turns import MAX_WAIT_SECONDS, Turns
 from queen_jobs._work_options import QueueWork
+
+
+class Asking(unittest.TestCase):
+    def test_neither_one_job_ahead_nor_any_after_a_lone_redelivery_or_while_large_jobs_wait(self):
+        for held, attempt, size, jobs in (40, 1, 0, 2), (41, 1, 0, 0), (1, 2, 0, 1), (2, 2, 0, 0), (9, 1, 9 << 20, 0):
+            source = Source(QueueWork("q", print, fetch_ahead=True), Mock(known_option=lambda *_: None))
+            source.group, source.streak, source.mean_seconds, source.held, source.held_bytes = "g", 40, 0.00001, held, size
+            source.note_answer([{"deliveryAttempt": attempt}])
+            self.assertEqual(Demand([source], 2).ask(ahead=True).get(source, 0), jobs)
 
 
 class Waiting(unittest.IsolatedAsyncioTestCase):

@@ -1,9 +1,10 @@
 // How a worker shares its slots among tasks, what it fetches ahead, and what it reports. The form runs a task driver.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { it } from 'node:test';
 import { answer, routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { unique } from '../../lib/queen.mjs';
-import { sleep } from '../../lib/wait.mjs';
+import { sleep, until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
 
 const many = (count, payload = 0) => Array(count).fill(payload);
@@ -88,7 +89,8 @@ function aheadScenarios(form) {
     });
 
     it('fetches nothing ahead of long jobs or under a limit of the queue, and at most 8 MiB', async (t) => {
-        const cases = [[{}, 300, 20], [{ maxConcurrency: 500 }, 0, 20], [{ rateLimit: { messages: 1000, perSeconds: 1 } }, 0, 20], [{}, 'x'.repeat(1 << 18), 20 + 32]];
+        const cases = [[{}, 300, 20], [{ maxConcurrency: 500 }, 0, 20], [{ maxDeliveries: 1 }, 0, 20],
+            [{ rateLimit: { messages: 1000, perSeconds: 1 } }, 0, 20], [{}, 'x'.repeat(1 << 18), 20 + 32]];
         const queues = await Promise.all(cases.map(([options]) => form.queue(options)));
         const worker = await watched(t, form, Object.fromEntries(queues.map((queue) => [queue, {}])), { concurrency: 20 },
             () => sleep(50)); // the broker's slow disk
@@ -97,6 +99,45 @@ function aheadScenarios(form) {
             await worker.until(async () => (await counts(queues[i])).completed === 60);
             assert.ok(worker.most(queues[i]) <= most, `case ${i} asked for ${worker.most(queues[i])}`);
         }
+    });
+}
+
+function handOverScenarios(form) {
+    const { add, counts } = jobsOf(form.context);
+
+    /* Resolves when a worker with one slot has fetched `ahead` jobs at once. From those on, all jobs are long. */
+    async function blocked(t, options) {
+        const queue = await form.queue(), ids = await add(queue, many(300, 'hold'));
+        let done, ahead;
+        for (const id of ids) form.release(id);
+        const worker = await watched(t, form, { [queue]: {} }, { concurrency: 1, ...options }, async ({ jobs }) => {
+            await sleep(10); // the broker's slow disk
+            if (ahead || !(jobs[queue] > 1)) return;
+            for (const id of ids) fs.rmSync(`${form.project}/${id}`);
+            [done, ahead] = [(await counts(queue)).completed, jobs[queue]];
+        });
+        await worker.until(() => worker.starts().length > done);
+        return { queue, worker, waiting: ids.slice(done + 1, done + ahead) };
+    }
+
+    it('charges no job that a killed worker has fetched ahead', async (t) => {
+        const { queue, worker, waiting } = await blocked(t, { leaseSeconds: 3 }), charges = new Map();
+        worker.child.kill('SIGKILL');
+        await worker.until(async () => (await counts(queue)).running === 0, 'the lease expires');
+        while (!waiting.every((id) => charges.has(id))) {
+            const { messages } = (await form.context.queen.get(`/api/v1/pop/queue/${queue}?wait=true&batch=300&partitions=300`)).json;
+            for (const { transactionId, deliveryAttempt, leaseExpiries } of messages) charges.set(transactionId, [deliveryAttempt, leaseExpiries ?? 0]);
+        }
+        assert.deepEqual(waiting.map((id) => charges.get(id)), many(waiting.length, [2, 0]));
+    });
+
+    it('spreads long jobs over the workers, although one has fetched them ahead', async (t) => {
+        const { queue, waiting } = await blocked(t);
+        await until(async () => (await counts(queue)).running === 1, 'the waiting jobs are given back');
+        const others = [1, 2].map(() => form.worker(t, { [queue]: {} }, { concurrency: 3 }));
+        for (const other of others) await other.until(() => other.starts().length === 3);
+        assert.equal((await counts(queue)).running, 7);
+        assert.ok(others.flatMap(startedIds).some((id) => waiting.includes(id)));
     });
 }
 
@@ -132,4 +173,4 @@ function reportScenarios(form) {
     });
 }
 
-export const taskScenarios = (form) => [aheadScenarios, turnScenarios, reportScenarios].forEach((declare) => declare(form));
+export const taskScenarios = (form) => [aheadScenarios, handOverScenarios, turnScenarios, reportScenarios].forEach((declare) => declare(form));

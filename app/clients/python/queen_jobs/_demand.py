@@ -78,7 +78,9 @@ class Demand:
         slots, seconds = min((self._concurrency - sum(slow)) / parts, source.limit), min(self._round_trip * ROUND_TRIPS, QUICK_SECONDS)
         if slots <= 0 or (source.served_jobs == 1 and source.waiting):  # More single jobs would overtake those that wait.
             return 0
-        extra = 0 if not 0 < source.mean_seconds <= seconds else min(
+        most_bytes = min(MAX_AHEAD_BYTES / parts, MAX_AHEAD_BYTES - sum(other.held_bytes for other in others if other.waiting))
+        extra = 0 if source.served_lone_repeat or not 0 < source.mean_seconds <= seconds else min(
             slots * seconds / source.mean_seconds, source.streak, MAX_AHEAD / parts, MAX_AHEAD - sum(other.waiting for other in others),
-            min(MAX_AHEAD_BYTES / parts, MAX_AHEAD_BYTES - sum(other.waiting * other.job_bytes for other in others)) / source.job_bytes)
-        return math.ceil(slots) + max(int(extra), 0) - source.held - source.asked
+            source.held + (most_bytes - source.held_bytes) / source.job_bytes)
+        jobs = math.ceil(slots) + max(int(extra), 0) - source.held - source.asked
+        return 0 if jobs == 1 and extra >= 1 else jobs  # A crash would count against a single job while it waits.

@@ -22,6 +22,7 @@ class Slot:
     later: list[Message]  # The next messages of an ordered partition.
     lease: Lease
     alone: bool = False  # Whether it has its lease to itself, so that a crash counts against it.
+    size: int = 0  # Its share of the answer's bytes.
     holds: int = 1  # It counts in source.held until both its ack and a hung handler have let go.
     task: asyncio.Task[None] | None = None  # From the start of its turn.
     timer: asyncio.TimerHandle | None = None
@@ -48,7 +49,9 @@ class Slot:
 
     def let_go(self) -> None:
         self.holds -= 1
-        self.source.held -= not self.holds
+        if not self.holds:
+            self.source.held -= 1
+            self.source.held_bytes -= self.size
 
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():

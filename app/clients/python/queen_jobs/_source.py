@@ -19,12 +19,12 @@ class Source:
         self.work, self._queues = work, queues
         self.priority, self.limit = work.priority, int(work.concurrency or sys.maxsize)
         self.group: str | None = None  # Is set when the queue is ready to be polled.
-        self.held = 0  # Jobs that have or need a slot.
+        self.held = self.held_bytes = 0  # Jobs that have or need a slot.
         self.asked = 0  # Jobs that open requests can bring.
         self.running = self.waiting = 0
         self.streak = 0  # Quick jobs in a row.
         self.mean_seconds, self.job_bytes = 0.0, 1.0
-        self.served_at, self.served_jobs = -math.inf, 0  # Of the latest answer.
+        self.served_at, self.served_jobs, self.served_lone_repeat = -math.inf, 0, False  # Of the latest answer.
 
     @property
     def slots(self) -> int:
@@ -40,14 +40,18 @@ class Source:
 
     @property
     def is_quick(self) -> bool:
-        """Whether its jobs may be fetched ahead. Under a limit of the broker, a job that waits here would use up a place."""
+        """Whether its jobs may be fetched ahead. Under a limit, a job that waits here would use up a place, or risk its only delivery."""
         option, queue = self._queues.known_option, self.work.queue
-        return self.work.fetch_ahead and self.streak >= MIN_STREAK and not (option(queue, "maxConcurrency") or option(queue, "rateLimit"))
+        return self.work.fetch_ahead and self.streak >= MIN_STREAK and not (
+            option(queue, "maxConcurrency") or option(queue, "rateLimit") or option(queue, "maxDeliveries") == 1)
 
-    def note_answer(self, messages: list[Message]) -> None:
+    def note_answer(self, messages: list[Message]) -> int:
+        """Returns the mean size of its jobs. marshal gives about that of JSON, in much less time."""
         self.served_at, self.served_jobs = time.perf_counter(), len(messages)
-        if self.work.fetch_ahead:  # marshal gives about the size of JSON, in much less time.
-            self.job_bytes = max(len(marshal.dumps(messages)) / len(messages), self.job_bytes / 2)
+        self.served_lone_repeat = len(messages) == 1 and messages[0]["deliveryAttempt"] > 1
+        size = len(marshal.dumps(messages)) // len(messages) if self.work.fetch_ahead else 1
+        self.job_bytes = max(size, self.job_bytes / 2)
+        return size
 
     def note_end(self, seconds: float) -> None:
         """Takes the time for which a job has had its slot."""

@@ -220,17 +220,18 @@ class Worker:
         if not messages:
             return
         source = self._sources[messages[0]["queue"]]
-        source.note_answer(messages)
+        size = source.note_answer(messages)
         leases = {id: Lease(id, time.monotonic() + self._lease_seconds) for id in {message["leaseId"] for message in messages}}
         partitions: dict[str, list[Message]] = {}
         for message in messages:
             partitions.setdefault(message["partitionId"], []).append(message)
         for first, *later in partitions.values():
-            self._start(Slot(source, first, later, leases[first["leaseId"]], len(messages) == 1))
+            self._start(Slot(source, first, later, leases[first["leaseId"]], len(messages) == 1, size))
 
     def _start(self, slot: Slot) -> None:
         self._slots.add(slot)
         slot.source.held += 1
+        slot.source.held_bytes += slot.size
         slot.outcome.add_done_callback(lambda _: self._finish(slot))
         if self._stopping:  # A job that arrives at the very end must not stay in the list of the process.
             return slot.give_back()
@@ -338,7 +339,7 @@ class Worker:
             if not result["success"]:
                 _warn_of_ack(slot, result["error"])
             elif slot.later and not result["leaseReleased"]:
-                self._start(successor := Slot(slot.source, slot.later[0], slot.later[1:], slot.lease))
+                self._start(successor := Slot(slot.source, slot.later[0], slot.later[1:], slot.lease, size=slot.size))
                 if slot in self._hung():
                     successor.give_back()
         if messages:
