@@ -73,6 +73,15 @@ describe('the Node package', () => {
             assert.equal((await c.queen.get(`/api/v1/resources/queues/${task.name}`)).json.options.leaseScope, 'message');
         });
 
+        it(`warns if tx is a pool of ${name}`, async (t) => {
+            const task = jobs.define(unique('pool')), { mock } = t.mock.method(console, 'warn', () => {});
+            const warnings = () => mock.calls.filter((call) => /got a pool/.test(call.arguments[0])).length;
+            await commit((tx) => task.add(1, { tx }));
+            assert.equal(warnings(), 0);
+            await task.add(2, { tx: database.libraries[name].outside });
+            assert.equal(warnings(), 1);
+        });
+
         it(`stores a receipt only at a commit of ${name}`, async (t) => {
             const task = jobs.define(unique('once'), { retryLimit: 0 }), id = await task.add(1), firsts = [];
             work(t, task.handle(async (_, job) => {

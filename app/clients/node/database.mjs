@@ -33,7 +33,11 @@ export async function execute(tx, sql, values) {
     return typeof row === 'object' && row ? Object.values(row)[0] : row;
 }
 
+/** The pools of pg, postgres.js, Prisma, Kysely and Knex, and Drizzle on one. @type {(db: any) => boolean} */
+const isPool = (db) => Boolean('idleCount' in db || (db.unsafe && db.end) || db.$connect
+    || ((db.selectFrom || db.queryBuilder) && !db.isTransaction) || (db.$client && isPool(db.$client)));
+
 /** @type {(call: string, tx: Transaction) => void} */
 export function warnOfPool(call, tx) {
-    if ('idleCount' in Object(tx)) console.warn(`Queen warns: ${call} got a pool, so the job is added outside your transaction`);
+    if (isPool(Object(tx))) console.warn(`Queen warns: ${call} got a pool, so the job is added outside your transaction`);
 }
