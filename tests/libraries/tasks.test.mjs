@@ -82,6 +82,17 @@ describe('a task', () => {
         await assert.rejects(task.add(1), /a request was made/);
     });
 
+    it('lets an application start its worker in a fake, which runs it on request', async () => {
+        const jobs = new FakeJobs(), task = jobs.define('mail'), id = await task.add(1), handlers = [task.handle((n) => n + 1)];
+        assert.throws(() => jobs.work(handlers, { concurency: 1 }), /unknown option/);
+        const worker = jobs.work(handlers, { around: async (_, run) => [await run()] });
+        assert.deepEqual([(await task.get(id)).state, worker.healthy()], ['ready', true]);
+        await jobs.run();
+        await worker.stop();
+        assert.deepEqual([(await task.get(id)).result, worker.healthy()], [[2], false]);
+        await assert.rejects(jobs.run(), /handlers/);
+    });
+
     it('names each mistake without a request', async () => {
         const jobs = offline(), task = jobs.define('mail');
         for (const [call, message] of [

@@ -5,11 +5,13 @@ import { WAITING } from './fake_broker.mjs';
 import { checkOptions } from './input.mjs';
 import { installGuards, removeGuards } from './stray_errors.mjs';
 import { workOf } from './task_handlers.mjs';
-import { recordsOf } from './work_options.mjs';
+import { recordsOf, settingsOf } from './work_options.mjs';
 
 export class Fake {
     #memory;
     #broker;
+    /** The handlers of each started worker. @type {Set<import('./task_handlers.mjs').TaskHandler[]>} */
+    #workers = new Set();
 
     /**
      * @param {import('./fake_broker.mjs').FakeBroker} memory
@@ -35,15 +37,29 @@ export class Fake {
     }
 
     /**
+     * Stands in for jobs.work(), so that an application can start. Its handlers run only in run().
+     * @param {import('./task_handlers.mjs').Work} handlers
+     * @param {import('./task_handlers.mjs').WorkOptions} options
+     */
+    work(handlers, options) {
+        if (!Array.isArray(handlers) || !handlers[0]?.handler) throw new Error('FakeJobs has no worker except for a list of task handlers; call run(handlers)');
+        const [work, settings] = workOf(handlers, options), records = recordsOf(work);
+        settingsOf(settings);
+        this.#workers.add(records);
+        return { stop: async () => void this.#workers.delete(records), healthy: () => this.#workers.has(records) };
+    }
+
+    /**
      * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
      * It throws what a handler throws, and for a result that is not JSON.
-     * @param {import('./task_handlers.mjs').Work} handlers
+     * @param {import('./task_handlers.mjs').Work} [handlers] by default those of the started workers, with their `around`
      * @param {{ around?: import('./task_handlers.mjs').Around }} [options]
      */
     async run(handlers, options = {}) {
         if (Array.isArray(handlers)) checkOptions(options, 'around');
-        const [work, { contain = true }] = workOf(handlers, { around: options?.around });
-        const records = recordsOf(work).sort((a, b) => Number(b.priority) - Number(a.priority));
+        if (!handlers && (this.#workers.size === 0 || options?.around)) throw new TypeError('run needs handlers, or a started worker and no arguments');
+        const [work, { contain = true }] = handlers ? workOf(handlers, { around: options?.around }) : [null, { contain: false }];
+        const records = (work ? recordsOf(work) : [...this.#workers].flat()).sort((a, b) => Number(b.priority) - Number(a.priority));
         for (const { prepare } of records) if (prepare) await prepare(this.#broker);
         const active = records.filter(({ queue, prepare }) => !(prepare && this.#memory.optionsOf(queue).paused));
         if (contain) installGuards();

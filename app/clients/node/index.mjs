@@ -13,7 +13,7 @@ export { Task } from './task.mjs';
  * @typedef {import('./attempt.mjs').RunningJob} RunningJob
  * @typedef {import('./attempt.mjs').Handlers} Handlers
  * @typedef {import('./queues.mjs').QueueOptions} QueueOptions
- * @typedef {import('./worker.mjs').Worker} Worker
+ * @typedef {import('./task_handlers.mjs').Worker} Worker
  * @typedef {import('./task_handlers.mjs').WorkOptions} WorkOptions
  * @typedef {import('./task_handlers.mjs').Around} Around
  * @typedef {import('./task_handlers.mjs').TaskHandler} TaskHandler

@@ -54,9 +54,10 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
 /**
  * @param {Broker} broker
  * @param {string} [group]
+ * @param {Fake} [fake]
  */
-function partsOf(broker, group) {
-    return { broker, queues: new Queues(broker), groups: new Groups(broker, group), firstUses: new FirstUses(broker), isFake: false };
+function partsOf(broker, group, fake) {
+    return { broker, queues: new Queues(broker), groups: new Groups(broker, group), firstUses: new FirstUses(broker), fake };
 }
 
 export class Jobs {
@@ -90,11 +91,12 @@ export class Jobs {
         return new Task({ jobs: this, parts: () => this.#parts, push: (...batch) => this.#push(...batch) }, name, options);
     }
 
-    /** For unit tests: this object and its tasks use a new, empty store in memory, until its restore(). */
+    /** For unit tests: this object and its tasks use a new, empty store in memory, until its restore(). @returns {Fake} */
     fake() {
         const memory = new FakeBroker(), broker = new Broker('http://queen.invalid', '', memory.fetch);
-        this.#parts = { ...partsOf(broker), isFake: true };
-        return new Fake(memory, broker, () => { this.#parts = this.#realParts; });
+        const fake = new Fake(memory, broker, () => { this.#parts = this.#realParts; });
+        this.#parts = partsOf(broker, undefined, fake);
+        return fake;
     }
 
     /**
@@ -111,9 +113,10 @@ export class Jobs {
      * What a function returns is the job's result, and what it throws is the job's error.
      * @param {import('./task_handlers.mjs').Work} handlers
      * @param {import('./task_handlers.mjs').WorkOptions} [options]
+     * @returns {import('./task_handlers.mjs').Worker}
      */
     work(handlers, options = {}) {
-        if (this.#parts.isFake) throw new Error('FakeJobs has no worker; call run(handlers)');
+        if (this.#parts.fake) return this.#parts.fake.work(handlers, options);
         return new Worker(this.#parts, ...workOf(handlers, options));
     }
 
@@ -160,7 +163,7 @@ export class Jobs {
      * @returns {Promise<string>} the id, which finds no job if another one with the key was waiting
      */
     async addInTransaction(client, queue, payload, options = {}) {
-        if (this.#parts.isFake) return this.add(queue, payload, options);
+        if (this.#parts.fake) return this.add(queue, payload, options);
         const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(queue, payload, options);
         warnOfPool('addInTransaction', client);
         // The second argument of push is the partition.
@@ -246,7 +249,7 @@ export class Jobs {
      * @returns {Promise<Job | null>} null if the job has not appeared
      */
     async wait(queue, id, seconds = 30) {
-        if (this.#parts.isFake) return this.get(queue, id);
+        if (this.#parts.fake) return this.get(queue, id);
         checkId(id, 'warn');
         const deadline = performance.now() + seconds * 1000;
         if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');

@@ -235,7 +235,7 @@ export class Task {
         const parts = this.#client.parts();
         if (tx != null && this.#options.encryptionEnabled) throw new TypeError(`the task ${this.name} is encrypted, so it cannot take tx`);
         if (this.#options.schema) for (const { payload } of items) await this.#check(payload);
-        if (tx == null || parts.isFake) {
+        if (tx == null || parts.fake) {
             await parts.firstUses.create(this.name, this.#definition.options);
             return this.#client.push(this.name, items, parts);
         }

@@ -7,6 +7,7 @@ import { inSpan } from './tracing.mjs';
  * @typedef {import('./attempt.mjs').Handlers | readonly TaskHandler[]} Work
  * @typedef {(job: import('./attempt.mjs').RunningJob, run: () => Promise<unknown>) => unknown} Around returns the job's result
  * @typedef {import('./work_options.mjs').WorkOptions & { around?: Around }} WorkOptions
+ * @typedef {{ stop: () => Promise<void>, healthy: () => boolean }} Worker
  */
 
 /** @type {(record: TaskHandler, around?: Around) => TaskHandler} */
