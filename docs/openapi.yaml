@@ -5666,7 +5666,7 @@ paths:
                 properties:
                   enabled: {type: boolean}
                   runDirectory: {type: string}
-                  spoolEnabled: {type: boolean}
+                  spoolEnabled: {type: boolean, description: Present only if it is false.}
                   maintenance:
                     type: object
                     properties:

@@ -49,7 +49,8 @@ void shared_state_handle(const struct route_call *c)
     struct json_object *answer = json_tree_new();
     json_tree_add_bool(answer, "enabled", true);
     json_tree_add_text(answer, "runDirectory", w->settings.run_dir);
-    json_tree_add_bool(answer, "spoolEnabled", w->settings.spool);
+    if (!w->settings.spool)
+        json_tree_add_bool(answer, "spoolEnabled", false);
     struct json_object *maintenance = json_tree_add_object(answer, "maintenance");
     json_tree_add_bool(maintenance, "push", maintenance_is_on(w->shm, MAINTENANCE_PUSH));
     json_tree_add_bool(maintenance, "pop", maintenance_is_on(w->shm, MAINTENANCE_POP));
