@@ -81,7 +81,11 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
         return lines();
     }
     const mails = (count, meanwhile) => work(programs['Run a first task'].worker, 'mail', count, meanwhile);
-    const push = (queue, payload, count = 1) => post('push', { items: Array(count).fill({ queue, payload }) });
+    /* Like a task's first add, it waits until the whole broker knows a new queue for a job queue. */
+    async function push(queue, payload, count = 1, fields = {}) {
+        await post('definitions/create', { queues: { [queue]: { options: {} } } });
+        await post('push', { items: Array(count).fill({ queue, payload, ...fields }) });
+    }
     const orders = async (total) => Number(await psql(env.DATABASE_URL, `select count(*) from orders where total = ${total}`));
 
     /* The first worker's handler outlasts the grace time, so the second gets its job. */
@@ -126,7 +130,7 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
                     : '], around=lambda job, run: (run(), job.postpone(3600)))$1');
                 workers.push(start(...command('worker', postponing)));
                 await until(async () => (await get('jobs/orders')).counts, () => workers[0].err, PATIENCE_MS);
-                await post('push', { items: [{ queue: 'orders', transactionId: 'order', payload: 40 }] });
+                await push('orders', 40, 1, { transactionId: 'order' });
                 await until(async () => (await get('jobs/orders/order')).state === 'retrying', () => workers[0].err, PATIENCE_MS);
                 workers[0].child.kill('SIGTERM');
                 await workers[0].ended;
