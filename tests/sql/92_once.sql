@@ -35,7 +35,9 @@ select is(array(select distinct c.relname::text from pg_locks l join pids using 
                 where c.oid = l.relation and c.relkind = 'r'), '{job_receipts}', 'the only locked table');
 select pg_temp.do('a', 'commit') \g /dev/null
 
-create function pg_temp.rows_of_step(p_receipts int) returns numeric language plpgsql as $$
+-- With the settings of its caller, jobs_purge_v1.
+create function pg_temp.rows_of_step(p_receipts int) returns numeric language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan as $$
 declare
     c_read constant text := 'select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class'
                             ' where relnamespace = ''queen''::regnamespace';

@@ -10,7 +10,6 @@ declare
 begin
     return queen.outbox_add_v1(tenant, queue, payload, c_item.transaction_id, c_item.deliver_at,
                                p_partition => c_item.partition, p_unique_key => c_item.unique_key,
-                               p_flow => c_item.flow, p_trailer => c_item.trailer, p_id_field => 'transactionId',
-                               p_job_queue => c_item.job_queue);
+                               p_flow => c_item.flow, p_trailer => c_item.trailer, p_options => coalesce(options, '{}'));
 end
 $$;

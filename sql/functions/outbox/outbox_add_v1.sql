@@ -5,8 +5,7 @@
 -- Parameters: p_payload  json, jsonb or text. Other types are refused before any cast, because a cast may be
 --                        the caller's code, and would run here with the owner's rights.
 --             p_deliver_at  of outbox_deliver_at_v1; p_flow  of outbox_flow_v1; p_trailer  of outbox_trailer_v1
---             p_id_field  what the caller calls p_transaction_id
---             p_job_queue  outbox_read_v1 is to create a missing queue as a job queue
+--             p_options  those of queen.add, which outbox_options_v1 has checked; NULL = a form of queen.push
 -- Returns:    the message id
 -- Algorithm:  a row with a unique key or a flow always gets a time, so that outbox_delay_v2 makes it a timer. That
 --             claims the key after the caller's commit, so a job that has not started by then sees its changes.
@@ -15,12 +14,14 @@
 create or replace function queen.outbox_add_v1(
     p_tenant uuid, p_queue text, p_payload anycompatible, p_transaction_id text, p_deliver_at timestamptz,
     p_partition text default null, p_unique_key text default null, p_flow jsonb default null,
-    p_trailer text default '', p_id_field text default 'transaction_id', p_job_queue boolean default null)
+    p_trailer text default '', p_options jsonb default null)
 returns uuid
 language plpgsql
 as $$
 declare
     c_id constant uuid := queen.uuid_v7_v1();
+    c_id_field constant text := case when p_options is null then 'transaction_id' else 'transactionId' end;
+    c_job_queue constant boolean := p_options ->> 'jobQueue'; -- outbox_read_v1 then creates a missing queue
     c_keyed constant boolean := p_unique_key is not null or p_flow is not null;
     c_deliver_at constant timestamptz := coalesce(p_deliver_at, case when c_keyed then statement_timestamp() end);
     v_partition text;
@@ -52,7 +53,7 @@ begin
         raise exception 'storage_full: the disk is nearly full' using errcode = '53100';
     end if;
     v_partition := queen.outbox_field_v1('partition', coalesce(p_partition, 'Default'), 512);
-    v_transaction_id := queen.outbox_field_v1(p_id_field, coalesce(nullif(p_transaction_id, ''), c_id::text),
+    v_transaction_id := queen.outbox_field_v1(c_id_field, coalesce(nullif(p_transaction_id, ''), c_id::text),
                                               case when c_deliver_at is null then 1024 else 512 end);
     if c_deliver_at is not null then
         if not queen.switch_is_on_v1('timers_schedule_enabled') then
@@ -63,7 +64,7 @@ begin
         where t.queue = v_queue and t.timer_key = v_transaction_id and t.push_digest is distinct from v_digest;
         if found then
             raise exception '% "%" is the key of a waiting timer for another partition or message',
-                p_id_field, v_transaction_id using errcode = '22023';
+                c_id_field, v_transaction_id using errcode = '22023';
         end if;
         -- A consumer that postpones its job may ack before the keeper reads this row.
         if p_transaction_id <> '' and v_partition = 'Default' and c_deliver_at > statement_timestamp() then
@@ -72,7 +73,7 @@ begin
                                                   v_receipt.delivered_at, p_undelayed => true);
         end if;
     end if;
-    if p_job_queue and v_queue_id is null then
+    if c_job_queue and v_queue_id is null then
         null;
     elsif p_flow is not null then
         perform queen.flow_queue_check_v1(v_queue);
@@ -82,7 +83,7 @@ begin
     insert into queen.outbox (message_id, queue, partition, transaction_id, payload, deliver_at, original_held,
                               unique_key, flow, undelayed, job_queue)
     values (c_id, v_queue, v_partition, v_transaction_id, v_payload || p_trailer, c_deliver_at, v_held,
-            p_unique_key, p_flow, case when c_keyed then p_deliver_at is null end, p_job_queue);
+            p_unique_key, p_flow, case when c_keyed then p_deliver_at is null end, c_job_queue);
     if current_setting('queen.notify', true) is distinct from 'off' then
         notify queen_outbox;
     end if;

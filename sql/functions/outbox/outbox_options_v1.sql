@@ -4,7 +4,7 @@
 -- Raises:     SQLSTATE 22023, also where an HTTP push only warns, because drivers hide the server's warnings
 create or replace function queen.outbox_options_v1(p_options jsonb, out transaction_id text, out partition text,
                                                    out deliver_at timestamptz, out unique_key text, out flow jsonb,
-                                                   out trailer text, out job_queue boolean)
+                                                   out trailer text)
 language plpgsql
 as $$
 declare
@@ -36,7 +36,6 @@ begin
     end if;
 
     transaction_id := c_options ->> 'transactionId';
-    job_queue := c_options -> 'jobQueue';
     partition := nullif(c_options ->> 'partition', 'Default');
     deliver_at := queen.outbox_deliver_at_v1(round(least(greatest(c_delay::numeric, 0), 1e18), 6), -- fits a float8
                                              queen.outbox_time_v1(c_options ->> 'deliverAt'),

@@ -6,7 +6,6 @@
 create or replace function queen.job_receipts_purge_v1(p_max_rows int)
 returns bigint
 language plpgsql
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_due constant tid[] := array(select r.ctid from queen.job_receipts r where r.check_at < now()
