@@ -1226,7 +1226,13 @@ paths:
       x-access: read-write
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [queues]
+              properties:
+                queues: {$ref: '#/components/schemas/QueuesByName'}
       responses:
         '200': {$ref: '#/components/responses/Applied'}
         default: {$ref: '#/components/responses/Error'}
@@ -1240,7 +1246,16 @@ paths:
       x-access: write
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/QueueFile'}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [queues]
+              properties:
+                queues:
+                  type: object
+                  description: By name
+                  additionalProperties: {type: object, properties: {options: {$ref: '#/components/schemas/QueueOptions'}}}
       responses:
         '200': {$ref: '#/components/responses/Applied'}
         default: {$ref: '#/components/responses/Error'}
@@ -6414,14 +6429,15 @@ components:
       required: [queues]
       properties:
         dryRun: {type: boolean, description: As the parameter of apply}
-        queues:
-          type: object
-          description: By name
-          additionalProperties:
-            type: object
-            properties:
-              options: {$ref: '#/components/schemas/QueueOptions'}
-              schedules: {type: object, description: By key, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
+        queues: {$ref: '#/components/schemas/QueuesByName'}
+    QueuesByName:
+      type: object
+      description: By name
+      additionalProperties:
+        type: object
+        properties:
+          options: {$ref: '#/components/schemas/QueueOptions'}
+          schedules: {type: object, description: By key, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
     SchedulePause:
       type: object
       required: [queue, key, paused, changed, next]
