@@ -18,8 +18,9 @@ const COMPILER = { module: 'nodenext', target: 'es2023', isolatedModules: true, 
     declaration: true, lib: ['es2023'], types: ['node', 'jest'] };
 
 describe('the Node package', () => {
-    const c = useQueen({ workers: 1 });
     let project, require, imported, jobs, database, typeErrors;
+    after(() => database?.close()); // Hooks run in order, and the pools must close before PostgreSQL stops.
+    const c = useQueen({ workers: 1 });
     const tool = (name, args, env) => run(`${project}/../node_modules/.bin/${name}`, args, { cwd: project, env: { ...process.env, ...env } });
     const work = (t, handler, options) => t.after(jobs.work([handler], options).stop);
 
@@ -43,10 +44,7 @@ describe('the Node package', () => {
             grant execute on function queen.add, queen.once, queen.push, queen.push_unique, queen.push_flow to shop`);
         database = (await import(`${project}/libraries.mjs`)).connect({ host: `${c.instance.runDir}/postgres`, user: 'shop', database: 'queen' });
     });
-    after(async () => {
-        await database?.close();
-        if (project) fs.rmSync(project, { recursive: true });
-    });
+    after(() => project && fs.rmSync(project, { recursive: true }));
 
     it('has types that refuse wrong payloads and options', () => assert.equal(typeErrors, ''));
 
