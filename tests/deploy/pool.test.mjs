@@ -43,6 +43,11 @@ describe('the pool of jobs', () => {
     }
     const FOREVER = 'setInterval(() => {}, 1000);';
 
+    it('runs a file of SQL tests', async () => {
+        const { output } = await startPool([path.join(checkout, 'tests/sql/46_replica_identity.sql')], { V: '1' }).ended;
+        assert.match(output, /Result: PASS[^]*^jobs: 1 passed, 0 failed/m);
+    });
+
     it('ends its output with the name, location and message of each failure, and prints only the progress of what passes', async () => {
         const { code, output } = await startPool([
             testFile('wrong', "it('adds up', () => assert.equal(1 + 1, 3)); it('is long', () => assert.fail('line\\n'.repeat(500)));"),

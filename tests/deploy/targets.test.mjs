@@ -57,7 +57,7 @@ describe('the selection of tests', () => {
     });
 
     it('names in the last line of test what it left out', () => {
-        const tree = makeTree(['tests/pool', 'tests/lib'], { 'tests/pool/suites.mjs': 'export const SUITES = { test: () => [] }, nodeJobs = null;' });
+        const tree = makeTree(['tests/pool', 'tests/lib'], { 'tests/pool/suites.mjs': 'export const SUITES = { test: () => [] }, fileJobs = null;' });
         assert.match(spawnSync('node', ['tests/pool/run.mjs', 'test'], tree).stdout, /\nleft out: the linters, .*make test-all.*\n$/);
     });
 });

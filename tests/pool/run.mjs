@@ -1,4 +1,4 @@
-// node tests/pool/run.mjs SUITE|FILE...: runs suites (suites.mjs) and files of Node.js tests in one pool.
+// node tests/pool/run.mjs SUITE|FILE...: runs suites (suites.mjs) and files of Node.js or SQL tests in one pool.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -8,7 +8,7 @@ import { formatDurations } from './durations.mjs';
 import { runJobs } from './pool.mjs';
 import { LEFT_OUT } from './quick.mjs';
 import { getsSecondRun } from './second_run.mjs';
-import { nodeJobs, SUITES } from './suites.mjs';
+import { fileJobs, SUITES } from './suites.mjs';
 import { describeFailure, lastRuns, summarize } from './summary.mjs';
 
 const LOGS = process.env.QUEEN_TEST_LOGS ?? 'build/test-logs';
@@ -43,7 +43,7 @@ const skipped = path.join(notes, 'skipped'); // tests append why they did not ru
 try {
     fs.writeFileSync(skipped, '');
     process.env.QUEEN_TEST_SKIPPED = skipped;
-    const complete = await runJobs(wanted.flatMap((name) => SUITES[name]?.(name) ?? nodeJobs([name], 'files')), record);
+    const complete = await runJobs(wanted.flatMap((name) => SUITES[name]?.(name) ?? fileJobs(name)), record);
     fs.writeFileSync(path.join(LOGS, 'durations.txt'), formatDurations(results));
     console.log(['=====', ...summarize(results, process.uptime(), LOGS), ...(complete ? [] : ['interrupted'])].join('\n'));
     process.stdout.write(fs.readFileSync(skipped));

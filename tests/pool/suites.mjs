@@ -11,6 +11,7 @@ import { testFileJob } from './test_files.mjs';
 
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
+const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
 const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']);
@@ -57,15 +58,26 @@ function unitJobs(suite, directory, ...variables) {
     });
 }
 
+/** @type {(name: string, suite: string) => Job} */
+const sqlJob = (name, suite) => ({ name, suite, command: [SQL_RUNNER, path.basename(name)], isSql: true, readsPlans: mentions(name, READS_PLANS) });
+
 /**
  * A database that the caller names can be filled only once, so there the files are one job.
  * @param {string} suite
  * @returns {Job[]}
  */
 function sqlJobs(suite) {
-    const script = 'tests/sql/run.sh';
-    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: script, source: filesIn('tests/sql', '.sql')[0], suite, command: [script] }];
-    return filesIn('tests/sql', '.sql').map((name) => ({ name, suite, command: [script, path.basename(name)], isSql: true, readsPlans: mentions(name, READS_PLANS) }));
+    const files = filesIn('tests/sql', '.sql');
+    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: SQL_RUNNER, source: files[0], suite, command: [SQL_RUNNER] }];
+    return files.map((name) => sqlJob(name, suite));
+}
+
+/**
+ * @param {string} file the absolute path of a test in SQL or Node.js
+ * @returns {Job[]}
+ */
+export function fileJobs(file) {
+    return file.endsWith('.sql') ? [sqlJob(path.relative('.', file), 'files')] : nodeJobs([file], 'files');
 }
 
 /** @type {() => Job[]} */
