@@ -146,7 +146,8 @@ POOL = $(CONTAINED) QUEEN_TEST_BUILD='$(BUILD)' node tests/pool/run.mjs
 POOL_SUITES := unit unit-sanitize test-sql test-main-routes test-e2e test-instances test-dashboard test-deploy test-chaos bench-smoke
 .PHONY: test test-slow test-all test-extended extended-deps test-release check $(POOL_SUITES)
 # A sub-make: what it needs may just have been installed.
-test: deps
+test:
+	@deploy/install-dependencies.sh quick
 	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen
 	@$(POOL) $@
 test-slow test-all test-extended: deps

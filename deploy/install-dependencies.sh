@@ -34,27 +34,31 @@ run_packages=(
     tzdata
     util-linux
 )
-test_packages=(
+# For make test.
+quick_packages=(
     chromium-headless-shell
-    clang-format
-    clang-tidy
     faketime
-    flake8
     git
     jq
     libcmocka-dev
     libtap-parser-sourcehandler-pgtap-perl
-    multiwatch
     nodejs
     pgbouncer
     npm
     openssl
     php-cli
     php-fpm
-    shellcheck
     prometheus
-    systemd
     zstd
+)
+test_packages=(
+    "${quick_packages[@]}"
+    clang-format
+    clang-tidy
+    flake8
+    multiwatch
+    shellcheck
+    systemd
 )
 # Debian 13 has no such package; see tests/lint/jobs.mjs.
 grep -qs '^13\b' /etc/debian_version || test_packages+=(php-codesniffer)
@@ -89,6 +93,7 @@ packaging_packages=(
 purpose=${1:-test}
 case $purpose in
 run) packages=("${build_packages[@]}" "${run_packages[@]}") ;;
+quick) packages=("${build_packages[@]}" "${run_packages[@]}" "${quick_packages[@]}") ;;
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" "${client_packages[@]}") ;;
@@ -101,7 +106,7 @@ image-run) packages=("${run_packages[@]/%postgresql/postgresql-client}") ;;
 fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
 roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)
-    echo "usage: $0 [run|test|clients|failover|libraries|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
+    echo "usage: $0 [run|quick|test|clients|failover|libraries|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
@@ -213,7 +218,7 @@ find_missing() {
     for package in "${packages[@]}"; do
         present "$package" || missing+=("$package")
     done
-    [ "$purpose" = test ] || return 0
+    [[ $purpose == test || $purpose == quick ]] || return 0
     # pgTAP comes for each server version. Without a server, the virtual package stands for it.
     version=$(newest_postgres) || true
     package=postgresql-${version:+$version-}pgtap

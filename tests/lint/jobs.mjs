@@ -104,7 +104,7 @@ const failing = (name, reason) => ({ name, suite: 'lint', background: true, comm
  */
 function withoutProgram(program) {
     const isDebian13 = fs.existsSync('/etc/debian_version') && /^13\b/.test(fs.readFileSync('/etc/debian_version', 'utf8'));
-    if (program !== 'phpcs' || !isDebian13) return [failing(program, `${program} is not installed; make test installs it`)];
+    if (program !== 'phpcs' || !isDebian13) return [failing(program, `${program} is not installed; make deps installs it`)];
     fs.appendFileSync(String(process.env.QUEEN_TEST_SKIPPED), 'skipped: the style check of the PHP files needs phpcs, which Debian 13 lacks\n');
     return [];
 }
