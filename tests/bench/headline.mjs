@@ -1,49 +1,47 @@
-// The README's section "Speed": where the performance page shows Queen to be faster, and where slower.
+// The README's section "Speed": a few loads of the performance page, each against the fastest other system.
 import { tableOf } from './sections.mjs';
 
-/** @typedef {{table: string, load: string, peer: string, ratio: string}} Contest ratio is Queen's rate divided by the peer's, as shown */
+const NODE = { heading: '## Job libraries', index: 0 };
+const PYTHON = { heading: '## Job libraries', index: 1 };
+const BROKERS = { heading: '## Message brokers', index: 0 };
 
-/** A load belongs to the first that matches. */
-const ACTIVITIES = { 'running jobs on a slow disk': /slow disk/, 'sequential adds': /1 caller/, 'concurrent adds': /callers/, 'empty jobs': /empty/, 'short jobs': /./ };
+const ROWS = [
+  { title: 'Push in batches of 100', table: BROKERS, load: 'push 100' },
+  { title: 'Pop and ack single messages', table: BROKERS, load: 'pop 1 + ack' },
+  { title: 'Node: add jobs from 64 callers', table: NODE, load: 'add, 64 callers' },
+  { title: 'Node: run jobs of 10 ms in one task', table: NODE, load: 'jobs of 10 ms, 100 slots' },
+  { title: 'Python: add jobs one after another', table: PYTHON, load: 'add, 1 caller' },
+  { title: 'Python: run empty jobs in one task', table: PYTHON, load: 'empty jobs, 10 slots' },
+];
 
-const list = (/** @type {string[]} */ items) => new Intl.ListFormat('en-GB').format(new Set(items));
-const isLost = (/** @type {Contest} */ { ratio }) => Number(ratio) < 1;
-const peersOf = (/** @type {Contest[]} */ contests) => list(contests.map(({ peer }) => peer));
-const activityOf = (/** @type {Contest} */ { load }) => Object.keys(ACTIVITIES).find((name) => ACTIVITIES[name].test(load));
+const INTRODUCTION = `## Speed
 
-/** @param {string[][]} table @returns {Contest[]} */
-const contestsOf = ([header, ...rows]) => rows.flatMap((row) => row.flatMap((cell, i) => (
-  [...cell.matchAll(/\(([\d.]+)×\)/g)].map(([, ratio]) => ({ table: header[0], load: row[0], peer: header[i].split(' ')[0], ratio })))));
+These are messages or jobs per second on two cores. Below 1×, Queen is slower. [The benchmark](docs/performance.md) has the method and more loads.
 
-/** @param {Contest[]} contests @returns {{faster: string[], slower: string[]}} */
-function amongLibraries(contests) {
-  const won = [], slower = [];
-  for (const activity of new Set(contests.map(activityOf))) {
-    const all = contests.filter((contest) => activityOf(contest) === activity), lost = all.filter(isLost);
-    const ahead = new Set(all.map(({ table }) => table));
-    for (const { table, peer } of lost) if (peer !== 'BullMQ') ahead.delete(table); // BullMQ is not on PostgreSQL
-    if (ahead.size > 0) won.push(ahead.size > 1 ? activity : `${activity} in ${[...ahead]}`);
-    if (lost.length > 0) slower.push(`than ${peersOf(lost)} at ${activity}`);
-  }
-  return { faster: won.length > 0 ? [`than the other job libraries on PostgreSQL at ${list(won)}`] : [], slower };
+| Load | Queen | Fastest other system | Its rate | Ratio |
+|---|---|---|---|---|`;
+
+/**
+ * @param {string} page
+ * @param {typeof ROWS[number]} row
+ * @returns {string[]} the line of the table, if the page compares that load
+ */
+function linesOf(page, { title, table, load }) {
+  const [header, ...rows] = tableOf(page, table.heading, table.index);
+  const cells = rows.find(([name]) => name === load) ?? [];
+  const others = cells.flatMap((cell, column) => {
+    const match = /^(\S+) \(([\d.]+)×\)$/.exec(cell);
+    return match ? [{ name: header[column], rate: match[1], ratio: match[2] }] : [];
+  });
+  const [fastest] = others.sort((a, b) => Number(a.ratio) - Number(b.ratio));
+  return fastest ? [`| ${title} | ${cells[1]} | ${fastest.name} | ${fastest.rate} | ${fastest.ratio}× |`] : [];
 }
 
-/** @param {Contest[]} contests @returns {{faster: string[], slower: string[]}} */
-function amongBrokers(contests) {
-  const faster = [], slower = [];
-  for (const [kind, batched] of [['batches of messages', true], ['single messages', false]]) {
-    const all = contests.filter(({ load }) => load.includes(' 100') === batched), lost = all.filter(isLost).sort((a, b) => a.ratio - b.ratio);
-    const won = all.filter(({ peer }) => !lost.some((contest) => contest.peer === peer));
-    if (won.length > 0) faster.push(`than ${peersOf(won)} with ${kind}`);
-    if (lost.length > 0) slower.push(`than ${peersOf(lost)} with ${kind} (at worst ${lost[0].ratio} times their rate)`);
-  }
-  return { faster, slower };
-}
-
-/** @param {string} page @returns {string | undefined} nothing unless the page has a comparison */
+/**
+ * @param {string} page
+ * @returns {string | undefined} nothing unless the page has a comparison
+ */
 export function headline(page) {
-  const sides = [amongLibraries([0, 1].flatMap((i) => contestsOf(tableOf(page, '## Job libraries', i)))), amongBrokers(contestsOf(tableOf(page, '## Message brokers')))];
-  const [faster, slower] = ['faster', 'slower'].map((side) => sides.flatMap((found) => found[side]).join(', ').replace(/(.*), than/, '$1, and than'));
-  if (!faster && !slower) return undefined;
-  return `## Speed\n\nIn [the benchmark](docs/performance.md), Queen is faster ${faster || 'nowhere'}.\nIt is slower ${slower || 'nowhere'}.`;
+  const lines = ROWS.flatMap((row) => linesOf(page, row));
+  return lines.length > 0 ? [INTRODUCTION, ...lines].join('\n') : undefined;
 }

@@ -68,9 +68,11 @@ describe('the performance page', () => {
             rateOf(QUEEN, 'push 1', 100, SLOW), rateOf('Valkey streams', 'push 1', 400, SLOW),
         ]);
         assert.ok(page.includes('| add, 1 caller | 500 | 250 (2.00×) | 800 (0.63×) | not measured |'));
-        const [faster, slower] = headlineOf(page).split('\n').slice(2);
-        assert.match(faster, /on PostgreSQL at sequential adds in Node and concurrent adds, and than Valkey with batches/);
-        assert.match(slower, /BullMQ and PgQueuer at sequential adds, than graphile-worker at .* slow disk, and than Valkey with single .* 0.25 /);
+        assert.deepEqual(headlineOf(page).match(/^\|.*× \|$/gm), [
+            '| Push in batches of 100 | 900 | Valkey streams | 400 | 2.25× |',
+            '| Node: add jobs from 64 callers | 900 | pg-boss | 400 | 2.25× |',
+            '| Python: add jobs one after another | 500 | PgQueuer | 800 | 0.63× |',
+        ]);
         assert.equal(headlineOf(pageOf(t, [])), undefined);
     });
 

@@ -21,7 +21,7 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
-    'README.md': { sh: 2, console: 1, js: 1 }, // tests/clients/packages.test.mjs runs its first job.
+    'README.md': { 'sh': 3, 'text': 1, 'console': 1, 'js': 1, '': 1 }, // tests/clients/packages.test.mjs runs its first job.
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
@@ -108,6 +108,11 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
             assert.ok(new RegExp(`^${target}:.*\\n# +Phony target`, 'm').test(database), `no target ${target}`);
             if (setting) assert.ok(readPage('docs/configuration.md').includes(`\`${setting}\``), `no setting ${setting}`);
         }
+    });
+
+    it('README.md: a push, a pop and an ack print what it shows, twice', (t) => {
+        const block = commandsOf('README.md').at(-1);
+        return assertOutputs(t, [block, block], instance.url);
     });
 
     it('docs/runner.md: a job runs once, even if its push is repeated', async (t) => {
