@@ -20,12 +20,13 @@ const LANGUAGES = {
 };
 const ADA = 'Mailed ada@example.com', BOB = 'Mailed bob@example.com';
 const PATIENCE_MS = 120000;
-const [role, grants, backupGrants] = blocksOf(GUIDE).filter((block) => block.language === 'sql');
+const [role, grants] = blocksOf(GUIDE).filter((block) => block.language === 'sql');
+const backupGrants = blocksOf('docs/database.md').find((block) => block.text.includes('select on tables to shop'));
 const quoted = (pattern) => pattern.exec(proseOf(GUIDE))[1];
 
 it('the guide has no other blocks than these tests and packages.test.mjs run', () => {
     assert.deepEqual(blocksOf(GUIDE).map(({ language }) => language).filter((language) => !LANGUAGES[language]),
-        ['console', 'console', 'sql', 'sql', 'sql', 'console']);
+        ['console', 'console', 'sql', 'sql', 'console']);
 });
 
 for (const [language, { install, interpreter, extension, callTest }] of Object.entries(LANGUAGES)) describe(`the guide in ${language}`, { timeout: 900000 }, () => {
