@@ -6,7 +6,7 @@ import { errorText, hasStatus, requestFailure } from './errors.mjs';
 const MAX_ERROR_LENGTH = 8000;
 
 /**
- * @typedef {import('./attempt.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
+ * @typedef {import('./types.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
  * @typedef {{ transactionId: string, partitionId: string, leaseId: string, status: string, error?: string, delaySeconds?: number, result?: unknown }} Ack
  * @typedef {{ results: { success: boolean, error?: string, leaseReleased?: boolean }[], next?: { messages: Message[] } | null }} AckAnswer
  */

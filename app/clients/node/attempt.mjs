@@ -2,31 +2,19 @@
 import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
 import { errorText, hasStatus, PermanentError, Postponed } from './errors.mjs';
-import { checkRange, pathOf } from './input.mjs';
+import { checkRange } from './input.mjs';
+import { pathOf } from './paths.mjs';
 import { toJson } from './json.mjs';
 import { lookUpJob } from './queues.mjs';
 import { storeReceipt } from './receipts.mjs';
 import { catchingStrays } from './stray_errors.mjs';
 
+/** @import { Delivery, Handler, RunningJob } from './types.mjs' */
+
 const LEASE_LOST = 'the job was cancelled, or its lease has expired';
 const MAX_POSTPONE_SECONDS = 31_536_000;
 
 /**
- * @typedef {object} RunningJob
- * @property {string} id
- * @property {string} queue
- * @property {unknown} payload as it was added
- * @property {Record<string, string>} headers
- * @property {(tx: import('./database.mjs').Transaction) => Promise<boolean>} once false if another attempt has committed its receipt
- * @property {number} attempt 1 for the first
- * @property {boolean} lastAttempt whether a failure now makes the job dead
- * @property {AbortSignal} signal aborts when the job must stop, as after a cancel or a timeout
- * @property {(value: unknown) => Promise<void>} progress stores any JSON up to 1 KiB; rejects if the job must stop
- * @property {(seconds: number) => never} postpone ends the handler, and runs the job again later without using a retry
- *
- * @typedef {(payload: any, job: RunningJob) => unknown} Handler
- * @typedef {Record<string, Handler>} Handlers by queue
- * @typedef {{ queue: string, partition?: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown, headers?: Record<string, string> }} Delivery
  * @typedef {{ status: 'completed' | 'failed' | 'dlq' | 'retry', resultJson?: string, thrown?: unknown, delaySeconds?: number }} Outcome
  */
 

@@ -1,10 +1,6 @@
 // Runs a statement in the application's transaction. Each library is recognised by its methods, so none is a dependency.
 
-/**
- * A transaction of pg or TypeORM, Prisma, postgres.js, Kysely, Knex, or Drizzle.
- * @typedef {{ query(text: string, values: unknown[]): Promise<unknown> } | { $queryRawUnsafe: Function } | { unsafe: Function }
- *     | { executeQuery: Function } | { raw: Function } | { execute: Function, select: Function }} Transaction
- */
+/** @import { Transaction } from './types.mjs' */
 
 /** The first method that an object has decides. @type {Record<string, (tx: any, sql: string, values: unknown[]) => Promise<unknown>>} */
 const SENDERS = {

@@ -11,7 +11,7 @@ const MAX_PAYLOAD_BYTES = 64 << 20;
 /**
  * @param {import('./broker.mjs').Broker} broker
  * @param {import('./queues.mjs').Queues} queues
- * @param {import('./attempt.mjs').Handler} work
+ * @param {import('./types.mjs').Handler} work
  * @param {string} [secret]
  * @returns {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse) => Promise<void>}
  */
@@ -45,7 +45,7 @@ export function endpoint(broker, queues, work, secret) {
     };
 }
 
-/** @type {(request: import('node:http').IncomingMessage, body: Buffer) => import('./attempt.mjs').Delivery} */
+/** @type {(request: import('node:http').IncomingMessage, body: Buffer) => import('./types.mjs').Delivery} */
 function deliveryOf(request, body) {
     const [queue, partition, transactionId, attempt, leaseId, consumerGroup, offset] = ['queue', 'partition', 'transaction-id', 'attempt', 'lease-id', 'group', 'offset']
         .map((name) => decodeURIComponent(String(request.headers[`queen-job-${name}`])));

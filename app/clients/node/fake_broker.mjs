@@ -5,14 +5,14 @@
  * @property {string} queue
  * @property {string} id
  * @property {any} payload
- * @property {import('./jobs.mjs').Job['state']} state
+ * @property {import('./types.mjs').Job['state']} state
  * @property {number} attempts
  * @property {number} failures
  * @property {string | null} lastError
  * @property {number} [delaySeconds]
  * @property {string} [runAt]
  * @property {string} [uniqueKey]
- * @property {import('./input.mjs').Flow} [flow]
+ * @property {import('./types.mjs').Flow} [flow]
  * @property {Record<string, string>} [headers]
  * @property {unknown} [progress]
  * @property {unknown} [result]

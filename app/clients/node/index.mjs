@@ -5,20 +5,20 @@ export { Jobs } from './jobs.mjs';
 export { Task } from './task.mjs';
 
 /**
- * @typedef {import('./input.mjs').AddOptions} AddOptions
- * @typedef {import('./input.mjs').Flow} Flow
- * @typedef {import('./jobs.mjs').FlowStatus} FlowStatus
- * @typedef {import('./jobs.mjs').Added} Added
- * @typedef {import('./jobs.mjs').Job} Job
- * @typedef {import('./attempt.mjs').RunningJob} RunningJob
- * @typedef {import('./attempt.mjs').Handlers} Handlers
+ * @typedef {import('./types.mjs').AddOptions} AddOptions
+ * @typedef {import('./types.mjs').Flow} Flow
+ * @typedef {import('./types.mjs').FlowStatus} FlowStatus
+ * @typedef {import('./types.mjs').Added} Added
+ * @typedef {import('./types.mjs').Job} Job
+ * @typedef {import('./types.mjs').RunningJob} RunningJob
+ * @typedef {import('./types.mjs').Handlers} Handlers
  * @typedef {import('./queues.mjs').QueueOptions} QueueOptions
  * @typedef {import('./task_handlers.mjs').Worker} Worker
  * @typedef {import('./task_handlers.mjs').WorkOptions} WorkOptions
  * @typedef {import('./task_handlers.mjs').Around} Around
  * @typedef {import('./task_handlers.mjs').TaskHandler} TaskHandler
  * @typedef {import('./task.mjs').TaskAddOptions} TaskAddOptions
- * @typedef {import('./database.mjs').Transaction} Transaction
+ * @typedef {import('./types.mjs').Transaction} Transaction
  * @typedef {import('./fake_run.mjs').Fake} Fake
  */
 

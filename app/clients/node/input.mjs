@@ -1,28 +1,12 @@
 // Checks the caller's arguments, and gives them the broker's names.
 import { randomUUID } from 'node:crypto';
+import { pathOf } from './paths.mjs';
+
+/** @import { AddOptions, Flow, When } from './types.mjs' */
 
 export const JOB_OPTIONS = ['id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow'];
 // Finds dryRun in the source of `send(payload, dryRun = false)`.
 const SECOND_WITH_DEFAULT = /^[^(=]*\(\s*(?:[\w$]+|\{[^()]*?\}|\[[^()]*?\])\s*,\s*([\w$]+)\s*=/;
-
-/**
- * @typedef {object} When
- * @property {number} [delaySeconds]
- * @property {Date} [runAt] in place of delaySeconds
- *
- * @typedef {object} Identity
- * @property {string} [id] makes the call safe to repeat within the queue's dedup window
- * @property {string} [uniqueKey] adds nothing while a job with this key waits
- *
- * @typedef {object} Flow
- * @property {string} key shared by the jobs of one customer or batch, in any queue
- * @property {number} [concurrency] the job waits until fewer jobs of its key are open
- * @property {number} [cooldownSeconds] its place stays taken this long after its end
- * @property {'completed' | 'ended'} [after] it waits for the other jobs of its key; dead and cancelled ones count as ended
- * @property {boolean} [strict] a replay waits for its key again, and a delay does not change the turn of an `after` job
- *
- * @typedef {When & Identity & { flow?: Flow }} AddOptions
- */
 
 /** @type {(value: unknown) => boolean} */
 export const isRecord = (value) => Object.prototype.toString.call(value) === '[object Object]';
@@ -44,7 +28,7 @@ export function checkBoolean(name, value) {
     if (typeof value !== 'boolean') throw new TypeError(`${name} must be true or false`);
 }
 
-/** @type {(handlers: import('./attempt.mjs').Handlers) => void} */
+/** @type {(handlers: import('./types.mjs').Handlers) => void} */
 export function checkHandlers(handlers) {
     const functions = Object.values(handlers ?? {});
     if (functions.length === 0 || functions.some((work) => typeof work !== 'function')) {
@@ -56,16 +40,6 @@ export function checkHandlers(handlers) {
         if (name && !/job/i.test(name)) console.warn(`Queen warns: the handler of ${queue} gets the job as its second parameter, ${name}`);
     }
 }
-
-/** @type {(route: string, ...names: string[]) => string} */
-export function pathOf(route, ...names) {
-    if (names.some((name) => ['', '.', '..'].includes(name ?? ''))) throw new RangeError('a queue, an id or a key cannot be empty, "." or ".."');
-    return [route, ...names.map(encodeURIComponent)].join('/');
-}
-
-/** @type {(fields: object) => string} */
-export const queryOf = (fields) =>
-    Object.entries(fields).filter(([, value]) => value != null).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
 
 /** A number or an object with a text of its own can stand for an id. @type {(id: unknown, reaction: 'throw' | 'warn') => void} */
 export function checkId(id, reaction) {

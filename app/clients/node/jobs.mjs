@@ -8,7 +8,8 @@ import { hasStatus, isNotFound } from './errors.mjs';
 import { FakeBroker } from './fake_broker.mjs';
 import { Fake } from './fake_run.mjs';
 import { Groups } from './groups.mjs';
-import { checkId, checkOptions, itemOf, pathOf, queryOf, requiredTimeOf, timerOf } from './input.mjs';
+import { checkId, checkOptions, itemOf, requiredTimeOf, timerOf } from './input.mjs';
+import { pathOf, queryOf } from './paths.mjs';
 import { toJson } from './json.mjs';
 import { Queues } from './queues.mjs';
 import { push } from './shared_adds.mjs';
@@ -16,38 +17,9 @@ import { Task } from './task.mjs';
 import { workOf } from './task_handlers.mjs';
 import { Worker } from './worker.mjs';
 
-const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which the broker answers at once if there is no such queue.
+/** @import { Added, AddOptions, FlowStatus, Job, When } from './types.mjs' */
 
-/**
- * @typedef {import('./input.mjs').AddOptions} AddOptions
- * @typedef {import('./input.mjs').When} When
- *
- * @typedef {object} Added
- * @property {string} id of the new job, or of the one that has this id or key already
- * @property {boolean} duplicate whether nothing was added
- *
- * @typedef {object} Job The main fields; openapi.yaml has all.
- * @property {'scheduled' | 'held' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
- * @property {string} queue
- * @property {string} transactionId the job's id, which add returned. The `id` from get and wait is that of its message.
- * @property {string | null} consumerGroup
- * @property {unknown} data the payload; null once retention has deleted it
- * @property {string | null} lastError
- * @property {number | null} [attempts]
- * @property {string | null} [runAt] when a scheduled job or a retry is due
- * @property {unknown} [progress]
- * @property {unknown} [result]
- * @property {import('./input.mjs').Flow & { waitsFor?: 'place' | 'jobs' | 'failure' }} [flow] until the job has completed
- *
- * @typedef {object} FlowStatus
- * @property {string} key
- * @property {number} [scheduled] jobs that wait for their own time; absent if there are none
- * @property {number} held jobs that wait for the key
- * @property {number} open jobs that are ready, running or retrying
- * @property {number} failed jobs that are dead or cancelled
- * @property {(Job & { id: string, payload: unknown })[]} jobs one page; each `id` is what add returned
- * @property {string | null} nextAfter the `after` of the next page
- */
+const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which the broker answers at once if there is no such queue.
 
 /** @typedef {ReturnType<typeof partsOf>} Parts */
 
@@ -156,7 +128,7 @@ export class Jobs {
 
     /**
      * Adds the job when the client's open transaction commits. The client must be connected to Queen's database.
-     * @param {import('./database.mjs').Transaction} client
+     * @param {import('./types.mjs').Transaction} client
      * @param {string} queue
      * @param {unknown} payload
      * @param {AddOptions} [options]
@@ -287,7 +259,7 @@ export class Jobs {
     /**
      * Turns a function into a request listener for `queenctl work --post`, in Express or node:http. Mount it before any body parser.
      * @template Payload
-     * @param {(payload: Payload, job: import('./attempt.mjs').RunningJob) => unknown} work
+     * @param {(payload: Payload, job: import('./types.mjs').RunningJob) => unknown} work
      * @param {string} [secret] the runner's, which keeps others from calling the function
      * @returns {ReturnType<typeof endpoint>}
      */

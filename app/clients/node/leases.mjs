@@ -1,6 +1,6 @@
 // Renews the leases of a worker's jobs, and stops the jobs whose lease is lost.
 import { requestFailure } from './errors.mjs';
-import { pathOf } from './input.mjs';
+import { pathOf } from './paths.mjs';
 
 const RENEWALS_PER_LEASE = 6; // A renewal also finds cancelled jobs.
 

@@ -1,7 +1,7 @@
 // Sends pushes, and lets concurrent adds share one. ../README.md has the rules.
 import { nextTick } from 'node:process';
 import { hasStatus, isNotFound } from './errors.mjs';
-import { pathOf } from './input.mjs';
+import { pathOf } from './paths.mjs';
 import { toJson } from './json.mjs';
 import { isHangUp } from './transport.mjs';
 

@@ -3,7 +3,8 @@ import { execute, warnOfPool } from './database.mjs';
 import { sendDefinitions } from './definitions.mjs';
 import { isNotFound } from './errors.mjs';
 import { headersOf } from './headers.mjs';
-import { checkHandlers, checkOptions, itemOf, JOB_OPTIONS, pathOf, queryOf, timerOf } from './input.mjs';
+import { checkHandlers, checkOptions, itemOf, JOB_OPTIONS, timerOf } from './input.mjs';
+import { pathOf, queryOf } from './paths.mjs';
 import { toJson } from './json.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
@@ -12,12 +13,12 @@ import { traceHeaders } from './tracing.mjs';
 const ADD_ALL = 'select count(queen.add($1::text, job->>0, job->1)) from jsonb_array_elements($2::text::jsonb) as job';
 
 /**
- * @typedef {import('./jobs.mjs').Job} Job
- * @typedef {import('./jobs.mjs').Added} Added
- * @typedef {import('./input.mjs').When} When
+ * @typedef {import('./types.mjs').Job} Job
+ * @typedef {import('./types.mjs').Added} Added
+ * @typedef {import('./types.mjs').When} When
  * @typedef {{ headers?: Record<string, string> }} WithHeaders
- * @typedef {{ tx?: import('./database.mjs').Transaction | undefined }} WithTransaction
- * @typedef {import('./input.mjs').AddOptions & WithHeaders & WithTransaction} TaskAddOptions
+ * @typedef {{ tx?: import('./types.mjs').Transaction | undefined }} WithTransaction
+ * @typedef {import('./types.mjs').AddOptions & WithHeaders & WithTransaction} TaskAddOptions
  *
  * @typedef {object} Client What a task needs of its Jobs.
  * @property {import('./jobs.mjs').Jobs} jobs
@@ -59,7 +60,7 @@ export class Task {
 
     /**
      * Pairs the task with its function, for jobs.work().
-     * @param {(payload: Output, job: import('./attempt.mjs').RunningJob) => unknown} work
+     * @param {(payload: Output, job: import('./types.mjs').RunningJob) => unknown} work
      * @returns {import('./task_handlers.mjs').TaskHandler}
      */
     handle(work) {

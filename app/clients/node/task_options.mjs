@@ -1,6 +1,7 @@
 // The options of a task, and the part of them that the broker stores.
 import { headersOf } from './headers.mjs';
-import { checkOptions, checkRange, isRecord, pathOf } from './input.mjs';
+import { checkOptions, checkRange, isRecord } from './input.mjs';
+import { pathOf } from './paths.mjs';
 import { checkPayload } from './schema.mjs';
 
 const QUEUE_OPTIONS = ['retryLimit', 'retryDelay', 'retryBackoff', 'retryDelayMax', 'maxDeliveries', 'maxConcurrency', 'rateLimit',

@@ -17,7 +17,7 @@ export function traceHeaders() {
     return Object.fromEntries(Object.entries(headers).filter(([, value]) => value.length <= MAX_HEADER_LENGTH));
 }
 
-/** @type {(job: import('./attempt.mjs').RunningJob, call: () => unknown) => unknown} */
+/** @type {(job: import('./types.mjs').RunningJob, call: () => unknown) => unknown} */
 export function inSpan(job, call) {
     const { context, propagation, trace } = Reflect.get(globalThis, API) ?? {};
     if (!context || !trace) return call();

@@ -13,12 +13,12 @@ const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
  * @property {number} [leaseSeconds] after which the jobs of a dead worker run again; 60 by default
  * @property {boolean} [contain] false lets a handler's uncaught errors and process.exit() end the process, and patches nothing
  * @property {boolean} [holdSlots] true keeps the slot of a timed-out handler until it ends
- * @property {(error: unknown, job: import('./attempt.mjs').RunningJob) => unknown} [onError] gets each failure of an attempt
+ * @property {import('./types.mjs').OnError} [onError] gets each failure of an attempt
  * @property {{ warn(fields: object, text: string): unknown }} [logger] such as pino's; the console by default
  *
  * @typedef {object} QueueWork
  * @property {string} queue
- * @property {import('./attempt.mjs').Handler} handler
+ * @property {import('./types.mjs').Handler} handler
  * @property {number} [timeoutSeconds] the worker's by default
  * @property {number} [concurrency] in this worker
  * @property {number} [priority] 0 by default; a higher one goes first, and equal ones take turns
@@ -41,10 +41,10 @@ export function settingsOf(options) {
     return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots, onError, logger };
 }
 
-/** Handlers by queue get falling priorities. @type {(work: import('./attempt.mjs').Handlers | QueueWork[]) => QueueWork[]} */
+/** Handlers by queue get falling priorities. @type {(work: import('./types.mjs').Handlers | QueueWork[]) => QueueWork[]} */
 export function recordsOf(work) {
     if (!Array.isArray(work) || !work[0]?.queue) {
-        const handlers = /** @type {import('./attempt.mjs').Handlers} */ (work);
+        const handlers = /** @type {import('./types.mjs').Handlers} */ (work);
         checkHandlers(handlers);
         return Object.entries(handlers).map(([queue, handler], i) => ({ queue, handler, priority: -i }));
     }

@@ -82,7 +82,7 @@ export class Worker {
 
     /**
      * @param {{ broker: import('./broker.mjs').Broker, queues: import('./queues.mjs').Queues, groups: import('./groups.mjs').Groups }} parts
-     * @param {import('./attempt.mjs').Handlers | import('./work_options.mjs').QueueWork[]} handlers
+     * @param {import('./types.mjs').Handlers | import('./work_options.mjs').QueueWork[]} handlers
      * @param {WorkOptions} options
      */
     constructor(parts, handlers, options) {
@@ -242,7 +242,7 @@ export class Worker {
         if (!hasTurn || this.#stopping) giveBack(slot);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
-        /** @type {import('./attempt.mjs').RunningJob | undefined} */
+        /** @type {import('./types.mjs').RunningJob | undefined} */
         let job;
         const outcome = await attempt.run((payload, running) => handler(payload, job = running), lastAttempt);
         clearTimeout(timer);
