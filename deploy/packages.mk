@@ -2,7 +2,7 @@
 PACKAGE_VERSION := $(shell sed -n 's/.*define QUEEN_VERSION *"\(.*\)"/\1/p' $(wildcard app/base/version.h) </dev/null)
 NODE_PACKAGE    := build/packages/queen-jobs-$(PACKAGE_VERSION).tgz
 PYTHON_PACKAGE  := build/packages/queen_jobs-$(PACKAGE_VERSION)-py3-none-any.whl
-NODE_SOURCES    := $(wildcard $(addprefix app/clients/node/,package.json README.md *.mjs))
+NODE_SOURCES    := $(wildcard $(addprefix app/clients/node/,package.json README.md *.mjs */*.mjs))
 PYTHON_SOURCES  := $(wildcard $(addprefix app/clients/python/,README.md pyproject.toml queen_jobs/py.typed queen_jobs/*.py queen_jobs/django/*.py queen_jobs/django/*/*/*.py))
 
 # ls fails if a package's version is not the broker's.

@@ -1,7 +1,7 @@
 // The Node worker fetches ahead while its jobs are quick.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Heartbeat } from '../../app/clients/node/heartbeat.mjs';
+import { Heartbeat } from '../../app/clients/node/worker/heartbeat.mjs';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { unique, useQueen } from '../lib/queen.mjs';
 import { until } from '../lib/wait.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { exit } from 'node:process';
 import { describe, it } from 'node:test';
-import { Broker } from '../../app/clients/node/broker.mjs';
+import { Broker } from '../../app/clients/node/http/broker.mjs';
 import { FakeJobs, Jobs } from '../../app/clients/node/index.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { jobQueue } from '../lib/jobs.mjs';

@@ -1,7 +1,7 @@
 // The times in the Node worker's rules for suspects, which the scenarios cannot check.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Suspects } from '../../app/clients/node/suspects.mjs';
+import { Suspects } from '../../app/clients/node/worker/suspects.mjs';
 
 it('suspects that have paused a worker for five seconds leave it five for other jobs', (t) => {
     let now = 0;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { Demand } from '../../app/clients/node/demand.mjs';
-import { Source } from '../../app/clients/node/source.mjs';
-import { Turns } from '../../app/clients/node/turns.mjs';
+import { Demand } from '../../app/clients/node/worker/demand.mjs';
+import { Source } from '../../app/clients/node/worker/source.mjs';
+import { Turns } from '../../app/clients/node/worker/turns.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { useNodeForm } from './form.mjs';
 import { taskScenarios } from './scenarios/tasks.mjs';

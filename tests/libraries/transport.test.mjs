@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { Broker } from '../../app/clients/node/broker.mjs';
+import { Broker } from '../../app/clients/node/http/broker.mjs';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { scratchWith } from '../clients/installed.mjs';
 import { checkout, run } from '../lib/instance.mjs';

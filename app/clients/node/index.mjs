@@ -1,8 +1,8 @@
 // The public names of queen-jobs.
 export { PermanentError, QueenError } from './errors.mjs';
-export { FakeJobs } from './fake.mjs';
+export { FakeJobs } from './fake_jobs.mjs';
 export { Jobs } from './jobs.mjs';
-export { Task } from './task.mjs';
+export { Task } from './tasks/task.mjs';
 
 /**
  * @typedef {import('./types.mjs').AddOptions} AddOptions
@@ -12,23 +12,23 @@ export { Task } from './task.mjs';
  * @typedef {import('./types.mjs').Job} Job
  * @typedef {import('./types.mjs').RunningJob} RunningJob
  * @typedef {import('./types.mjs').Handlers} Handlers
- * @typedef {import('./queues.mjs').QueueOptions} QueueOptions
- * @typedef {import('./task_handlers.mjs').Worker} Worker
- * @typedef {import('./task_handlers.mjs').WorkOptions} WorkOptions
- * @typedef {import('./task_handlers.mjs').Around} Around
- * @typedef {import('./task_handlers.mjs').TaskHandler} TaskHandler
- * @typedef {import('./task.mjs').TaskAddOptions} TaskAddOptions
+ * @typedef {import('./client/queues.mjs').QueueOptions} QueueOptions
+ * @typedef {import('./tasks/task_handlers.mjs').Worker} Worker
+ * @typedef {import('./tasks/task_handlers.mjs').WorkOptions} WorkOptions
+ * @typedef {import('./tasks/task_handlers.mjs').Around} Around
+ * @typedef {import('./tasks/task_handlers.mjs').TaskHandler} TaskHandler
+ * @typedef {import('./tasks/task.mjs').TaskAddOptions} TaskAddOptions
  * @typedef {import('./types.mjs').Transaction} Transaction
- * @typedef {import('./fake_run.mjs').Fake} Fake
+ * @typedef {import('./testing/fake_run.mjs').Fake} Fake
  */
 
 /**
  * @template [Input=unknown]
  * @template [Output=Input]
- * @typedef {import('./task_options.mjs').TaskOptions<Input, Output>} TaskOptions
+ * @typedef {import('./tasks/task_options.mjs').TaskOptions<Input, Output>} TaskOptions
  */
 
 /**
  * @template [Payload=unknown]
- * @typedef {import('./task.mjs').TaskJob<Payload>} TaskJob
+ * @typedef {import('./tasks/task.mjs').TaskJob<Payload>} TaskJob
  */

@@ -1,21 +1,21 @@
 // The calls that an application makes.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Broker, POLL_SECONDS } from './broker.mjs';
-import { execute, warnOfPool } from './database.mjs';
-import { FirstUses } from './definitions.mjs';
-import { endpoint } from './endpoint.mjs';
+import { execute, warnOfPool } from './client/database.mjs';
+import { Groups } from './client/groups.mjs';
+import { checkId, checkOptions, itemOf, requiredTimeOf, timerOf } from './client/input.mjs';
+import { Queues } from './client/queues.mjs';
 import { hasStatus, isNotFound } from './errors.mjs';
-import { FakeBroker } from './fake_broker.mjs';
-import { Fake } from './fake_run.mjs';
-import { Groups } from './groups.mjs';
-import { checkId, checkOptions, itemOf, requiredTimeOf, timerOf } from './input.mjs';
-import { pathOf, queryOf } from './paths.mjs';
-import { toJson } from './json.mjs';
-import { Queues } from './queues.mjs';
-import { push } from './shared_adds.mjs';
-import { Task } from './task.mjs';
-import { workOf } from './task_handlers.mjs';
-import { Worker } from './worker.mjs';
+import { endpoint } from './execution/endpoint.mjs';
+import { Broker, POLL_SECONDS } from './http/broker.mjs';
+import { toJson } from './http/json.mjs';
+import { pathOf, queryOf } from './http/paths.mjs';
+import { push } from './http/shared_adds.mjs';
+import { FirstUses } from './tasks/definitions.mjs';
+import { Task } from './tasks/task.mjs';
+import { workOf } from './tasks/task_handlers.mjs';
+import { FakeBroker } from './testing/fake_broker.mjs';
+import { Fake } from './testing/fake_run.mjs';
+import { Worker } from './worker/worker.mjs';
 
 /** @import { Added, AddOptions, FlowStatus, Job, When } from './types.mjs' */
 
@@ -40,7 +40,7 @@ export class Jobs {
     /**
      * @param {object} [options]
      * @param {string} [options.url] by default QUEEN_URL, or else this host
-     * @param {import('./broker.mjs').Token} [options.token] by default QUEEN_TOKEN; a function is called for each request
+     * @param {import('./http/broker.mjs').Token} [options.token] by default QUEEN_TOKEN; a function is called for each request
      * @param {string} [options.group] the consumer group; by default each queue's oldest
      * @param {typeof globalThis.fetch} [options.fetch] replaces the global one
      */
@@ -56,7 +56,7 @@ export class Jobs {
      * @template [Input=unknown]
      * @template [Output=Input]
      * @param {string} name of its queue
-     * @param {import('./task_options.mjs').TaskOptions<Input, Output>} [options]
+     * @param {import('./tasks/task_options.mjs').TaskOptions<Input, Output>} [options]
      * @returns {Task<Input, Output>}
      */
     define(name, options = {}) {
@@ -74,7 +74,7 @@ export class Jobs {
     /**
      * Creates a job queue, or changes the given options of one. It is safe at every start.
      * @param {string} queue
-     * @param {import('./queues.mjs').QueueOptions} [options]
+     * @param {import('./client/queues.mjs').QueueOptions} [options]
      */
     createQueue(queue, options) {
         return this.#parts.queues.create(queue, options);
@@ -83,9 +83,9 @@ export class Jobs {
     /**
      * Runs jobs in this process until the worker's stop(). Tasks take turns; of handlers by queue name, earlier ones go first.
      * What a function returns is the job's result, and what it throws is the job's error.
-     * @param {import('./task_handlers.mjs').Work} handlers
-     * @param {import('./task_handlers.mjs').WorkOptions} [options]
-     * @returns {import('./task_handlers.mjs').Worker}
+     * @param {import('./tasks/task_handlers.mjs').Work} handlers
+     * @param {import('./tasks/task_handlers.mjs').WorkOptions} [options]
+     * @returns {import('./tasks/task_handlers.mjs').Worker}
      */
     work(handlers, options = {}) {
         if (this.#parts.fake) return this.#parts.fake.work(handlers, options);

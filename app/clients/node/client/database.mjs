@@ -1,6 +1,6 @@
 // Runs a statement in the application's transaction. Each library is recognised by its methods, so none is a dependency.
 
-/** @import { Transaction } from './types.mjs' */
+/** @import { Transaction } from '../types.mjs' */
 
 /** The first method that an object has decides. @type {Record<string, (tx: any, sql: string, values: unknown[]) => Promise<unknown>>} */
 const SENDERS = {

@@ -21,7 +21,7 @@ export class Source {
 
     /**
      * @param {import('./work_options.mjs').QueueWork} work
-     * @param {import('./queues.mjs').Queues} queues
+     * @param {import('../client/queues.mjs').Queues} queues
      */
     constructor(work, queues) {
         this.work = work;

@@ -1,6 +1,6 @@
 // Creates queues, and remembers their options.
-import { isNotFound, requestFailure } from './errors.mjs';
-import { pathOf } from './paths.mjs';
+import { isNotFound, requestFailure } from '../errors.mjs';
+import { pathOf } from '../http/paths.mjs';
 
 export const KEEP_MS = 60_000;
 export const LOOKUP = { seconds: 2 }; // An add or a job waits for these requests, and can do without them.
@@ -15,13 +15,13 @@ export const LOOKUP = { seconds: 2 }; // An add or a job waits for these request
  *
  * @typedef {CommonQueueOptions & Record<string, unknown>} QueueOptions The manual's page on queues has all.
  * @typedef {{ options?: QueueOptions, problem?: string, warned?: boolean }} Knowledge
- * @typedef {import('./broker.mjs').Broker} Broker
+ * @typedef {import('../http/broker.mjs').Broker} Broker
  */
 
 /** @type {(options: QueueOptions) => boolean} */
 const holdsJobs = (options) => options.leaseScope === 'message' && !options.spread;
 
-/** Resolves to null if the broker does not tell. @type {(broker: Broker, delivery: import('./types.mjs').Delivery) => Promise<any>} */
+/** Resolves to null if the broker does not tell. @type {(broker: Broker, delivery: import('../types.mjs').Delivery) => Promise<any>} */
 export function lookUpJob(broker, { queue, transactionId, partition = '', consumerGroup, offset }) {
     const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
     return broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
@@ -68,7 +68,7 @@ export class Queues {
 
     /**
      * Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request.
-     * @param {import('./types.mjs').Delivery} delivery
+     * @param {import('../types.mjs').Delivery} delivery
      * @returns {Promise<boolean>}
      */
     async isLastAttempt(delivery) {

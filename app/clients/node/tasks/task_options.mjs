@@ -1,7 +1,7 @@
 // The options of a task, and the part of them that the broker stores.
-import { headersOf } from './headers.mjs';
-import { checkOptions, checkRange, isRecord } from './input.mjs';
-import { pathOf } from './paths.mjs';
+import { headersOf } from '../client/headers.mjs';
+import { checkOptions, checkRange, isRecord } from '../client/input.mjs';
+import { pathOf } from '../http/paths.mjs';
 import { checkPayload } from './schema.mjs';
 
 const QUEUE_OPTIONS = ['retryLimit', 'retryDelay', 'retryBackoff', 'retryDelayMax', 'maxDeliveries', 'maxConcurrency', 'rateLimit',

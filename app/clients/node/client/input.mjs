@@ -1,8 +1,8 @@
 // Checks the caller's arguments, and gives them the broker's names.
 import { randomUUID } from 'node:crypto';
-import { pathOf } from './paths.mjs';
+import { pathOf } from '../http/paths.mjs';
 
-/** @import { AddOptions, Flow, When } from './types.mjs' */
+/** @import { AddOptions, Flow, When } from '../types.mjs' */
 
 export const JOB_OPTIONS = ['id', 'delaySeconds', 'runAt', 'uniqueKey', 'flow'];
 // Finds dryRun in the source of `send(payload, dryRun = false)`.
@@ -28,7 +28,7 @@ export function checkBoolean(name, value) {
     if (typeof value !== 'boolean') throw new TypeError(`${name} must be true or false`);
 }
 
-/** @type {(handlers: import('./types.mjs').Handlers) => void} */
+/** @type {(handlers: import('../types.mjs').Handlers) => void} */
 export function checkHandlers(handlers) {
     const functions = Object.values(handlers ?? {});
     if (functions.length === 0 || functions.some((work) => typeof work !== 'function')) {

@@ -1,17 +1,17 @@
 // Fetches jobs for a fixed number of slots, runs them and acks them. ../README.md explains the requests.
 import { AsyncResource } from 'node:async_hooks';
+import { requestFailure } from '../errors.mjs';
+import { Attempt } from '../execution/attempt.mjs';
+import { processWide } from '../execution/process_wide.mjs';
+import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
+import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
 import { ackOf, sendAcks } from './acks.mjs';
-import { Attempt } from './attempt.mjs';
-import { backoffMs, POLL_SECONDS } from './broker.mjs';
 import { Demand, MAX_AHEAD } from './demand.mjs';
-import { requestFailure } from './errors.mjs';
 import { Heartbeat } from './heartbeat.mjs';
 import { Leases } from './leases.mjs';
-import { processWide } from './process_wide.mjs';
 import { Reports } from './reports.mjs';
 import { Source } from './source.mjs';
 import { Starts } from './starts.mjs';
-import { installGuards, removeGuards } from './stray_errors.mjs';
 import { Suspects } from './suspects.mjs';
 import { Turns } from './turns.mjs';
 import { atMost, Changes } from './waiting.mjs';
@@ -81,8 +81,8 @@ export class Worker {
     #done;
 
     /**
-     * @param {{ broker: import('./broker.mjs').Broker, queues: import('./queues.mjs').Queues, groups: import('./groups.mjs').Groups }} parts
-     * @param {import('./types.mjs').Handlers | import('./work_options.mjs').QueueWork[]} handlers
+     * @param {{ broker: import('../http/broker.mjs').Broker, queues: import('../client/queues.mjs').Queues, groups: import('../client/groups.mjs').Groups }} parts
+     * @param {import('../types.mjs').Handlers | import('./work_options.mjs').QueueWork[]} handlers
      * @param {WorkOptions} options
      */
     constructor(parts, handlers, options) {
@@ -242,7 +242,7 @@ export class Worker {
         if (!hasTurn || this.#stopping) giveBack(slot);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
         const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
-        /** @type {import('./types.mjs').RunningJob | undefined} */
+        /** @type {import('../types.mjs').RunningJob | undefined} */
         let job;
         const outcome = await attempt.run((payload, running) => handler(payload, job = running), lastAttempt);
         clearTimeout(timer);

@@ -1,15 +1,15 @@
 // One call of a handler: the `job` that it gets, and the outcome of whatever it does.
 import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
-import { errorText, hasStatus, PermanentError, Postponed } from './errors.mjs';
-import { checkRange } from './input.mjs';
-import { pathOf } from './paths.mjs';
-import { toJson } from './json.mjs';
-import { lookUpJob } from './queues.mjs';
-import { storeReceipt } from './receipts.mjs';
+import { checkRange } from '../client/input.mjs';
+import { lookUpJob } from '../client/queues.mjs';
+import { storeReceipt } from '../client/receipts.mjs';
+import { errorText, hasStatus, PermanentError, Postponed } from '../errors.mjs';
+import { toJson } from '../http/json.mjs';
+import { pathOf } from '../http/paths.mjs';
 import { catchingStrays } from './stray_errors.mjs';
 
-/** @import { Delivery, Handler, RunningJob } from './types.mjs' */
+/** @import { Delivery, Handler, RunningJob } from '../types.mjs' */
 
 const LEASE_LOST = 'the job was cancelled, or its lease has expired';
 const MAX_POSTPONE_SECONDS = 31_536_000;
@@ -40,7 +40,7 @@ export class Attempt {
     running;
 
     /**
-     * @param {import('./broker.mjs').Broker} broker
+     * @param {import('../http/broker.mjs').Broker} broker
      * @param {Delivery} delivery
      * @param {boolean} [contain] whether the guards of stray_errors.mjs apply
      */

@@ -1,8 +1,8 @@
 // Sends pushes, and lets concurrent adds share one. ../README.md has the rules.
 import { nextTick } from 'node:process';
-import { hasStatus, isNotFound } from './errors.mjs';
-import { pathOf } from './paths.mjs';
+import { hasStatus, isNotFound } from '../errors.mjs';
 import { toJson } from './json.mjs';
+import { pathOf } from './paths.mjs';
 import { isHangUp } from './transport.mjs';
 
 const OPEN_REQUESTS = 2; // With this many, further adds gather.

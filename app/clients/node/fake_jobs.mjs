@@ -1,7 +1,7 @@
 // Jobs for an application's unit tests.
 import { Jobs } from './jobs.mjs';
 
-/** @typedef {import('./fake_run.mjs').Fake} Fake */
+/** @typedef {import('./testing/fake_run.mjs').Fake} Fake */
 
 /** Keeps jobs in memory, and runs them only in run(). It has the calls of what jobs.fake() returns. */
 export class FakeJobs extends Jobs {

@@ -1,7 +1,7 @@
 // HTTP requests to the broker.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { QueenError } from './errors.mjs';
+import { QueenError } from '../errors.mjs';
 import { fromJson, toJson } from './json.mjs';
 import { isHangUp, isHttpUntouched, isPlainUrl, sendDirectly } from './transport.mjs';
 

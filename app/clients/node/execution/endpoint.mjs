@@ -1,17 +1,17 @@
 // Answers the signed requests of `queenctl work --post`.
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { errorText } from '../errors.mjs';
+import { fromJson } from '../http/json.mjs';
 import { Attempt } from './attempt.mjs';
-import { errorText } from './errors.mjs';
-import { fromJson } from './json.mjs';
 import { installGuards } from './stray_errors.mjs';
 
 const SIGNATURE_SECONDS = 300;
 const MAX_PAYLOAD_BYTES = 64 << 20;
 
 /**
- * @param {import('./broker.mjs').Broker} broker
- * @param {import('./queues.mjs').Queues} queues
- * @param {import('./types.mjs').Handler} work
+ * @param {import('../http/broker.mjs').Broker} broker
+ * @param {import('../client/queues.mjs').Queues} queues
+ * @param {import('../types.mjs').Handler} work
  * @param {string} [secret]
  * @returns {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse) => Promise<void>}
  */
@@ -45,7 +45,7 @@ export function endpoint(broker, queues, work, secret) {
     };
 }
 
-/** @type {(request: import('node:http').IncomingMessage, body: Buffer) => import('./types.mjs').Delivery} */
+/** @type {(request: import('node:http').IncomingMessage, body: Buffer) => import('../types.mjs').Delivery} */
 function deliveryOf(request, body) {
     const [queue, partition, transactionId, attempt, leaseId, consumerGroup, offset] = ['queue', 'partition', 'transaction-id', 'attempt', 'lease-id', 'group', 'offset']
         .map((name) => decodeURIComponent(String(request.headers[`queen-job-${name}`])));

@@ -1,7 +1,7 @@
 // Tells the application of a worker's warnings and failed jobs. Nothing that its logger or onError does can harm the worker.
-import { errorText } from './errors.mjs';
+import { errorText } from '../errors.mjs';
 
-/** @typedef {import('./types.mjs').RunningJob} RunningJob */
+/** @typedef {import('../types.mjs').RunningJob} RunningJob */
 
 export class Reports {
     #logger;

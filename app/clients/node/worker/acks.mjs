@@ -1,17 +1,17 @@
 // Tells the broker the outcomes of jobs.
-import { notStored } from './attempt.mjs';
-import { backoffMs } from './broker.mjs';
-import { errorText, hasStatus, requestFailure } from './errors.mjs';
+import { errorText, hasStatus, requestFailure } from '../errors.mjs';
+import { notStored } from '../execution/attempt.mjs';
+import { backoffMs } from '../http/broker.mjs';
 
 const MAX_ERROR_LENGTH = 8000;
 
 /**
- * @typedef {import('./types.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
+ * @typedef {import('../types.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
  * @typedef {{ transactionId: string, partitionId: string, leaseId: string, status: string, error?: string, delaySeconds?: number, result?: unknown }} Ack
  * @typedef {{ results: { success: boolean, error?: string, leaseReleased?: boolean }[], next?: { messages: Message[] } | null }} AckAnswer
  */
 
-/** @type {(message: Message, outcome: import('./attempt.mjs').Outcome) => Ack} */
+/** @type {(message: Message, outcome: import('../execution/attempt.mjs').Outcome) => Ack} */
 export function ackOf({ transactionId, partitionId, leaseId }, { status, resultJson, thrown, delaySeconds }) {
     // The Buffer replaces half a surrogate pair. PostgreSQL can store neither that nor NUL.
     const error = ['failed', 'dlq'].includes(status) ? Buffer.from(errorText(thrown).slice(0, MAX_ERROR_LENGTH)).toString().replaceAll('\0', ' ') : undefined;
@@ -20,7 +20,7 @@ export function ackOf({ transactionId, partitionId, leaseId }, { status, resultJ
 
 /**
  * Never rejects.
- * @param {import('./broker.mjs').Broker} broker
+ * @param {import('../http/broker.mjs').Broker} broker
  * @param {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} request
  * @param {Message[]} messages one for each ack
  * @param {() => boolean} mayRepeat called after each failure

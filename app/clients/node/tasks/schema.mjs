@@ -1,5 +1,5 @@
 // Checks payloads with a Standard Schema. A job stores the schema's input, so that a transform applies only once.
-import { PermanentError } from './errors.mjs';
+import { PermanentError } from '../errors.mjs';
 
 const MAX_ISSUES = 10; // in an error's text
 

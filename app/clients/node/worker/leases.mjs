@@ -1,11 +1,11 @@
 // Renews the leases of a worker's jobs, and stops the jobs whose lease is lost.
-import { requestFailure } from './errors.mjs';
-import { pathOf } from './paths.mjs';
+import { requestFailure } from '../errors.mjs';
+import { pathOf } from '../http/paths.mjs';
 
 const RENEWALS_PER_LEASE = 6; // A renewal also finds cancelled jobs.
 
 /**
- * @typedef {{ message: import('./acks.mjs').Message, attempt: import('./attempt.mjs').Attempt }} Job
+ * @typedef {{ message: import('./acks.mjs').Message, attempt: import('../execution/attempt.mjs').Attempt }} Job
  *
  * @typedef {object} Lease
  * @property {Set<Job>} jobs
@@ -24,7 +24,7 @@ export class Leases {
     renewed = Promise.resolve();
 
     /**
-     * @param {import('./broker.mjs').Broker} broker
+     * @param {import('../http/broker.mjs').Broker} broker
      * @param {number} seconds
      */
     constructor(broker, seconds) {

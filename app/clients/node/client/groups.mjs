@@ -1,5 +1,5 @@
 // Chooses a queue's consumer group: the caller's, or else the oldest, so that a stray later one changes nothing.
-import { hasStatus } from './errors.mjs';
+import { hasStatus } from '../errors.mjs';
 
 const DEFAULT_GROUP = '__QUEUE_MODE__';
 
@@ -10,7 +10,7 @@ export class Groups {
     #chosen = new Map();
 
     /**
-     * @param {import('./broker.mjs').Broker} broker
+     * @param {import('../http/broker.mjs').Broker} broker
      * @param {string} [given]
      */
     constructor(broker, given) {

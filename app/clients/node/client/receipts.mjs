@@ -6,7 +6,7 @@ const MARK = "select set_config('queen.in_transaction', $1::text, true)";
 const ONCE = `select case when current_setting('queen.in_transaction', true) = 'on'
     then queen.once($1::text::uuid, $2::text::bigint, $3::text, $4::text)::text end as first`;
 
-/** @type {(tx: import('./types.mjs').Transaction, job: import('./types.mjs').Delivery & { partitionId?: string }) => Promise<boolean>} */
+/** @type {(tx: import('../types.mjs').Transaction, job: import('../types.mjs').Delivery & { partitionId?: string }) => Promise<boolean>} */
 export async function storeReceipt(tx, { partitionId, offset, consumerGroup, transactionId }) {
     if (!partitionId) throw new Error('job.once needs a job from work()');
     if (await execute(tx, MARK, ['on']) !== 'on') throw new TypeError('job.once needs a query(text, values) that resolves to the rows');

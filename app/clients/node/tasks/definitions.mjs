@@ -1,8 +1,8 @@
 // Sends the definitions of tasks to the broker, which merges them with what operators have set.
-import { hasStatus } from './errors.mjs';
-import { KEEP_MS, LOOKUP } from './queues.mjs';
+import { KEEP_MS, LOOKUP } from '../client/queues.mjs';
+import { hasStatus } from '../errors.mjs';
 
-/** @typedef {import('./broker.mjs').Broker} Broker */
+/** @typedef {import('../http/broker.mjs').Broker} Broker */
 
 /** @type {(broker: Broker, route: string, queues: object, limits?: { seconds: number }) => Promise<void>} */
 export async function sendDefinitions(broker, route, queues, limits) {

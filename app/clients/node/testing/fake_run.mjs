@@ -1,21 +1,21 @@
 // What jobs.fake() returns: it shows the jobs in memory, and runs them.
-import { Attempt } from './attempt.mjs';
-import { errorText } from './errors.mjs';
+import { checkOptions } from '../client/input.mjs';
+import { errorText } from '../errors.mjs';
+import { Attempt } from '../execution/attempt.mjs';
+import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
+import { workOf } from '../tasks/task_handlers.mjs';
+import { recordsOf, settingsOf } from '../worker/work_options.mjs';
 import { WAITING } from './fake_broker.mjs';
-import { checkOptions } from './input.mjs';
-import { installGuards, removeGuards } from './stray_errors.mjs';
-import { workOf } from './task_handlers.mjs';
-import { recordsOf, settingsOf } from './work_options.mjs';
 
 export class Fake {
     #memory;
     #broker;
-    /** The handlers of each started worker. @type {Set<import('./task_handlers.mjs').TaskHandler[]>} */
+    /** The handlers of each started worker. @type {Set<import('../tasks/task_handlers.mjs').TaskHandler[]>} */
     #workers = new Set();
 
     /**
      * @param {import('./fake_broker.mjs').FakeBroker} memory
-     * @param {import('./broker.mjs').Broker} broker which answers from it
+     * @param {import('../http/broker.mjs').Broker} broker which answers from it
      * @param {() => void} restore
      */
     constructor(memory, broker, restore) {
@@ -38,8 +38,8 @@ export class Fake {
 
     /**
      * Stands in for jobs.work(), so that an application can start. Its handlers run only in run().
-     * @param {import('./task_handlers.mjs').Work} handlers
-     * @param {import('./task_handlers.mjs').WorkOptions} options
+     * @param {import('../tasks/task_handlers.mjs').Work} handlers
+     * @param {import('../tasks/task_handlers.mjs').WorkOptions} options
      */
     work(handlers, options) {
         if (!Array.isArray(handlers) || !handlers[0]?.handler) throw new Error('FakeJobs has no worker except for a list of task handlers; call run(handlers)');
@@ -52,8 +52,8 @@ export class Fake {
     /**
      * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
      * It throws what a handler throws, and for a result that is not JSON.
-     * @param {import('./task_handlers.mjs').Work} [handlers] by default those of the started workers, with their `around`
-     * @param {{ around?: import('./task_handlers.mjs').Around }} [options]
+     * @param {import('../tasks/task_handlers.mjs').Work} [handlers] by default those of the started workers, with their `around`
+     * @param {{ around?: import('../tasks/task_handlers.mjs').Around }} [options]
      */
     async run(handlers, options = {}) {
         if (Array.isArray(handlers)) checkOptions(options, 'around');

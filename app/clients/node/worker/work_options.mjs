@@ -1,5 +1,5 @@
 // What a worker is told to do: its options, and a record for each queue.
-import { checkBoolean, checkHandlers, checkOptions, checkRange } from './input.mjs';
+import { checkBoolean, checkHandlers, checkOptions, checkRange } from '../client/input.mjs';
 
 export const MAX_JOBS = 1000; // of one poll
 const MAX_QUEUES = 1000; // of one poll or heartbeat
@@ -13,16 +13,16 @@ const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
  * @property {number} [leaseSeconds] after which the jobs of a dead worker run again; 60 by default
  * @property {boolean} [contain] false lets a handler's uncaught errors and process.exit() end the process, and patches nothing
  * @property {boolean} [holdSlots] true keeps the slot of a timed-out handler until it ends
- * @property {import('./types.mjs').OnError} [onError] gets each failure of an attempt
+ * @property {import('../types.mjs').OnError} [onError] gets each failure of an attempt
  * @property {{ warn(fields: object, text: string): unknown }} [logger] such as pino's; the console by default
  *
  * @typedef {object} QueueWork
  * @property {string} queue
- * @property {import('./types.mjs').Handler} handler
+ * @property {import('../types.mjs').Handler} handler
  * @property {number} [timeoutSeconds] the worker's by default
  * @property {number} [concurrency] in this worker
  * @property {number} [priority] 0 by default; a higher one goes first, and equal ones take turns
- * @property {(broker: import('./broker.mjs').Broker) => Promise<unknown>} [prepare] repeated until it succeeds; only then is the queue polled
+ * @property {(broker: import('../http/broker.mjs').Broker) => Promise<unknown>} [prepare] repeated until it succeeds; only then is the queue polled
  */
 
 /** @param {WorkOptions} options */
@@ -41,10 +41,10 @@ export function settingsOf(options) {
     return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots, onError, logger };
 }
 
-/** Handlers by queue get falling priorities. @type {(work: import('./types.mjs').Handlers | QueueWork[]) => QueueWork[]} */
+/** Handlers by queue get falling priorities. @type {(work: import('../types.mjs').Handlers | QueueWork[]) => QueueWork[]} */
 export function recordsOf(work) {
     if (!Array.isArray(work) || !work[0]?.queue) {
-        const handlers = /** @type {import('./types.mjs').Handlers} */ (work);
+        const handlers = /** @type {import('../types.mjs').Handlers} */ (work);
         checkHandlers(handlers);
         return Object.entries(handlers).map(([queue, handler], i) => ({ queue, handler, priority: -i }));
     }

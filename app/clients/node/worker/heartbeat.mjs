@@ -1,7 +1,7 @@
 // Keeps a worker in the broker's list. The work goes on if that fails.
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { QueenError } from './errors.mjs';
+import { QueenError } from '../errors.mjs';
 
 const CHECK_SECONDS = 2;
 const INTERVAL_SECONDS = 10; // The longest time between heartbeats.
@@ -24,7 +24,7 @@ export class Heartbeat {
     #failures = 0;
 
     /**
-     * @param {import('./broker.mjs').Broker} broker
+     * @param {import('../http/broker.mjs').Broker} broker
      * @param {Describe} describe
      */
     constructor(broker, describe) {

@@ -1,11 +1,11 @@
 // A task: a queue's name, payload type and options, with the calls of that queue.
-import { execute, warnOfPool } from './database.mjs';
+import { execute, warnOfPool } from '../client/database.mjs';
+import { headersOf } from '../client/headers.mjs';
+import { checkHandlers, checkOptions, itemOf, JOB_OPTIONS, timerOf } from '../client/input.mjs';
+import { isNotFound } from '../errors.mjs';
+import { toJson } from '../http/json.mjs';
+import { pathOf, queryOf } from '../http/paths.mjs';
 import { sendDefinitions } from './definitions.mjs';
-import { isNotFound } from './errors.mjs';
-import { headersOf } from './headers.mjs';
-import { checkHandlers, checkOptions, itemOf, JOB_OPTIONS, timerOf } from './input.mjs';
-import { pathOf, queryOf } from './paths.mjs';
-import { toJson } from './json.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
 import { traceHeaders } from './tracing.mjs';
@@ -13,17 +13,17 @@ import { traceHeaders } from './tracing.mjs';
 const ADD_ALL = 'select count(queen.add($1::text, job->>0, job->1)) from jsonb_array_elements($2::text::jsonb) as job';
 
 /**
- * @typedef {import('./types.mjs').Job} Job
- * @typedef {import('./types.mjs').Added} Added
- * @typedef {import('./types.mjs').When} When
+ * @typedef {import('../types.mjs').Job} Job
+ * @typedef {import('../types.mjs').Added} Added
+ * @typedef {import('../types.mjs').When} When
  * @typedef {{ headers?: Record<string, string> }} WithHeaders
- * @typedef {{ tx?: import('./types.mjs').Transaction | undefined }} WithTransaction
- * @typedef {import('./types.mjs').AddOptions & WithHeaders & WithTransaction} TaskAddOptions
+ * @typedef {{ tx?: import('../types.mjs').Transaction | undefined }} WithTransaction
+ * @typedef {import('../types.mjs').AddOptions & WithHeaders & WithTransaction} TaskAddOptions
  *
  * @typedef {object} Client What a task needs of its Jobs.
- * @property {import('./jobs.mjs').Jobs} jobs
- * @property {() => import('./jobs.mjs').Parts} parts which a fake replaces
- * @property {(queue: string, items: ReturnType<typeof itemOf>[], parts: import('./jobs.mjs').Parts) => Promise<Added[]>} push
+ * @property {import('../jobs.mjs').Jobs} jobs
+ * @property {() => import('../jobs.mjs').Parts} parts which a fake replaces
+ * @property {(queue: string, items: ReturnType<typeof itemOf>[], parts: import('../jobs.mjs').Parts) => Promise<Added[]>} push
  */
 
 /**
@@ -60,7 +60,7 @@ export class Task {
 
     /**
      * Pairs the task with its function, for jobs.work().
-     * @param {(payload: Output, job: import('./types.mjs').RunningJob) => unknown} work
+     * @param {(payload: Output, job: import('../types.mjs').RunningJob) => unknown} work
      * @returns {import('./task_handlers.mjs').TaskHandler}
      */
     handle(work) {

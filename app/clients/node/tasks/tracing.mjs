@@ -1,6 +1,6 @@
 // Continues a trace in a job. Each copy of OpenTelemetry's API finds the SDK under one global symbol, and so does this file.
 // An import would break the bundles of applications that lack the API.
-import { errorText, Postponed } from './errors.mjs';
+import { errorText, Postponed } from '../errors.mjs';
 
 const API = Symbol.for('opentelemetry.js.api.1');
 const ACTIVE_SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
@@ -17,7 +17,7 @@ export function traceHeaders() {
     return Object.fromEntries(Object.entries(headers).filter(([, value]) => value.length <= MAX_HEADER_LENGTH));
 }
 
-/** @type {(job: import('./types.mjs').RunningJob, call: () => unknown) => unknown} */
+/** @type {(job: import('../types.mjs').RunningJob, call: () => unknown) => unknown} */
 export function inSpan(job, call) {
     const { context, propagation, trace } = Reflect.get(globalThis, API) ?? {};
     if (!context || !trace) return call();

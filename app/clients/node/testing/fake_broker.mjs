@@ -5,14 +5,14 @@
  * @property {string} queue
  * @property {string} id
  * @property {any} payload
- * @property {import('./types.mjs').Job['state']} state
+ * @property {import('../types.mjs').Job['state']} state
  * @property {number} attempts
  * @property {number} failures
  * @property {string | null} lastError
  * @property {number} [delaySeconds]
  * @property {string} [runAt]
  * @property {string} [uniqueKey]
- * @property {import('./types.mjs').Flow} [flow]
+ * @property {import('../types.mjs').Flow} [flow]
  * @property {Record<string, string>} [headers]
  * @property {unknown} [progress]
  * @property {unknown} [result]
@@ -76,7 +76,7 @@ export class FakeBroker {
         return { jobs: page.map(shown), nextAfter: page.length < all.length ? String(this.jobs.indexOf(all[page.length]) - 1) : null };
     }
 
-    /** @param {Record<string, import('./task_options.mjs').Definition>} queues */
+    /** @param {Record<string, import('../tasks/task_options.mjs').Definition>} queues */
     #define(queues) {
         for (const [queue, { options, schedules = {} }] of Object.entries(queues)) {
             this.#answer('POST', ['configure'], { queue, options });
