@@ -29,7 +29,13 @@ const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which th
  * @param {Fake} [fake]
  */
 function partsOf(broker, group, fake) {
-    return { broker, queues: new Queues(broker), groups: new Groups(broker, group), firstUses: new FirstUses(broker), fake };
+    return {
+        broker,
+        queues: new Queues(broker),
+        groups: new Groups(broker, group),
+        firstUses: new FirstUses(broker),
+        fake,
+    };
 }
 
 export class Jobs {
@@ -45,8 +51,17 @@ export class Jobs {
      * @param {typeof globalThis.fetch} [options.fetch] replaces the global one
      */
     constructor(options = {}) {
-        const { url = process.env.QUEEN_URL || 'http://127.0.0.1:6632', token = process.env.QUEEN_TOKEN, group, fetch, ...others } = options;
-        if (Object.keys(others).length > 0) console.warn('Queen warns: new Jobs() ignores all but an object with url, token, group and fetch');
+        const {
+            url = process.env.QUEEN_URL || 'http://127.0.0.1:6632',
+            token = process.env.QUEEN_TOKEN,
+            group,
+            fetch,
+            ...others
+        } = options;
+        if (Object.keys(others).length > 0)
+            console.warn(
+                'Queen warns: new Jobs() ignores all but an object with url, token, group and fetch',
+            );
         this.#realParts = partsOf(new Broker(url, token, fetch), group);
         this.#parts = this.#realParts;
     }
@@ -60,13 +75,20 @@ export class Jobs {
      * @returns {Task<Input, Output>}
      */
     define(name, options = {}) {
-        return new Task({ jobs: this, parts: () => this.#parts, push: (...batch) => this.#push(...batch) }, name, options);
+        return new Task(
+            { jobs: this, parts: () => this.#parts, push: (...batch) => this.#push(...batch) },
+            name,
+            options,
+        );
     }
 
     /** For unit tests: this object and its tasks use a new, empty store in memory, until its restore(). @returns {Fake} */
     fake() {
-        const memory = new FakeBroker(), broker = new Broker('http://queen.invalid', '', memory.fetch);
-        const fake = new Fake(memory, broker, () => { this.#parts = this.#realParts; });
+        const memory = new FakeBroker(),
+            broker = new Broker('http://queen.invalid', '', memory.fetch);
+        const fake = new Fake(memory, broker, () => {
+            this.#parts = this.#realParts;
+        });
         this.#parts = partsOf(broker, undefined, fake);
         return fake;
     }
@@ -119,7 +141,10 @@ export class Jobs {
      */
     async addMany(queue, jobs) {
         const items = [...jobs].map((job) => {
-            if (job?.payload === undefined) throw new TypeError('each job must be an object with a payload, such as { payload: 7 }');
+            if (job?.payload === undefined)
+                throw new TypeError(
+                    'each job must be an object with a payload, such as { payload: 7 }',
+                );
             const { payload, ...options } = job;
             return itemOf(queue, payload, options);
         });
@@ -136,13 +161,25 @@ export class Jobs {
      */
     async addInTransaction(client, queue, payload, options = {}) {
         if (this.#parts.fake) return this.add(queue, payload, options);
-        const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(queue, payload, options);
+        const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(
+            queue,
+            payload,
+            options,
+        );
         warnOfPool('addInTransaction', client);
         // The second argument of push is the partition.
-        const [call, ...values] = flow ? ['push_flow($1::text, $2::text, $3::text::jsonb', toJson(payload), toJson(flow)]
-            : [`${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text`, uniqueKey ?? null, toJson(payload)];
-        await execute(client, `select queen.${call}, $4::text, $5::float8, $6::timestamptz)::text`,
-            [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null]);
+        const [call, ...values] = flow
+            ? ['push_flow($1::text, $2::text, $3::text::jsonb', toJson(payload), toJson(flow)]
+            : [
+                  `${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text`,
+                  uniqueKey ?? null,
+                  toJson(payload),
+              ];
+        await execute(
+            client,
+            `select queen.${call}, $4::text, $5::float8, $6::timestamptz)::text`,
+            [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null],
+        );
         void this.#parts.queues.check(queue); // The caller's transaction must not wait for the broker.
         return transactionId;
     }
@@ -170,7 +207,13 @@ export class Jobs {
      */
     async move(queue, id, when) {
         checkId(id, 'throw');
-        return this.#change(queue, id, 'move', requiredTimeOf(when), ['ready', 'running', 'completed', 'dead', 'cancelled']);
+        return this.#change(queue, id, 'move', requiredTimeOf(when), [
+            'ready',
+            'running',
+            'completed',
+            'dead',
+            'cancelled',
+        ]);
     }
 
     /**
@@ -182,7 +225,10 @@ export class Jobs {
      */
     async schedule(queue, key, payload, options) {
         checkOptions(options, 'cron', 'timezone', 'everySeconds', 'overlap');
-        await this.#parts.broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
+        await this.#parts.broker.request('PUT', pathOf('schedules', queue, key), {
+            payload,
+            ...options,
+        });
         await this.#parts.queues.check(queue);
     }
 
@@ -192,7 +238,8 @@ export class Jobs {
      * @returns {Promise<boolean>} false if there was no such schedule
      */
     async unschedule(queue, key) {
-        return (await this.#parts.broker.request('DELETE', pathOf('schedules', queue, key))).deleted;
+        return (await this.#parts.broker.request('DELETE', pathOf('schedules', queue, key)))
+            .deleted;
     }
 
     /** @type {(queue: string, id: string) => Promise<Job | null>} */
@@ -209,8 +256,18 @@ export class Jobs {
      */
     async flow(key, options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const status = await this.#parts.broker.request('GET', `${pathOf('flows', key)}?${queryOf(options)}`);
-        return { ...status, jobs: status.jobs.map((/** @type {Job} */ job) => ({ ...job, id: job.transactionId, payload: job.data })) };
+        const status = await this.#parts.broker.request(
+            'GET',
+            `${pathOf('flows', key)}?${queryOf(options)}`,
+        );
+        return {
+            ...status,
+            jobs: status.jobs.map((/** @type {Job} */ job) => ({
+                ...job,
+                id: job.transactionId,
+                payload: job.data,
+            })),
+        };
     }
 
     /**
@@ -225,10 +282,20 @@ export class Jobs {
         checkId(id, 'warn');
         const deadline = performance.now() + seconds * 1000;
         if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');
-        for (let group = {};;) {
-            const timeout = Math.ceil(Math.max(1, Math.min(deadline - performance.now(), POLL_SECONDS * 1000)));
-            const job = await this.#read(queue, id, { wait: 'true', timeout: String(timeout), ...group });
-            if (performance.now() >= deadline || (job && ['completed', 'dead', 'cancelled'].includes(job.state))) return job;
+        for (let group = {}; ;) {
+            const timeout = Math.ceil(
+                Math.max(1, Math.min(deadline - performance.now(), POLL_SECONDS * 1000)),
+            );
+            const job = await this.#read(queue, id, {
+                wait: 'true',
+                timeout: String(timeout),
+                ...group,
+            });
+            if (
+                performance.now() >= deadline ||
+                (job && ['completed', 'dead', 'cancelled'].includes(job.state))
+            )
+                return job;
             if (job?.consumerGroup) group = { consumerGroup: job.consumerGroup }; // The queue may get a second group.
             if (!job) await sleep(Math.min(timeout, MISSING_QUEUE_MS));
         }
@@ -269,20 +336,33 @@ export class Jobs {
 
     /** @type {(queue: string, items: { transactionId: string, flow?: object }[], parts?: Parts) => Promise<Added[]>} */
     async #push(queue, items, parts = this.#parts) {
-        if (items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')) throw new TypeError('id must be a string');
+        if (
+            items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')
+        )
+            throw new TypeError('id must be a string');
         const results = await push(parts.broker, queue, items);
         const failure = results.find(({ status }) => status === 'failed');
         if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
-        if (items.some(({ flow }, i) => flow && !results[i].flow)) throw new Error('Queen stored the job without its flow; upgrade every host to 0.8.0 or later');
+        if (items.some(({ flow }, i) => flow && !results[i].flow))
+            throw new Error(
+                'Queen stored the job without its flow; upgrade every host to 0.8.0 or later',
+            );
         await parts.queues.check(queue);
-        return results.map((result) => ({ id: result.transaction_id, duplicate: result.status === 'duplicate' }));
+        return results.map((result) => ({
+            id: result.transaction_id,
+            duplicate: result.status === 'duplicate',
+        }));
     }
 
     /** @type {(queue: string, id: string, query: Record<string, string>) => Promise<Job | null>} */
     async #read(queue, id, query) {
         try {
             return await this.#parts.groups.within(queue, (consumerGroup = '') =>
-                this.#parts.broker.request('GET', `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`));
+                this.#parts.broker.request(
+                    'GET',
+                    `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`,
+                ),
+            );
         } catch (error) {
             if (isNotFound(error)) return null;
             throw error;
@@ -292,10 +372,20 @@ export class Jobs {
     /** @type {(queue: string, id: string, action: string, body: object, tooLate: string[]) => Promise<boolean>} */
     async #change(queue, id, action, body, tooLate) {
         try {
-            await this.#parts.groups.within(queue, (consumerGroup) => this.#parts.broker.request('POST', `${pathOf('jobs', queue, String(id))}/${action}`, { ...body, consumerGroup }));
+            await this.#parts.groups.within(queue, (consumerGroup) =>
+                this.#parts.broker.request(
+                    'POST',
+                    `${pathOf('jobs', queue, String(id))}/${action}`,
+                    { ...body, consumerGroup },
+                ),
+            );
             return true;
         } catch (error) {
-            if (isNotFound(error) || (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))) return false;
+            if (
+                isNotFound(error) ||
+                (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))
+            )
+                return false;
             throw error;
         }
     }

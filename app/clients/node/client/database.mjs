@@ -7,11 +7,16 @@ const SENDERS = {
     query: (pg, sql, values) => pg.query(sql, values),
     $queryRawUnsafe: (prisma, sql, values) => prisma.$queryRawUnsafe(sql, ...values),
     unsafe: (postgres, sql, values) => postgres.unsafe(sql, values),
-    executeQuery: (kysely, sql, parameters) => kysely.executeQuery({
-        sql, parameters, query: { kind: 'RawNode', sqlFragments: [sql], parameters: [] }, queryId: { queryId: 'queen' },
-    }),
+    executeQuery: (kysely, sql, parameters) =>
+        kysely.executeQuery({
+            sql,
+            parameters,
+            query: { kind: 'RawNode', sqlFragments: [sql], parameters: [] },
+            queryId: { queryId: 'queen' },
+        }),
     raw: (knex, sql, values) => knex.raw(sql.replace(/\$\d+/g, '?'), values),
-    execute: (drizzle, sql, params) => drizzle.execute({ getSQL: () => ({ toQuery: () => ({ sql, params }) }) }),
+    execute: (drizzle, sql, params) =>
+        drizzle.execute({ getSQL: () => ({ toQuery: () => ({ sql, params }) }) }),
 };
 
 /**
@@ -23,17 +28,29 @@ const SENDERS = {
  */
 export async function execute(tx, sql, values) {
     const method = Object.keys(SENDERS).find((name) => typeof Object(tx)[name] === 'function');
-    if (!method) throw new TypeError('the transaction must be of pg, postgres.js, Drizzle, Prisma, Kysely or Knex, or have query(text, values)');
+    if (!method)
+        throw new TypeError(
+            'the transaction must be of pg, postgres.js, Drizzle, Prisma, Kysely or Knex, or have query(text, values)',
+        );
     const answer = Object(await SENDERS[method](tx, sql, values));
     const [row] = [(answer.rows ?? answer)[0]].flat(); // Sequelize answers with [rows, metadata].
     return typeof row === 'object' && row ? Object.values(row)[0] : row;
 }
 
 /** The pools of pg, postgres.js, Prisma, Kysely and Knex, and Drizzle on one. @type {(db: any) => boolean} */
-const isPool = (db) => Boolean('idleCount' in db || (db.unsafe && db.end) || db.$connect
-    || ((db.selectFrom || db.queryBuilder) && !db.isTransaction) || (db.$client && isPool(db.$client)));
+const isPool = (db) =>
+    Boolean(
+        'idleCount' in db ||
+        (db.unsafe && db.end) ||
+        db.$connect ||
+        ((db.selectFrom || db.queryBuilder) && !db.isTransaction) ||
+        (db.$client && isPool(db.$client)),
+    );
 
 /** @type {(call: string, tx: Transaction) => void} */
 export function warnOfPool(call, tx) {
-    if (isPool(Object(tx))) console.warn(`Queen warns: ${call} got a pool, so the job is added outside your transaction`);
+    if (isPool(Object(tx)))
+        console.warn(
+            `Queen warns: ${call} got a pool, so the job is added outside your transaction`,
+        );
 }

@@ -22,11 +22,18 @@ export class Groups {
     async choose(queue, broker = this.#broker) {
         if (this.#given) return this.#given;
         /** @type {{ name: string, subscriptionCreatedAt: string | null }[]} */
-        const groups = await broker.request('GET', `consumer-groups?queue=${encodeURIComponent(queue)}`);
-        const [oldest] = groups.sort((a, b) => (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'));
+        const groups = await broker.request(
+            'GET',
+            `consumer-groups?queue=${encodeURIComponent(queue)}`,
+        );
+        const [oldest] = groups.sort((a, b) =>
+            (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'),
+        );
         if (groups.length > 1) {
             const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;
-            broker.warn(`Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`);
+            broker.warn(
+                `Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`,
+            );
         }
         return oldest?.name ?? DEFAULT_GROUP;
     }
@@ -40,7 +47,12 @@ export class Groups {
         try {
             return await call(this.#given || this.#chosen.get(queue));
         } catch (error) {
-            if (this.#given || !hasStatus(error, 400, 404) || !['group_required', 'no_such_group'].includes(error.answer.code ?? '')) throw error;
+            if (
+                this.#given ||
+                !hasStatus(error, 400, 404) ||
+                !['group_required', 'no_such_group'].includes(error.answer.code ?? '')
+            )
+                throw error;
             this.#chosen.set(queue, await this.choose(queue));
             return call(this.#chosen.get(queue));
         }

@@ -24,7 +24,14 @@ const holdsJobs = (options) => options.leaseScope === 'message' && !options.spre
 /** Resolves to null if the broker does not tell. @type {(broker: Broker, delivery: import('../types.mjs').Delivery) => Promise<any>} */
 export function lookUpJob(broker, { queue, transactionId, partition = '', consumerGroup, offset }) {
     const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
-    return broker.request('GET', `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`, undefined, LOOKUP).catch(() => null);
+    return broker
+        .request(
+            'GET',
+            `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`,
+            undefined,
+            LOOKUP,
+        )
+        .catch(() => null);
 }
 
 export class Queues {
@@ -42,8 +49,14 @@ export class Queues {
     /** @type {(queue: string, options?: QueueOptions, broker?: Broker) => Promise<void>} */
     async create(queue, wanted, broker = this.#broker) {
         pathOf('', queue);
-        const { options } = await broker.request('POST', 'configure', { queue, options: { profile: 'jobs', postponeByPush: false, ...wanted } });
-        if (!holdsJobs(options)) throw new Error(`${queue} did not become a job queue; check its options protected, leaseScope and spread`);
+        const { options } = await broker.request('POST', 'configure', {
+            queue,
+            options: { profile: 'jobs', postponeByPush: false, ...wanted },
+        });
+        if (!holdsJobs(options))
+            throw new Error(
+                `${queue} did not become a job queue; check its options protected, leaseScope and spread`,
+            );
         this.#keep(queue, Promise.resolve({ options }));
     }
 
@@ -54,7 +67,9 @@ export class Queues {
         } catch (error) {
             if (!isNotFound(error)) throw error;
             await this.create(queue, {}, broker);
-            broker.warn(`Queen warns: the queue ${queue} did not exist, so the worker has created it`);
+            broker.warn(
+                `Queen warns: the queue ${queue} did not exist, so the worker has created it`,
+            );
         }
         await this.check(queue, broker);
     }
@@ -62,7 +77,8 @@ export class Queues {
     /** Warns unless it is a job queue. @param {string} queue */
     async check(queue, broker = this.#broker) {
         const knowledge = await this.#lookUp(queue);
-        if (knowledge.problem && !knowledge.warned) broker.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
+        if (knowledge.problem && !knowledge.warned)
+            broker.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
         knowledge.warned = true;
     }
 
@@ -73,9 +89,11 @@ export class Queues {
      */
     async isLastAttempt(delivery) {
         const { queue, partition, deliveryAttempt } = delivery;
-        const { options = {} } = await this.#lookUp(queue), beyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
+        const { options = {} } = await this.#lookUp(queue),
+            beyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
         // In a named partition, deliveryAttempt counts batches, so a retry can have 1.
-        if (!holdsJobs(options) || (deliveryAttempt === 1 && partition === 'Default')) return beyondLimit;
+        if (!holdsJobs(options) || (deliveryAttempt === 1 && partition === 'Default'))
+            return beyondLimit;
         const job = await lookUpJob(this.#broker, delivery);
         return job?.retriesLeft == null ? beyondLimit : job.retriesLeft === 0;
     }
@@ -84,15 +102,32 @@ export class Queues {
     #lookUp(queue) {
         const entry = this.#known.get(queue);
         if (entry && performance.now() < entry.until) return entry.knowledge;
-        return this.#keep(queue, this.#read(queue, this.#broker, LOOKUP).catch(async (error) => (isNotFound(error)
-            ? { problem: 'does not exist; check its name, or call createQueue first' }
-            : await entry?.knowledge ?? { problem: `could not be checked for its kind: ${requestFailure(error)}` })));
+        return this.#keep(
+            queue,
+            this.#read(queue, this.#broker, LOOKUP).catch(async (error) =>
+                isNotFound(error)
+                    ? { problem: 'does not exist; check its name, or call createQueue first' }
+                    : ((await entry?.knowledge) ?? {
+                          problem: `could not be checked for its kind: ${requestFailure(error)}`,
+                      }),
+            ),
+        );
     }
 
     /** @type {(queue: string, broker: Broker, limits?: { seconds: number }) => Promise<Knowledge>} */
     async #read(queue, broker, limits) {
-        const { options } = await broker.request('GET', `${pathOf('resources/queues', queue)}?limit=1`, undefined, limits);
-        return { options, problem: holdsJobs(options) ? undefined : 'is not a job queue; check its name, or call createQueue first' };
+        const { options } = await broker.request(
+            'GET',
+            `${pathOf('resources/queues', queue)}?limit=1`,
+            undefined,
+            limits,
+        );
+        return {
+            options,
+            problem: holdsJobs(options)
+                ? undefined
+                : 'is not a job queue; check its name, or call createQueue first',
+        };
     }
 
     /** @type {(queue: string, knowledge: Promise<Knowledge>) => Promise<Knowledge>} */

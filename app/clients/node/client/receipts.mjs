@@ -9,8 +9,17 @@ const ONCE = `select case when current_setting('queen.in_transaction', true) = '
 /** @type {(tx: import('../types.mjs').Transaction, job: import('../types.mjs').Delivery & { partitionId?: string }) => Promise<boolean>} */
 export async function storeReceipt(tx, { partitionId, offset, consumerGroup, transactionId }) {
     if (!partitionId) throw new Error('job.once needs a job from work()');
-    if (await execute(tx, MARK, ['on']) !== 'on') throw new TypeError('job.once needs a query(text, values) that resolves to the rows');
-    const first = await execute(tx, ONCE, [partitionId, String(offset), consumerGroup, transactionId]);
-    if (first == null) throw new Error('job.once needs an open transaction; otherwise the receipt would commit without your writes');
+    if ((await execute(tx, MARK, ['on'])) !== 'on')
+        throw new TypeError('job.once needs a query(text, values) that resolves to the rows');
+    const first = await execute(tx, ONCE, [
+        partitionId,
+        String(offset),
+        consumerGroup,
+        transactionId,
+    ]);
+    if (first == null)
+        throw new Error(
+            'job.once needs an open transaction; otherwise the receipt would commit without your writes',
+        );
     return first === 'true';
 }

@@ -28,7 +28,9 @@ export class Attempt {
     /** @type {(outcome: Outcome) => void} */
     #resolve = () => {};
     /** @type {Promise<Outcome>} */
-    #outcome = new Promise((resolve) => { this.#resolve = resolve; });
+    #outcome = new Promise((resolve) => {
+        this.#resolve = resolve;
+    });
     /** @type {Outcome | undefined} of postpone() or process.exit(), even if the handler catches what they throw */
     #verdict;
     /** @type {unknown[]} the latest progress, until it is sent */
@@ -59,11 +61,31 @@ export class Attempt {
         const call = async () => {
             try {
                 if (this.stopped) holder.signal.throwIfAborted();
-                const result = await work(data, { id, queue, attempt, lastAttempt, progress: this.#progress, postpone: this.#postpone,
-                    get signal() { return holder.signal; }, set signal(signal) { holder = { signal }; },
-                    payload: data, headers: this.#delivery.headers ?? {}, once: this.once });
-                if (types.isGeneratorObject(result)) throw new TypeError('a handler cannot be a generator, because its body would not run');
-                return { status: 'completed', resultJson: resultJson(this.#delivery, result, onBadResult) };
+                const result = await work(data, {
+                    id,
+                    queue,
+                    attempt,
+                    lastAttempt,
+                    progress: this.#progress,
+                    postpone: this.#postpone,
+                    get signal() {
+                        return holder.signal;
+                    },
+                    set signal(signal) {
+                        holder = { signal };
+                    },
+                    payload: data,
+                    headers: this.#delivery.headers ?? {},
+                    once: this.once,
+                });
+                if (types.isGeneratorObject(result))
+                    throw new TypeError(
+                        'a handler cannot be a generator, because its body would not run',
+                    );
+                return {
+                    status: 'completed',
+                    resultJson: resultJson(this.#delivery, result, onBadResult),
+                };
             } catch (thrown) {
                 return failureOf(thrown);
             }
@@ -88,8 +110,14 @@ export class Attempt {
         if (this.#ended || this.lostLease) return;
         this.lostLease = true;
         this.stop(LEASE_LOST);
-        if (how === 'refused' && (await lookUpJob(this.#broker, this.#delivery))?.state === 'cancelled') return;
-        this.#broker.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`);
+        if (
+            how === 'refused' &&
+            (await lookUpJob(this.#broker, this.#delivery))?.state === 'cancelled'
+        )
+            return;
+        this.#broker.warn(
+            `The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`,
+        );
     }
 
     /** @type {<Result>(call: () => Result) => Result} */
@@ -103,7 +131,10 @@ export class Attempt {
 
     /** @param {unknown} thrown */
     #onStray = (thrown) => {
-        if (this.#ended) this.#broker.warn(`The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`);
+        if (this.#ended)
+            this.#broker.warn(
+                `The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`,
+            );
         this.stop('the job has failed', failureOf(thrown));
     };
 
@@ -120,13 +151,15 @@ export class Attempt {
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {
         checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
-        if (this.#verdict?.status !== 'failed') this.#verdict = { status: 'retry', delaySeconds: seconds };
+        if (this.#verdict?.status !== 'failed')
+            this.#verdict = { status: 'retry', delaySeconds: seconds };
         throw new Postponed('the job is postponed');
     };
 
     /** Reports go one at a time, so that a handler need not await them. @type {RunningJob['progress']} */
     #progress = (value) => {
-        if (this.#unsent.length === 0) this.#reports = this.#reports.then(() => this.#report(this.#unsent.pop()));
+        if (this.#unsent.length === 0)
+            this.#reports = this.#reports.then(() => this.#report(this.#unsent.pop()));
         this.#unsent = [value];
         const reported = this.#reports.then(() => this.#controller.signal.throwIfAborted());
         reported.catch(() => {});
@@ -137,7 +170,12 @@ export class Attempt {
     async #report(progress) {
         const { queue, transactionId, leaseId, consumerGroup, offset } = this.#delivery;
         try {
-            await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, { leaseId, consumerGroup, offset, progress });
+            await this.#broker.request('POST', `${pathOf('jobs', queue, transactionId)}/progress`, {
+                leaseId,
+                consumerGroup,
+                offset,
+                progress,
+            });
         } catch (error) {
             if (hasStatus(error, 409)) this.loseLease('refused');
             else this.#broker.warn(notStored('progress', this.#delivery, error));
@@ -146,19 +184,25 @@ export class Attempt {
 }
 
 /** @type {(thrown: unknown) => Outcome} */
-const failureOf = (thrown) => ({ status: types.isNativeError(thrown) && thrown instanceof PermanentError ? 'dlq' : 'failed', thrown });
+const failureOf = (thrown) => ({
+    status: types.isNativeError(thrown) && thrown instanceof PermanentError ? 'dlq' : 'failed',
+    thrown,
+});
 
 /** @type {(job: Delivery, text: string) => string} */
 const about = ({ transactionId, queue }, text) => `${text} (job ${transactionId} of ${queue})`;
 
 /** Neither loss fails the job, whose work would then be repeated. @type {(what: 'progress' | 'result', job: Delivery, error: unknown) => string} */
-export const notStored = (what, job, error) => about(job, `The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
+export const notStored = (what, job, error) =>
+    about(job, `The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
 
 /** @type {(job: Delivery, result: unknown, report: (loss: string) => void) => string | undefined} */
 function resultJson(job, result, report) {
     let json, warning;
     try {
-        json = toJson(result, (loss) => { warning = about(job, `Queen warns: ${loss}`); });
+        json = toJson(result, (loss) => {
+            warning = about(job, `Queen warns: ${loss}`);
+        });
     } catch (error) {
         warning = notStored('result', job, error);
     }

@@ -32,7 +32,9 @@ function watchMicrotasks() {
             try {
                 callback();
             } catch (error) {
-                process.nextTick(() => { throw error; });
+                process.nextTick(() => {
+                    throw error;
+                });
             }
         });
     });
@@ -50,7 +52,8 @@ function watchExits() {
 function claimError() {
     const owner = owners.getStore();
     if (!owner) return;
-    if (process.listenerCount('uncaughtException') === 0) process.once('uncaughtException', owner.onError);
+    if (process.listenerCount('uncaughtException') === 0)
+        process.once('uncaughtException', owner.onError);
     else owners.enterWith(undefined);
 }
 
@@ -77,4 +80,6 @@ function remove() {
 const catching = (owner, call) => (users > 0 ? owners.run(owner, call) : call());
 
 const guards = processWide('guards', () => ({ install, remove, catching }));
-export const installGuards = guards.install, removeGuards = guards.remove, catchingStrays = guards.catching;
+export const installGuards = guards.install,
+    removeGuards = guards.remove,
+    catchingStrays = guards.catching;

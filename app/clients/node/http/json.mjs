@@ -2,9 +2,12 @@
 
 /** @type {(value: unknown) => string | undefined} */
 function lossOf(value) {
-    if (value instanceof Map || value instanceof Set || value instanceof Promise) return `is a ${value.constructor.name}, which JSON turns into {}`;
+    if (value instanceof Map || value instanceof Set || value instanceof Promise)
+        return `is a ${value.constructor.name}, which JSON turns into {}`;
     if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return undefined;
-    return Number.isFinite(value) ? 'is a number beyond 2^53, which JavaScript rounds; send it as a string' : `is ${value}, which JSON turns into null`;
+    return Number.isFinite(value)
+        ? 'is a number beyond 2^53, which JavaScript rounds; send it as a string'
+        : `is ${value}, which JSON turns into null`;
 }
 
 /** @param {string} loss */
@@ -15,7 +18,8 @@ function watcher(report = warn) {
     /** @type {string | undefined} */
     let loss;
     return (key, value) => {
-        if (!loss && (loss = lossOf(value))) report(`${key ? `the field "${key}"` : 'a value'} of a job ${loss}`);
+        if (!loss && (loss = lossOf(value)))
+            report(`${key ? `the field "${key}"` : 'a value'} of a job ${loss}`);
         return value;
     };
 }
@@ -24,4 +28,5 @@ function watcher(report = warn) {
 export const toJson = (value, report) => JSON.stringify(value, watcher(report));
 
 /** A reviver is slow, so only a text with a long number gets one. @type {(text: string, report?: typeof warn) => any} */
-export const fromJson = (text, report) => JSON.parse(text, /\d{16}/.test(text) ? watcher(report) : undefined);
+export const fromJson = (text, report) =>
+    JSON.parse(text, /\d{16}/.test(text) ? watcher(report) : undefined);

@@ -29,16 +29,27 @@ const kindOf = ({ flow, delaySeconds, deliverAt }) => {
 };
 
 /** Whether the queue would drop the repeat of a stored job. A push creates a missing queue with a dedup window. @param {Target} target */
-const dropsRepeats = ({ broker, queue, token, plain }) => broker.request('GET', `${pathOf('resources/queues', queue)}?limit=1`, undefined, { token, seconds: 10 })
-    .then(({ options }) => options.dedupWindowSeconds >= SAFE_WINDOW_SECONDS && (plain || !options.postponeByPush)).catch(isNotFound);
+const dropsRepeats = ({ broker, queue, token, plain }) =>
+    broker
+        .request('GET', `${pathOf('resources/queues', queue)}?limit=1`, undefined, {
+            token,
+            seconds: 10,
+        })
+        .then(
+            ({ options }) =>
+                options.dedupWindowSeconds >= SAFE_WINDOW_SECONDS &&
+                (plain || !options.postponeByPush),
+        )
+        .catch(isNotFound);
 
 /** @type {(target: Target, json: string) => Promise<Result[]>} */
 async function post(target, json) {
-    const send = () => target.broker.request('POST', 'push', `{"items":[${json}]}`, { token: target.token });
+    const send = () =>
+        target.broker.request('POST', 'push', `{"items":[${json}]}`, { token: target.token });
     try {
         return await send();
     } catch (error) {
-        if (isHangUp(error) && await dropsRepeats(target)) return send();
+        if (isHangUp(error) && (await dropsRepeats(target))) return send();
         throw error;
     }
 }
@@ -59,10 +70,23 @@ class Lane {
 
     /** @type {(add: Add, names: string[]) => void} */
     add(add, names) {
-        const bytes = Buffer.byteLength(add.json) + 1, last = this.#batch;
-        if (bytes > MAX_BYTES || (!last && this.#open < OPEN_REQUESTS)) return void this.#send([add]);
-        if (last && (last.adds.length === MAX_JOBS || last.bytes + bytes > MAX_BYTES || names.some((name) => last.names.has(name)))) this.#flush();
-        this.#batch ??= { adds: [], names: new Set(), bytes: 0, timer: setTimeout(() => this.#flush(), GATHER_MS) };
+        const bytes = Buffer.byteLength(add.json) + 1,
+            last = this.#batch;
+        if (bytes > MAX_BYTES || (!last && this.#open < OPEN_REQUESTS))
+            return void this.#send([add]);
+        if (
+            last &&
+            (last.adds.length === MAX_JOBS ||
+                last.bytes + bytes > MAX_BYTES ||
+                names.some((name) => last.names.has(name)))
+        )
+            this.#flush();
+        this.#batch ??= {
+            adds: [],
+            names: new Set(),
+            bytes: 0,
+            timer: setTimeout(() => this.#flush(), GATHER_MS),
+        };
         this.#batch.adds.push(add);
         this.#batch.bytes += bytes;
         for (const name of names) this.#batch.names.add(name);
@@ -83,7 +107,8 @@ class Lane {
             adds.forEach((add, i) => add.resolve([results[i]]));
         } catch (error) {
             for (const add of adds) {
-                if (adds.length > 1 && hasStatus(error, ...REFUSALS)) add.resolve(post(this.#target, add.json));
+                if (adds.length > 1 && hasStatus(error, ...REFUSALS))
+                    add.resolve(post(this.#target, add.json));
                 else add.reject(error);
             }
         }
@@ -100,11 +125,23 @@ const lanes = new Map();
 /** Resolves to the broker's result for each item. @type {(broker: Broker, queue: string, items: Item[]) => Promise<Result[]>} */
 export async function push(broker, queue, items) {
     if (!broker.isDirect) return broker.request('POST', 'push', { items });
-    const json = String(toJson(items)).slice(1, -1), kinds = items.map(kindOf); // Before the caller can change a payload.
-    const target = { broker, queue, token: await broker.token(), plain: kinds.every((kind) => kind === 'plain') };
+    const json = String(toJson(items)).slice(1, -1),
+        kinds = items.map(kindOf); // Before the caller can change a payload.
+    const target = {
+        broker,
+        queue,
+        token: await broker.token(),
+        plain: kinds.every((kind) => kind === 'plain'),
+    };
     if (items.length !== 1) return post(target, json);
-    const key = `${broker.url}\n${target.token}\n${kinds[0]}\n${queue}`, [{ transactionId, uniqueKey }] = items;
+    const key = `${broker.url}\n${target.token}\n${kinds[0]}\n${queue}`,
+        [{ transactionId, uniqueKey }] = items;
     const lane = lanes.get(key) ?? new Lane(target, () => lanes.delete(key));
     lanes.set(key, lane);
-    return new Promise((resolve, reject) => lane.add({ json, resolve, reject }, [String(transactionId), String(uniqueKey ?? transactionId)]));
+    return new Promise((resolve, reject) =>
+        lane.add({ json, resolve, reject }, [
+            String(transactionId),
+            String(uniqueKey ?? transactionId),
+        ]),
+    );
 }

@@ -8,10 +8,14 @@ import { hasStatus } from '../errors.mjs';
 export async function sendDefinitions(broker, route, queues, limits) {
     try {
         const { warnings } = await broker.request('POST', route, { queues }, limits);
-        for (const { queue, text } of warnings) broker.warn(`Queen warns of the task ${queue}: ${text}`);
+        for (const { queue, text } of warnings)
+            broker.warn(`Queen warns of the task ${queue}: ${text}`);
     } catch (cause) {
         if (!hasStatus(cause, 404) || cause.answer.code !== 'no_such_route') throw cause;
-        throw new Error('this broker has no tasks; check its URL, and upgrade every host to 0.9.0 or later', { cause });
+        throw new Error(
+            'this broker has no tasks; check its URL, and upgrade every host to 0.9.0 or later',
+            { cause },
+        );
     }
 }
 
@@ -30,9 +34,15 @@ export class FirstUses {
      * @type {(queue: string, options: object) => Promise<void>}
      */
     create(queue, options) {
-        const known = this.#known.get(queue), now = performance.now();
+        const known = this.#known.get(queue),
+            now = performance.now();
         if (known && now < known.until) return known.created;
-        const created = sendDefinitions(this.#broker, 'definitions/create', { [queue]: { options } }, known && LOOKUP).catch((error) => {
+        const created = sendDefinitions(
+            this.#broker,
+            'definitions/create',
+            { [queue]: { options } },
+            known && LOOKUP,
+        ).catch((error) => {
             if (known) return;
             this.#known.delete(queue);
             throw error;

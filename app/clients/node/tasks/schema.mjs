@@ -17,7 +17,9 @@ const MAX_ISSUES = 10; // in an error's text
 
 /** @param {Issue} issue */
 const textOf = ({ path, message }) =>
-    (path?.length ? `${Array.from(path, (step) => String(Object(step).key ?? step)).join('.')}: ${message}` : message);
+    path?.length
+        ? `${Array.from(path, (step) => String(Object(step).key ?? step)).join('.')}: ${message}`
+        : message;
 
 /**
  * Returns the schema's output, or its promise if the schema is async.
@@ -28,7 +30,10 @@ export function parsePayload(task, schema, payload, Refusal = PermanentError) {
     const outputOf = ({ value, issues }) => {
         if (!issues) return value;
         const text = Array.from(issues, textOf).slice(0, MAX_ISSUES).join('; ');
-        throw Object.assign(new Refusal(`the payload does not fit the schema of ${task}: ${text}`), { issues });
+        throw Object.assign(
+            new Refusal(`the payload does not fit the schema of ${task}: ${text}`),
+            { issues },
+        );
     };
     const verdict = schema['~standard'].validate(payload);
     return 'then' in verdict ? verdict.then(outputOf) : outputOf(verdict);

@@ -10,7 +10,8 @@ import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
 import { traceHeaders } from './tracing.mjs';
 
-const ADD_ALL = 'select count(queen.add($1::text, job->>0, job->1)) from jsonb_array_elements($2::text::jsonb) as job';
+const ADD_ALL =
+    'select count(queen.add($1::text, job->>0, job->1)) from jsonb_array_elements($2::text::jsonb) as job';
 
 /**
  * @typedef {import('../types.mjs').Job} Job
@@ -34,7 +35,12 @@ const ADD_ALL = 'select count(queen.add($1::text, job->>0, job->1)) from jsonb_a
  */
 
 /** @type {(job: Job & WithHeaders) => TaskJob<any>} */
-const jobOf = ({ transactionId: id, data: payload = null, headers, ...job }) => ({ ...job, id, payload, headers: headers ?? {} });
+const jobOf = ({ transactionId: id, data: payload = null, headers, ...job }) => ({
+    ...job,
+    id,
+    payload,
+    headers: headers ?? {},
+});
 
 /**
  * @template [Input=unknown] what add takes
@@ -64,13 +70,22 @@ export class Task {
      * @returns {import('./task_handlers.mjs').TaskHandler}
      */
     handle(work) {
-        const queue = this.name, { schema, timeoutSeconds, concurrency, priority } = this.#options;
-        if (typeof work !== 'function') throw new TypeError(`the handler of ${queue} must be a function`);
+        const queue = this.name,
+            { schema, timeoutSeconds, concurrency, priority } = this.#options;
+        if (typeof work !== 'function')
+            throw new TypeError(`the handler of ${queue} must be a function`);
         checkHandlers({ [queue]: work });
         return {
-            queue, timeoutSeconds: timeoutSeconds ?? undefined, concurrency: concurrency ? Math.floor(concurrency) : undefined, priority: priority ?? 0,
-            handler: schema ? async (payload, job) => work(/** @type {Output} */ (await parsePayload(queue, schema, payload)), job) : work,
-            prepare: (broker) => sendDefinitions(broker, 'definitions', { [queue]: this.#definition }),
+            queue,
+            timeoutSeconds: timeoutSeconds ?? undefined,
+            concurrency: concurrency ? Math.floor(concurrency) : undefined,
+            priority: priority ?? 0,
+            handler: schema
+                ? async (payload, job) =>
+                      work(/** @type {Output} */ (await parsePayload(queue, schema, payload)), job)
+                : work,
+            prepare: (broker) =>
+                sendDefinitions(broker, 'definitions', { [queue]: this.#definition }),
         };
     }
 
@@ -103,7 +118,10 @@ export class Task {
         checkOptions(options, 'headers', 'tx');
         const shared = headersOf(traceHeaders(), options.headers);
         const items = [...jobs].map((job) => {
-            if (job?.payload === undefined) throw new TypeError('each job must be an object with a payload, such as { payload: 7 }');
+            if (job?.payload === undefined)
+                throw new TypeError(
+                    'each job must be an object with a payload, such as { payload: 7 }',
+                );
             const { payload, ...own } = job;
             return this.#itemOf(payload, own, shared);
         });
@@ -118,8 +136,12 @@ export class Task {
      */
     async debounce(key, payload, options) {
         checkOptions(options, 'delaySeconds', 'runAt', 'headers');
-        const { headers, ...when } = options, copy = copyOf(payload);
-        const timer = { ...timerOf(this.name, key, copy, when), headers: headersOf(traceHeaders(), headers) };
+        const { headers, ...when } = options,
+            copy = copyOf(payload);
+        const timer = {
+            ...timerOf(this.name, key, copy, when),
+            headers: headersOf(traceHeaders(), headers),
+        };
         await this.#check(copy);
         await this.#request('POST', 'timers', [timer]);
         return key;
@@ -151,11 +173,19 @@ export class Task {
      */
     async list(options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const queue = this.name, { broker, groups } = this.#client.parts();
+        const queue = this.name,
+            { broker, groups } = this.#client.parts();
         try {
             const { jobs, nextAfter } = await groups.within(queue, (consumerGroup) =>
-                broker.request('GET', `${pathOf('jobs', queue)}?${queryOf({ ...options, consumerGroup })}`));
-            return { jobs: jobs.map((/** @type {Job} */ job) => jobOf({ ...job, queue })), nextAfter };
+                broker.request(
+                    'GET',
+                    `${pathOf('jobs', queue)}?${queryOf({ ...options, consumerGroup })}`,
+                ),
+            );
+            return {
+                jobs: jobs.map((/** @type {Job} */ job) => jobOf({ ...job, queue })),
+                nextAfter,
+            };
         } catch (error) {
             if (isNotFound(error)) return { jobs: [], nextAfter: null };
             throw error;
@@ -188,7 +218,8 @@ export class Task {
      * @param {import('./task_options.mjs').Recurrence} options
      */
     async schedule(key, payload, options) {
-        const copy = copyOf(payload), schedule = scheduleOf(copy, options);
+        const copy = copyOf(payload),
+            schedule = scheduleOf(copy, options);
         await this.#check(copy);
         await this.#request('PUT', pathOf('schedules', this.name, key), schedule);
     }
@@ -209,8 +240,14 @@ export class Task {
 
     /** @param {boolean} paused */
     async #setPaused(paused) {
-        const { options } = await this.#request('POST', 'configure', { queue: this.name, options: { paused } });
-        if (Boolean(options.paused) !== paused) throw new Error(`the queue ${this.name} is protected, so only an admin can pause or resume it`);
+        const { options } = await this.#request('POST', 'configure', {
+            queue: this.name,
+            options: { paused },
+        });
+        if (Boolean(options.paused) !== paused)
+            throw new Error(
+                `the queue ${this.name} is protected, so only an admin can pause or resume it`,
+            );
     }
 
     /** @param {unknown} payload */
@@ -234,14 +271,18 @@ export class Task {
     /** @type {(items: ReturnType<typeof itemOf>[], tx: WithTransaction['tx']) => Promise<Added[]>} */
     async #add(items, tx) {
         const parts = this.#client.parts();
-        if (tx != null && this.#options.encryptionEnabled) throw new TypeError(`the task ${this.name} is encrypted, so it cannot take tx`);
+        if (tx != null && this.#options.encryptionEnabled)
+            throw new TypeError(`the task ${this.name} is encrypted, so it cannot take tx`);
         if (this.#options.schema) for (const { payload } of items) await this.#check(payload);
         if (tx == null || parts.fake) {
             await parts.firstUses.create(this.name, this.#definition.options);
             return this.#client.push(this.name, items, parts);
         }
         warnOfPool('tx', tx);
-        const rows = items.map(({ payload, ...options }) => [JSON.stringify(payload), { ...options, queue: undefined, jobQueue: true }]);
+        const rows = items.map(({ payload, ...options }) => [
+            JSON.stringify(payload),
+            { ...options, queue: undefined, jobQueue: true },
+        ]);
         await execute(tx, ADD_ALL, [this.name, JSON.stringify(rows)]);
         return items.map(({ transactionId: id }) => ({ id, duplicate: false }));
     }

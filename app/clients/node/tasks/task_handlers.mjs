@@ -13,7 +13,10 @@ import { inSpan } from './tracing.mjs';
 /** @type {(record: TaskHandler, around?: Around) => TaskHandler} */
 const wrapped = ({ handler, ...record }, around) => ({
     ...record,
-    handler: (payload, job) => inSpan(job, () => (around ? around(job, async () => handler(payload, job)) : handler(payload, job))),
+    handler: (payload, job) =>
+        inSpan(job, () =>
+            around ? around(job, async () => handler(payload, job)) : handler(payload, job),
+        ),
 });
 
 /**
@@ -23,13 +26,19 @@ const wrapped = ({ handler, ...record }, around) => ({
  * @returns {[import('../types.mjs').Handlers | TaskHandler[], import('../worker/work_options.mjs').WorkOptions]}
  */
 export function workOf(work, given) {
-    const areTasks = Array.isArray(work) || 'prepare' in Object(work) && typeof Object(work).queue === 'string';
-    if (!areTasks && !given?.around) return [/** @type {import('../types.mjs').Handlers} */ (work), given];
+    const areTasks =
+        Array.isArray(work) ||
+        ('prepare' in Object(work) && typeof Object(work).queue === 'string');
+    if (!areTasks && !given?.around)
+        return [/** @type {import('../types.mjs').Handlers} */ (work), given];
     if (!Array.isArray(work) || work.length === 0 || !work.every((record) => record?.handler)) {
-        throw new TypeError('tasks and the option around need a list of handlers, such as [mail.handle(send)]');
+        throw new TypeError(
+            'tasks and the option around need a list of handlers, such as [mail.handle(send)]',
+        );
     }
     if (!isRecord(given)) throw new TypeError('the options must be an object');
     const { around, contain = false, holdSlots = true, ...options } = given;
-    if (around != null && typeof around !== 'function') throw new TypeError('around must be a function that takes job and run');
+    if (around != null && typeof around !== 'function')
+        throw new TypeError('around must be a function that takes job and run');
     return [work.map((record) => wrapped(record, around)), { contain, holdSlots, ...options }];
 }

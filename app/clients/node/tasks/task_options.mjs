@@ -4,11 +4,29 @@ import { checkOptions, checkRange, isRecord } from '../client/input.mjs';
 import { pathOf } from '../http/paths.mjs';
 import { checkPayload } from './schema.mjs';
 
-const QUEUE_OPTIONS = ['retryLimit', 'retryDelay', 'retryBackoff', 'retryDelayMax', 'maxDeliveries', 'maxConcurrency', 'rateLimit',
-    'maxSize', 'dedupWindowSeconds', 'retentionEnabled', 'retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds',
-    'jobHistory', 'encryptionEnabled'];
+const QUEUE_OPTIONS = [
+    'retryLimit',
+    'retryDelay',
+    'retryBackoff',
+    'retryDelayMax',
+    'maxDeliveries',
+    'maxConcurrency',
+    'rateLimit',
+    'maxSize',
+    'dedupWindowSeconds',
+    'retentionEnabled',
+    'retentionSeconds',
+    'completedRetentionSeconds',
+    'maxWaitTimeSeconds',
+    'jobHistory',
+    'encryptionEnabled',
+];
 /** @type {Record<string, [number, number]>} */
-const RANGES = { timeoutSeconds: [0.001, 2_000_000], concurrency: [1, 1000], priority: [-1_000_000, 1_000_000] };
+const RANGES = {
+    timeoutSeconds: [0.001, 2_000_000],
+    concurrency: [1, 1000],
+    priority: [-1_000_000, 1_000_000],
+};
 
 /**
  * @typedef {({ cron: string, timezone?: string, everySeconds?: never } | { everySeconds: number, cron?: never })
@@ -52,30 +70,39 @@ const RANGES = { timeoutSeconds: [0.001, 2_000_000], concurrency: [1, 1000], pri
 /** @type {(payload: unknown, recurrence: Recurrence) => object} */
 export function scheduleOf(payload, recurrence) {
     checkOptions(recurrence, 'cron', 'timezone', 'everySeconds', 'overlap', 'headers');
-    if ((recurrence.cron == null) === (recurrence.everySeconds == null)) throw new TypeError('a schedule needs either cron or everySeconds');
+    if ((recurrence.cron == null) === (recurrence.everySeconds == null))
+        throw new TypeError('a schedule needs either cron or everySeconds');
     return { payload, ...recurrence, headers: headersOf(recurrence.headers) };
 }
 
 /** Checks all options but for the limits that the broker knows. @type {(name: string, options: TaskOptions<any, any>) => Definition} */
 export function definitionOf(name, options) {
-    if (typeof name !== 'string') throw new TypeError("a task needs the name of its queue, as in jobs.define('mail')");
+    if (typeof name !== 'string')
+        throw new TypeError("a task needs the name of its queue, as in jobs.define('mail')");
     checkOptions(options, 'schema', 'schedules', ...Object.keys(RANGES), ...QUEUE_OPTIONS);
-    const { schema, schedules = {} } = options, given = Object.entries(options).filter(([, value]) => value != null);
-    if (schema != null && !schema['~standard']?.validate) throw new TypeError('schema must be a Standard Schema, as in Zod 3.24 or later');
+    const { schema, schedules = {} } = options,
+        given = Object.entries(options).filter(([, value]) => value != null);
+    if (schema != null && !schema['~standard']?.validate)
+        throw new TypeError('schema must be a Standard Schema, as in Zod 3.24 or later');
     if (!isRecord(schedules) || !Object.values(schedules).every(isRecord)) {
-        throw new TypeError("schedules must have an object for each key, such as { nightly: { cron: '0 3 * * *' } }");
+        throw new TypeError(
+            "schedules must have an object for each key, such as { nightly: { cron: '0 3 * * *' } }",
+        );
     }
     pathOf('', name, ...Object.keys(schedules));
     for (const [option, value] of given) {
         if (RANGES[option]) checkRange(option, /** @type {number} */ (value), ...RANGES[option]);
-        if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`${option} must be a finite number`);
+        if (typeof value === 'number' && !Number.isFinite(value))
+            throw new RangeError(`${option} must be a finite number`);
     }
     return {
         options: Object.fromEntries(given.filter(([option]) => QUEUE_OPTIONS.includes(option))),
-        schedules: Object.fromEntries(Object.entries(schedules).map(([key, { payload = null, ...recurrence }]) => {
-            // An async schema answers too late for define(), so its error shows when the job runs.
-            Promise.resolve(checkPayload(name, schema, payload)).catch(() => {});
-            return [key, scheduleOf(payload, recurrence)];
-        })),
+        schedules: Object.fromEntries(
+            Object.entries(schedules).map(([key, { payload = null, ...recurrence }]) => {
+                // An async schema answers too late for define(), so its error shows when the job runs.
+                Promise.resolve(checkPayload(name, schema, payload)).catch(() => {});
+                return [key, scheduleOf(payload, recurrence)];
+            }),
+        ),
     };
 }

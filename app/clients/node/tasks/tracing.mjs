@@ -14,7 +14,9 @@ export function traceHeaders() {
     /** @type {Record<string, string>} */
     const headers = {};
     propagation.inject(context.active(), headers, { set: Reflect.set });
-    return Object.fromEntries(Object.entries(headers).filter(([, value]) => value.length <= MAX_HEADER_LENGTH));
+    return Object.fromEntries(
+        Object.entries(headers).filter(([, value]) => value.length <= MAX_HEADER_LENGTH),
+    );
 }
 
 /** @type {(job: import('../types.mjs').RunningJob, call: () => unknown) => unknown} */
@@ -22,13 +24,23 @@ export function inSpan(job, call) {
     const { context, propagation, trace } = Reflect.get(globalThis, API) ?? {};
     if (!context || !trace) return call();
     const outside = context.active().deleteValue(ACTIVE_SPAN); // The worker may have been started inside a span.
-    const parent = propagation?.extract(outside, job.headers, { get: Reflect.get, keys: Object.keys }) ?? outside;
+    const parent =
+        propagation?.extract(outside, job.headers, { get: Reflect.get, keys: Object.keys }) ??
+        outside;
     const attributes = {
-        'messaging.system': 'queen', 'messaging.operation.type': 'process',
-        'messaging.destination.name': job.queue, 'messaging.message.id': job.id,
+        'messaging.system': 'queen',
+        'messaging.operation.type': 'process',
+        'messaging.destination.name': job.queue,
+        'messaging.message.id': job.id,
     };
-    return trace.getTracer('queen-jobs').startActiveSpan(`process ${job.queue}`, { kind: KIND_CONSUMER, attributes }, parent,
-        (/** @type {unknown} */ span) => record(span, job.signal, call));
+    return trace
+        .getTracer('queen-jobs')
+        .startActiveSpan(
+            `process ${job.queue}`,
+            { kind: KIND_CONSUMER, attributes },
+            parent,
+            (/** @type {unknown} */ span) => record(span, job.signal, call),
+        );
 }
 
 /** A handler that has timed out may never return. @type {(span: any, signal: AbortSignal, call: () => unknown) => Promise<unknown>} */

@@ -42,11 +42,18 @@ export class Fake {
      * @param {import('../tasks/task_handlers.mjs').WorkOptions} options
      */
     work(handlers, options) {
-        if (!Array.isArray(handlers) || !handlers[0]?.handler) throw new Error('FakeJobs has no worker except for a list of task handlers; call run(handlers)');
-        const [work, settings] = workOf(handlers, options), records = recordsOf(work);
+        if (!Array.isArray(handlers) || !handlers[0]?.handler)
+            throw new Error(
+                'FakeJobs has no worker except for a list of task handlers; call run(handlers)',
+            );
+        const [work, settings] = workOf(handlers, options),
+            records = recordsOf(work);
         settingsOf(settings);
         this.#workers.add(records);
-        return { stop: async () => void this.#workers.delete(records), healthy: () => this.#workers.has(records) };
+        return {
+            stop: async () => void this.#workers.delete(records),
+            healthy: () => this.#workers.has(records),
+        };
     }
 
     /**
@@ -57,14 +64,24 @@ export class Fake {
      */
     async run(handlers, options = {}) {
         if (Array.isArray(handlers)) checkOptions(options, 'around');
-        if (!handlers && (this.#workers.size === 0 || options?.around)) throw new TypeError('run needs handlers, or a started worker and no arguments');
-        const [work, { contain = true }] = handlers ? workOf(handlers, { around: options?.around }) : [null, { contain: false }];
-        const records = (work ? recordsOf(work) : [...this.#workers].flat()).sort((a, b) => Number(b.priority) - Number(a.priority));
+        if (!handlers && (this.#workers.size === 0 || options?.around))
+            throw new TypeError('run needs handlers, or a started worker and no arguments');
+        const [work, { contain = true }] = handlers
+            ? workOf(handlers, { around: options?.around })
+            : [null, { contain: false }];
+        const records = (work ? recordsOf(work) : [...this.#workers].flat()).sort(
+            (a, b) => Number(b.priority) - Number(a.priority),
+        );
         for (const { prepare } of records) if (prepare) await prepare(this.#broker);
-        const active = records.filter(({ queue, prepare }) => !(prepare && this.#memory.optionsOf(queue).paused));
+        const active = records.filter(
+            ({ queue, prepare }) => !(prepare && this.#memory.optionsOf(queue).paused),
+        );
         if (contain) installGuards();
         try {
-            await this.#runWaiting(new Map(active.map(({ queue, handler }) => [queue, handler])), contain);
+            await this.#runWaiting(
+                new Map(active.map(({ queue, handler }) => [queue, handler])),
+                contain,
+            );
         } finally {
             if (contain) removeGuards();
         }
@@ -73,20 +90,47 @@ export class Fake {
     /** @type {(handlers: Map<string, any>, contain: boolean) => Promise<void>} */
     async #runWaiting(handlers, contain) {
         const untried = new Set([...handlers.keys()].flatMap((queue) => this.added(queue)));
-        for (const job of untried) if (job.state === 'scheduled' && job.flow?.after) job.state = 'held';
+        for (const job of untried)
+            if (job.state === 'scheduled' && job.flow?.after) job.state = 'held';
         this.#memory.release();
         for (let job; (job = [...untried].find(({ state }) => WAITING.includes(state)));) {
             untried.delete(job);
             Object.assign(job, { state: 'running', attempts: job.attempts + 1 });
-            const { queue } = job, last = job.failures >= this.#memory.optionsOf(queue).retryLimit, data = JSON.parse(JSON.stringify(job.payload));
-            const delivery = { queue, transactionId: job.id, deliveryAttempt: job.attempts, leaseId: '', consumerGroup: '', offset: 0, data };
-            const attempt = new Attempt(this.#broker, { ...delivery, headers: { ...job.headers } }, contain);
+            const { queue } = job,
+                last = job.failures >= this.#memory.optionsOf(queue).retryLimit,
+                data = JSON.parse(JSON.stringify(job.payload));
+            const delivery = {
+                queue,
+                transactionId: job.id,
+                deliveryAttempt: job.attempts,
+                leaseId: '',
+                consumerGroup: '',
+                offset: 0,
+                data,
+            };
+            const attempt = new Attempt(
+                this.#broker,
+                { ...delivery, headers: { ...job.headers } },
+                contain,
+            );
             attempt.once = async () => true; // The fake cannot see a commit.
-            const { status, resultJson, thrown, delaySeconds } = await attempt.run(handlers.get(queue), last, (loss) => { throw new TypeError(loss); });
+            const { status, resultJson, thrown, delaySeconds } = await attempt.run(
+                handlers.get(queue),
+                last,
+                (loss) => {
+                    throw new TypeError(loss);
+                },
+            );
             if (job.state === 'cancelled') continue;
-            if (status === 'completed') Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
+            if (status === 'completed')
+                Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
             else if (status === 'retry') Object.assign(job, { state: 'retrying', delaySeconds });
-            else Object.assign(job, { state: last || status === 'dlq' ? 'dead' : 'retrying', failures: job.failures + 1, lastError: errorText(thrown) });
+            else
+                Object.assign(job, {
+                    state: last || status === 'dlq' ? 'dead' : 'retrying',
+                    failures: job.failures + 1,
+                    lastError: errorText(thrown),
+                });
             this.#memory.release();
             if (status === 'failed' || status === 'dlq') throw thrown;
         }

@@ -32,7 +32,10 @@ export class Demand {
     }
 
     get hasRoom() {
-        return this.#room(() => true) > 0 && this.#sources.some((source) => source.consumerGroup !== undefined && source.room > 0);
+        return (
+            this.#room(() => true) > 0 &&
+            this.#sources.some((source) => source.consumerGroup !== undefined && source.room > 0)
+        );
     }
 
     get isFetching() {
@@ -41,17 +44,32 @@ export class Demand {
 
     /** Reserves room until close(). @type {(options: { ahead: boolean }) => Ask} */
     open({ ahead }) {
-        const busy = this.#sources.filter((source) => source.isBusy), room = this.#room(() => true);
+        const busy = this.#sources.filter((source) => source.isBusy),
+            room = this.#room(() => true);
         const roomSoon = this.#room((source) => !source.isQuick);
         /** @type {Ask} */
         const ask = [];
         let lowest = -Infinity; // No lower priority may be listed.
         for (const { source, owed } of this.#ranked(busy)) {
             if (source.priority < lowest) break;
-            let jobs = Math.min(room, source.room, owed > 0 && source.streak === 0 ? owed : Infinity);
-            if (ahead) jobs = Math.max(jobs, source.isQuick ? this.#ahead(source, busy) : Math.min(roomSoon, source.room, owed - source.asked));
+            let jobs = Math.min(
+                room,
+                source.room,
+                owed > 0 && source.streak === 0 ? owed : Infinity,
+            );
+            if (ahead)
+                jobs = Math.max(
+                    jobs,
+                    source.isQuick
+                        ? this.#ahead(source, busy)
+                        : Math.min(roomSoon, source.room, owed - source.asked),
+                );
             if (jobs > 0) ask.push({ source, jobs: Math.min(jobs, MAX_JOBS) });
-            if ((jobs <= 0 || source.waiting > 0) && (source.room > 0 || source.limit >= this.#concurrency)) lowest = source.priority;
+            if (
+                (jobs <= 0 || source.waiting > 0) &&
+                (source.room > 0 || source.limit >= this.#concurrency)
+            )
+                lowest = source.priority;
         }
         for (const { source, jobs } of ask) source.asked += jobs;
         if (ask.length > 0) this.#open.add(ask);
@@ -71,29 +89,66 @@ export class Demand {
 
     /** The slots that these queues neither have nor can get from an open request. @param {(source: Source) => boolean} counts */
     #room(counts) {
-        const reserved = sum([...this.#open], (ask) => Math.max(...ask.map(({ source, jobs }) => (counts(source) ? Math.min(jobs, source.limit) : 0))));
-        return this.#concurrency - reserved - sum(this.#sources.filter(counts), ({ slots }) => slots);
+        const reserved = sum([...this.#open], (ask) =>
+            Math.max(
+                ...ask.map(({ source, jobs }) =>
+                    counts(source) ? Math.min(jobs, source.limit) : 0,
+                ),
+            ),
+        );
+        return (
+            this.#concurrency - reserved - sum(this.#sources.filter(counts), ({ slots }) => slots)
+        );
     }
 
     /** `owed` is what a queue lacks of an equal share of the slots. @param {Source[]} busy */
     #ranked(busy) {
-        return this.#sources.filter(({ consumerGroup }) => consumerGroup !== undefined).map((source) => {
-            const rivals = sum(busy, (other) => Number(other !== source && other.priority === source.priority));
-            return { source, owed: Math.max(Math.floor(this.#concurrency / (rivals + 1)), 1) - (source.isQuick ? 0 : source.held) };
-        }).sort((a, b) => b.source.priority - a.source.priority || Number(b.owed > 0) - Number(a.owed > 0) || a.source.latest.number - b.source.latest.number);
+        return this.#sources
+            .filter(({ consumerGroup }) => consumerGroup !== undefined)
+            .map((source) => {
+                const rivals = sum(busy, (other) =>
+                    Number(other !== source && other.priority === source.priority),
+                );
+                return {
+                    source,
+                    owed:
+                        Math.max(Math.floor(this.#concurrency / (rivals + 1)), 1) -
+                        (source.isQuick ? 0 : source.held),
+                };
+            })
+            .sort(
+                (a, b) =>
+                    b.source.priority - a.source.priority ||
+                    Number(b.owed > 0) - Number(a.owed > 0) ||
+                    a.source.latest.number - b.source.latest.number,
+            );
     }
 
     /** The jobs that a quick queue lacks to keep its slots busy. @type {(source: Source, busy: Source[]) => number} */
     #ahead(source, busy) {
         if (source.latest.jobs === 1 && source.waiting > 0) return 0; // More single jobs would overtake those that wait.
-        const others = busy.filter((other) => other !== source), parts = 1 + sum(others, (other) => Number(other.isQuick));
-        const slots = Math.min((this.#concurrency - sum(others, (other) => (other.isQuick ? 0 : other.slots))) / parts, source.limit);
+        const others = busy.filter((other) => other !== source),
+            parts = 1 + sum(others, (other) => Number(other.isQuick));
+        const slots = Math.min(
+            (this.#concurrency - sum(others, (other) => (other.isQuick ? 0 : other.slots))) / parts,
+            source.limit,
+        );
         const workMs = Math.min(this.#roundTripMs * ROUND_TRIPS, QUICK_MS);
         if (slots <= 0) return 0;
-        const bytes = Math.min(MAX_AHEAD_BYTES / parts, MAX_AHEAD_BYTES - sum(others, (other) => (other.waiting > 0 ? other.heldBytes : 0)));
-        const extra = source.meanMs > workMs || source.latest.isLoneRepeat ? 0 : Math.min(slots * workMs / source.meanMs, source.streak,
-            MAX_AHEAD / parts, MAX_AHEAD - sum(others, ({ waiting }) => waiting),
-            source.held + (bytes - source.heldBytes) / source.jobBytes);
+        const bytes = Math.min(
+            MAX_AHEAD_BYTES / parts,
+            MAX_AHEAD_BYTES - sum(others, (other) => (other.waiting > 0 ? other.heldBytes : 0)),
+        );
+        const extra =
+            source.meanMs > workMs || source.latest.isLoneRepeat
+                ? 0
+                : Math.min(
+                      (slots * workMs) / source.meanMs,
+                      source.streak,
+                      MAX_AHEAD / parts,
+                      MAX_AHEAD - sum(others, ({ waiting }) => waiting),
+                      source.held + (bytes - source.heldBytes) / source.jobBytes,
+                  );
         const jobs = Math.ceil(slots) + Math.max(Math.floor(extra), 0) - source.held - source.asked;
         return jobs === 1 && extra >= 1 ? 0 : jobs; // A crash would count against a single job while it waits.
     }

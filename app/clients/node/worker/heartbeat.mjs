@@ -48,13 +48,24 @@ export class Heartbeat {
 
     #body() {
         const { queues, concurrency, leases, stopping } = this.#describe();
-        return { kind: 'node', host: hostname() || 'unknown', pid: process.pid, state: stopping ? 'stopping' : 'working',
-            queues, concurrency, running: Math.min(leases.length, concurrency), leases: [...new Set(leases)] };
+        return {
+            kind: 'node',
+            host: hostname() || 'unknown',
+            pid: process.pid,
+            state: stopping ? 'stopping' : 'working',
+            queues,
+            concurrency,
+            running: Math.min(leases.length, concurrency),
+            leases: [...new Set(leases)],
+        };
     }
 
     #check() {
-        const body = this.#body(), text = JSON.stringify(body), at = performance.now();
-        const hasNews = this.#failures > 0 ? this.#failures < QUICK_REPEATS : text !== this.#sent.text;
+        const body = this.#body(),
+            text = JSON.stringify(body),
+            at = performance.now();
+        const hasNews =
+            this.#failures > 0 ? this.#failures < QUICK_REPEATS : text !== this.#sent.text;
         if (this.#request || !(hasNews || at - this.#sent.at >= INTERVAL_SECONDS * 1000)) return;
         this.#sent = { text, at };
         this.#send(body, INTERVAL_SECONDS);
@@ -64,7 +75,10 @@ export class Heartbeat {
     async #send(body, seconds) {
         this.#request = new AbortController();
         try {
-            await this.#broker.request('POST', this.#path, body, { seconds, controller: this.#request });
+            await this.#broker.request('POST', this.#path, body, {
+                seconds,
+                controller: this.#request,
+            });
             this.#failures = 0;
             this.seesOutage = false;
         } catch (error) {

@@ -30,9 +30,11 @@ export class Leases {
     constructor(broker, seconds) {
         this.#broker = broker;
         this.#seconds = seconds;
-        this.intervalMs = seconds * 1000 / RENEWALS_PER_LEASE;
+        this.intervalMs = (seconds * 1000) / RENEWALS_PER_LEASE;
         this.#timer = setInterval(() => {
-            this.renewed = Promise.all([...this.#leases].map(([id, lease]) => this.#renew(id, lease)));
+            this.renewed = Promise.all(
+                [...this.#leases].map(([id, lease]) => this.#renew(id, lease)),
+            );
         }, this.intervalMs);
     }
 
@@ -44,7 +46,10 @@ export class Leases {
     add(job) {
         let lease = this.#leases.get(job.message.leaseId);
         if (!lease) {
-            this.#leases.set(job.message.leaseId, lease = { jobs: new Set(), since: performance.now(), state: 'held' });
+            this.#leases.set(
+                job.message.leaseId,
+                (lease = { jobs: new Set(), since: performance.now(), state: 'held' }),
+            );
             this.#setDeadline(lease);
         }
         lease.jobs.add(job);
@@ -66,27 +71,41 @@ export class Leases {
     /** @param {Lease} lease */
     #setDeadline(lease) {
         clearTimeout(lease.deadline);
-        lease.deadline = setTimeout(() => {
-            lease.state = 'expired';
-            for (const { attempt } of lease.jobs) attempt.loseLease('expired');
-        }, Math.max(Math.ceil(lease.since + this.#seconds * 1000 - performance.now()), 0));
+        lease.deadline = setTimeout(
+            () => {
+                lease.state = 'expired';
+                for (const { attempt } of lease.jobs) attempt.loseLease('expired');
+            },
+            Math.max(Math.ceil(lease.since + this.#seconds * 1000 - performance.now()), 0),
+        );
     }
 
     /** @type {(id: string, lease: Lease) => Promise<void>} */
     async #renew(id, lease) {
-        const sent = performance.now(), isNews = () => lease.jobs.size > 0 && sent >= lease.since;
+        const sent = performance.now(),
+            isNews = () => lease.jobs.size > 0 && sent >= lease.since;
         try {
-            const { success, jobs } = await this.#broker.request('POST', `${pathOf('lease', id)}/extend`, { seconds: this.#seconds });
+            const { success, jobs } = await this.#broker.request(
+                'POST',
+                `${pathOf('lease', id)}/extend`,
+                { seconds: this.#seconds },
+            );
             if (!isNews()) return;
             // After a refusal too: the broker answers, and the jobs are stopped already when this deadline passes.
             this.#setDeadline(Object.assign(lease, { since: sent, state: 'held' }));
             for (const { message, attempt } of lease.jobs) {
-                if (!success || (jobs && message.partition === 'Default' && !jobs.includes(message.partitionId))) attempt.loseLease('refused');
+                if (
+                    !success ||
+                    (jobs && message.partition === 'Default' && !jobs.includes(message.partitionId))
+                )
+                    attempt.loseLease('refused');
             }
         } catch (error) {
             if (!isNews()) return;
             if (lease.state === 'held') lease.state = 'failing';
-            this.#broker.warn(`The worker cannot renew a lease, and will try again: ${requestFailure(error)}`);
+            this.#broker.warn(
+                `The worker cannot renew a lease, and will try again: ${requestFailure(error)}`,
+            );
         }
     }
 }

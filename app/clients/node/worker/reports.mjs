@@ -25,11 +25,17 @@ export class Reports {
     /** Resolves when onError has ended, and never rejects. @type {(job: RunningJob, error: unknown, text: string) => Promise<void>} */
     async failure(job, error, text) {
         const fields = { queue: job.queue, jobId: job.id, attempt: job.attempt };
-        this.warn(`The job ${job.id} of ${job.queue} failed in attempt ${job.attempt}: ${text}`, fields);
+        this.warn(
+            `The job ${job.id} of ${job.queue} failed in attempt ${job.attempt}: ${text}`,
+            fields,
+        );
         try {
             await this.#onError?.(error, job);
         } catch (thrown) {
-            this.warn(`onError failed for the job ${job.id} of ${job.queue}: ${errorText(thrown)}`, fields);
+            this.warn(
+                `onError failed for the job ${job.id} of ${job.queue}: ${errorText(thrown)}`,
+                fields,
+            );
         }
     }
 }

@@ -45,13 +45,25 @@ export class Source {
     /** Whether its jobs may be fetched ahead. Under a limit of the broker, a job that waits here would use up a place, or risk its only delivery. */
     get isQuick() {
         const options = this.#queues.latestOptions.get(this.work.queue);
-        return this.streak >= MIN_STREAK && !options?.maxConcurrency && !options?.rateLimit && options?.maxDeliveries !== 1;
+        return (
+            this.streak >= MIN_STREAK &&
+            !options?.maxConcurrency &&
+            !options?.rateLimit &&
+            options?.maxDeliveries !== 1
+        );
     }
 
     /** @type {(messages: import('./acks.mjs').Message[], number: number) => void} */
     noteAnswer(messages, number) {
-        const jobs = messages.length, jobBytes = Math.ceil(sizeOf(messages) / jobs);
-        this.latest = { number, at: performance.now(), jobs, jobBytes, isLoneRepeat: jobs === 1 && messages[0].deliveryAttempt > 1 };
+        const jobs = messages.length,
+            jobBytes = Math.ceil(sizeOf(messages) / jobs);
+        this.latest = {
+            number,
+            at: performance.now(),
+            jobs,
+            jobBytes,
+            isLoneRepeat: jobs === 1 && messages[0].deliveryAttempt > 1,
+        };
         this.jobBytes = Math.max(jobBytes, this.jobBytes / 2);
     }
 
@@ -63,4 +75,8 @@ export class Source {
 }
 
 /** @type {(messages: import('./acks.mjs').Message[]) => number} */
-const sizeOf = (messages) => messages.reduce((bytes, { data, headers }) => bytes + Buffer.byteLength(JSON.stringify([data, headers])), 0);
+const sizeOf = (messages) =>
+    messages.reduce(
+        (bytes, { data, headers }) => bytes + Buffer.byteLength(JSON.stringify([data, headers])),
+        0,
+    );

@@ -2,7 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 // From a microtask, this waits for all other microtasks, but for no turn of the loop.
-const microtasksEnd = () => new Promise((resolve) => { process.nextTick(resolve); });
+const microtasksEnd = () =>
+    new Promise((resolve) => {
+        process.nextTick(resolve);
+    });
 
 export class Starts {
     #blockedMs;

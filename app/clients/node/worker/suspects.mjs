@@ -35,9 +35,13 @@ export class Suspects {
     admit(message, maxDeliveries) {
         if (!message.leaseExpiries) return 0;
         this.#expired.add(message);
-        const isSuspect = message.leaseExpiries >= SUSPECT_EXPIRIES || message.leaseExpiries + 1 === maxDeliveries;
-        const now = performance.now(), [blockedSince] = this.#admitted.values();
-        if (blockedSince !== undefined && (isSuspect || this.current)) return delayOf((now - blockedSince) / 2);
+        const isSuspect =
+            message.leaseExpiries >= SUSPECT_EXPIRIES ||
+            message.leaseExpiries + 1 === maxDeliveries;
+        const now = performance.now(),
+            [blockedSince] = this.#admitted.values();
+        if (blockedSince !== undefined && (isSuspect || this.current))
+            return delayOf((now - blockedSince) / 2);
         if (isSuspect) {
             const { start, end } = this.#pauses;
             if (now >= end + PAUSE_MS) this.#pauses.start = now;

@@ -13,8 +13,11 @@ const nowMs = () => process.uptime() * 1000;
  */
 
 /** Positive if the first goes before the second. @type {(a: Line, b: Line) => number} */
-const compare = ([a, [nextOfA]], [b, [nextOfB]]) => Number(nextOfA.alone) - Number(nextOfB.alone) || a.priority - b.priority
-    || Number(b.isQuick) - Number(a.isQuick) || b.running - a.running;
+const compare = ([a, [nextOfA]], [b, [nextOfB]]) =>
+    Number(nextOfA.alone) - Number(nextOfB.alone) ||
+    a.priority - b.priority ||
+    Number(b.isQuick) - Number(a.isQuick) ||
+    b.running - a.running;
 
 export class Turns {
     #sources;
@@ -44,7 +47,9 @@ export class Turns {
             this.#count(source, 1);
             return true;
         }
-        const line = this.#lines.get(source) ?? [], keepsOrder = message.deliveryAttempt === 1 && Math.min(this.#concurrency, source.limit) === 1;
+        const line = this.#lines.get(source) ?? [],
+            keepsOrder =
+                message.deliveryAttempt === 1 && Math.min(this.#concurrency, source.limit) === 1;
         this.#lines.set(source, line);
         if (!this.#timer) this.#timer = setTimeout(this.#check, CHECK_MS);
         return new Promise((answer) => {
@@ -58,7 +63,8 @@ export class Turns {
         this.#count(ended, -1);
         /** @type {Line | undefined} */
         let best;
-        for (const line of this.#lines) if (line[0].running < line[0].limit && (!best || compare(line, best) > 0)) best = line;
+        for (const line of this.#lines)
+            if (line[0].running < line[0].limit && (!best || compare(line, best) > 0)) best = line;
         if (!best) return;
         const [source, line] = best;
         this.#count(source, 1);
@@ -71,9 +77,13 @@ export class Turns {
         for (const [source, line] of [...this.#lines]) {
             const refused = new Set(line.filter(isRefused));
             if (refused.size === 0) continue;
-            for (const slow of source.running < source.limit ? this.#sources : [source]) slow.streak = 0;
+            for (const slow of source.running < source.limit ? this.#sources : [source])
+                slow.streak = 0;
             for (const { answer } of refused) answer(false);
-            this.#keep(source, line.filter((waiter) => !refused.has(waiter)));
+            this.#keep(
+                source,
+                line.filter((waiter) => !refused.has(waiter)),
+            );
         }
     }
 

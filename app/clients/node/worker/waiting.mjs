@@ -3,7 +3,12 @@
 /** Resolves when the promise does, or after `ms`. @type {(ms: number, promise: Promise<unknown>) => Promise<void>} */
 export async function atMost(ms, promise) {
     let timer;
-    await Promise.race([promise, new Promise((resolve) => { timer = setTimeout(resolve, ms); })]);
+    await Promise.race([
+        promise,
+        new Promise((resolve) => {
+            timer = setTimeout(resolve, ms);
+        }),
+    ]);
     clearTimeout(timer);
 }
 
@@ -16,6 +21,9 @@ export class Changes {
 
     /** @param {() => boolean} condition */
     async until(condition) {
-        while (!condition()) await new Promise((resolve) => { this.#waiting.push(resolve); });
+        while (!condition())
+            await new Promise((resolve) => {
+                this.#waiting.push(resolve);
+            });
     }
 }

@@ -27,8 +27,25 @@ const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
 
 /** @param {WorkOptions} options */
 export function settingsOf(options) {
-    checkOptions(options, 'concurrency', 'timeoutSeconds', 'graceSeconds', 'leaseSeconds', 'contain', 'holdSlots', 'onError', 'logger');
-    const { concurrency = 10, timeoutSeconds = 3600, graceSeconds = MAX_SECONDS, leaseSeconds = 60, contain = true, holdSlots = false } = options;
+    checkOptions(
+        options,
+        'concurrency',
+        'timeoutSeconds',
+        'graceSeconds',
+        'leaseSeconds',
+        'contain',
+        'holdSlots',
+        'onError',
+        'logger',
+    );
+    const {
+        concurrency = 10,
+        timeoutSeconds = 3600,
+        graceSeconds = MAX_SECONDS,
+        leaseSeconds = 60,
+        contain = true,
+        holdSlots = false,
+    } = options;
     const { onError, logger } = options;
     checkRange('concurrency', concurrency, 1, MAX_JOBS);
     checkRange('timeoutSeconds', timeoutSeconds, 0.001, MAX_SECONDS);
@@ -36,9 +53,20 @@ export function settingsOf(options) {
     checkRange('leaseSeconds', leaseSeconds, 1, MAX_SECONDS);
     checkBoolean('contain', contain);
     checkBoolean('holdSlots', holdSlots);
-    if (onError != null && typeof onError !== 'function') throw new TypeError('onError must be a function');
-    if (logger != null && typeof logger.warn !== 'function') throw new TypeError('logger must have a method warn');
-    return { concurrency: Math.floor(concurrency), timeoutSeconds, graceSeconds, leaseSeconds: Math.ceil(leaseSeconds), contain, holdSlots, onError, logger };
+    if (onError != null && typeof onError !== 'function')
+        throw new TypeError('onError must be a function');
+    if (logger != null && typeof logger.warn !== 'function')
+        throw new TypeError('logger must have a method warn');
+    return {
+        concurrency: Math.floor(concurrency),
+        timeoutSeconds,
+        graceSeconds,
+        leaseSeconds: Math.ceil(leaseSeconds),
+        contain,
+        holdSlots,
+        onError,
+        logger,
+    };
 }
 
 /** Handlers by queue get falling priorities. @type {(work: import('../types.mjs').Handlers | QueueWork[]) => QueueWork[]} */
@@ -46,7 +74,11 @@ export function recordsOf(work) {
     if (!Array.isArray(work) || !work[0]?.queue) {
         const handlers = /** @type {import('../types.mjs').Handlers} */ (work);
         checkHandlers(handlers);
-        return Object.entries(handlers).map(([queue, handler], i) => ({ queue, handler, priority: -i }));
+        return Object.entries(handlers).map(([queue, handler], i) => ({
+            queue,
+            handler,
+            priority: -i,
+        }));
     }
     checkRange('the number of tasks', work.length, 1, MAX_QUEUES);
     const twice = work.find(({ queue }, i) => work.findIndex((other) => other.queue === queue) < i);

@@ -96,12 +96,19 @@ export class Worker {
         this.#pollBroker = newBroker();
         this.#jobBroker = newBroker();
         this.#leases = new Leases(this.#jobBroker, this.#options.leaseSeconds);
-        this.#starts = new Starts(Math.min(BLOCKED_MS, this.#leases.intervalMs), () => this.#catchUp());
+        this.#starts = new Starts(Math.min(BLOCKED_MS, this.#leases.intervalMs), () =>
+            this.#catchUp(),
+        );
         this.#demand = new Demand(sources, this.#options.concurrency);
         this.#turns = new Turns(sources, this.#options.concurrency);
-        this.#heartbeat = new Heartbeat(newBroker(), () => ({ concurrency: this.#options.concurrency,
-            queues: sources.flatMap(({ work: { queue }, consumerGroup }) => (consumerGroup === undefined ? [] : { queue, consumerGroup })),
-            leases: [...this.#slots].map(({ message }) => message.leaseId), stopping: this.#stopping }));
+        this.#heartbeat = new Heartbeat(newBroker(), () => ({
+            concurrency: this.#options.concurrency,
+            queues: sources.flatMap(({ work: { queue }, consumerGroup }) =>
+                consumerGroup === undefined ? [] : { queue, consumerGroup },
+            ),
+            leases: [...this.#slots].map(({ message }) => message.leaseId),
+            stopping: this.#stopping,
+        }));
         this.#done = this.#work();
     }
 
@@ -110,17 +117,26 @@ export class Worker {
         this.#stopping = true;
         this.#turns.refuse();
         changes.notify();
-        const timers = [setTimeout(() => this.#pollBroker.close(), this.#polling ? LAST_POLL_MS : 0), setTimeout(() => {
-            this.#slots.forEach(giveBack);
-            timers.push(setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS));
-        }, this.#options.graceSeconds * 1000)];
+        const timers = [
+            setTimeout(() => this.#pollBroker.close(), this.#polling ? LAST_POLL_MS : 0),
+            setTimeout(() => {
+                this.#slots.forEach(giveBack);
+                timers.push(setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS));
+            }, this.#options.graceSeconds * 1000),
+        ];
         await this.#done;
         timers.forEach(clearTimeout);
     };
 
     /** Whether the worker can take and finish jobs. It makes no request. */
-    healthy = () => !this.#stopping && this.#canFetch && this.#leases.areHeld && this.#hung.size < this.#options.concurrency
-        && this.#unprepared.length === 0 && !this.#heartbeat.seesOutage && ![...this.#ackRequests].some(({ failing }) => failing);
+    healthy = () =>
+        !this.#stopping &&
+        this.#canFetch &&
+        this.#leases.areHeld &&
+        this.#hung.size < this.#options.concurrency &&
+        this.#unprepared.length === 0 &&
+        !this.#heartbeat.seesOutage &&
+        ![...this.#ackRequests].some(({ failing }) => failing);
 
     async #work() {
         if (this.#options.contain) installGuards();
@@ -136,23 +152,34 @@ export class Worker {
     async #pollUntilStop() {
         const mayPoll = () => this.#started && this.#demand.hasRoom && !suspects.pausesFetching;
         for (let failures = 0, probing = true; !this.#stopping;) {
-            const start = performance.now(), long = !probing && !suspects.current;
+            const start = performance.now(),
+                long = !probing && !suspects.current;
             try {
                 if (!mayPoll()) await changes.until(() => this.#stopping || mayPoll());
                 else {
-                    const ask = this.#demand.open({ ahead: false }), waitMs = ask.length < this.#sources.size ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
-                    const isEmpty = await this.#poll(ask, long ? waitMs : 1) === 0;
-                    if (isEmpty && !probing) await this.#pollBroker.pause(start + Math.min(waitMs, EMPTY_POLL_MS) - performance.now());
+                    const ask = this.#demand.open({ ahead: false }),
+                        waitMs =
+                            ask.length < this.#sources.size ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
+                    const isEmpty = (await this.#poll(ask, long ? waitMs : 1)) === 0;
+                    if (isEmpty && !probing)
+                        await this.#pollBroker.pause(
+                            start + Math.min(waitMs, EMPTY_POLL_MS) - performance.now(),
+                        );
                     if (!isEmpty || !probing) failures = 0; // A gateway may refuse only long polls.
                     probing = false;
                 }
             } catch (error) {
                 probing = true;
-                const wasCut = long && performance.now() - start >= CUT_POLL_MS && Object(error).name !== 'TimeoutError';
+                const wasCut =
+                    long &&
+                    performance.now() - start >= CUT_POLL_MS &&
+                    Object(error).name !== 'TimeoutError';
                 if (wasCut) failures = 0;
                 if (wasCut || this.#stopping) continue;
                 this.#canFetch = false;
-                this.#reports.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
+                this.#reports.warn(
+                    `The worker cannot poll, and will try again: ${requestFailure(error)}`,
+                );
                 await this.#pollBroker.pause(backoffMs(failures++));
             }
         }
@@ -164,15 +191,26 @@ export class Worker {
             /** @type {Map<string, string[]>} */
             const problems = new Map();
             const rest = this.#unprepared.values();
-            await Promise.all(Array.from({ length: PREPARATIONS }, async () => {
-                for (const source of rest) {
-                    const problem = await this.#prepare(source).catch(requestFailure);
-                    if (problem !== undefined) problems.set(problem, [...problems.get(problem) ?? [], source.work.queue]);
-                }
-            }));
+            await Promise.all(
+                Array.from({ length: PREPARATIONS }, async () => {
+                    for (const source of rest) {
+                        const problem = await this.#prepare(source).catch(requestFailure);
+                        if (problem !== undefined)
+                            problems.set(problem, [
+                                ...(problems.get(problem) ?? []),
+                                source.work.queue,
+                            ]);
+                    }
+                }),
+            );
             if (this.#stopping) return;
-            for (const [problem, queues] of problems) this.#reports.warn(`The worker cannot poll, and will try again: ${problem} (for ${queues.join(', ')})`);
-            this.#unprepared = this.#unprepared.filter(({ consumerGroup }) => consumerGroup === undefined);
+            for (const [problem, queues] of problems)
+                this.#reports.warn(
+                    `The worker cannot poll, and will try again: ${problem} (for ${queues.join(', ')})`,
+                );
+            this.#unprepared = this.#unprepared.filter(
+                ({ consumerGroup }) => consumerGroup === undefined,
+            );
             this.#started = this.#unprepared.every(({ work }) => work.prepare);
             changes.notify();
             if (problems.size > 0) await this.#pollBroker.pause(backoffMs(failures));
@@ -191,7 +229,11 @@ export class Worker {
         this.#heartbeat.start();
         this.#polling = true;
         try {
-            const answer = await this.#pollBroker.request('POST', `pop/queues?wait=true&timeout=${waitMs}`, this.#listFor(ask));
+            const answer = await this.#pollBroker.request(
+                'POST',
+                `pop/queues?wait=true&timeout=${waitMs}`,
+                this.#listFor(ask),
+            );
             this.#receive(answer?.messages ?? []);
             this.#canFetch = true;
             return answer?.messages.length ?? 0;
@@ -205,8 +247,24 @@ export class Worker {
     /** @param {import('./demand.mjs').Ask} ask */
     #listFor(ask) {
         const { leaseSeconds } = this.#options;
-        return { queues: ask.map(({ source: { work: { queue }, consumerGroup }, jobs }) => (
-            { queue, consumerGroup, batch: jobs, partitions: jobs, leaseSeconds, batchRetries: true })) };
+        return {
+            queues: ask.map(
+                ({
+                    source: {
+                        work: { queue },
+                        consumerGroup,
+                    },
+                    jobs,
+                }) => ({
+                    queue,
+                    consumerGroup,
+                    batch: jobs,
+                    partitions: jobs,
+                    leaseSeconds,
+                    batchRetries: true,
+                }),
+            ),
+        };
     }
 
     /** Each job has a partitionId of its own. Messages that share one run in order. @param {Message[]} messages of one queue */
@@ -216,41 +274,71 @@ export class Worker {
         source.noteAnswer(messages, ++this.#answers);
         /** @type {Map<string, Message[]>} */
         const partitions = new Map();
-        for (const message of messages) partitions.set(message.partitionId, [...partitions.get(message.partitionId) ?? [], message]);
-        for (const partition of partitions.values()) this.#start(source, partition, messages.length === 1, source.latest.jobBytes);
+        for (const message of messages)
+            partitions.set(message.partitionId, [
+                ...(partitions.get(message.partitionId) ?? []),
+                message,
+            ]);
+        for (const partition of partitions.values())
+            this.#start(source, partition, messages.length === 1, source.latest.jobBytes);
     }
 
     /** @type {(source: Source, partition: Message[], alone: boolean, bytes: number) => void} */
     #start(source, [message, ...later], alone, bytes) {
         source.held++;
         source.heldBytes += bytes;
-        this.#context.runInAsyncScope(() => this.#run({ source, message, later, alone, bytes, holds: 1,
-            attempt: new Attempt(this.#jobBroker, message, this.#options.contain) }));
+        this.#context.runInAsyncScope(() =>
+            this.#run({
+                source,
+                message,
+                later,
+                alone,
+                bytes,
+                holds: 1,
+                attempt: new Attempt(this.#jobBroker, message, this.#options.contain),
+            }),
+        );
     }
 
     /** @param {Slot} slot */
     async #run(slot) {
-        const { source, message, attempt } = slot, { handler, timeoutSeconds = this.#options.timeoutSeconds } = source.work, { queues } = this.#parts;
+        const { source, message, attempt } = slot,
+            { handler, timeoutSeconds = this.#options.timeoutSeconds } = source.work,
+            { queues } = this.#parts;
         this.#slots.add(slot);
         this.#leases.add(slot);
-        const delaySeconds = suspects.admit(message, queues.latestOptions.get(message.queue)?.maxDeliveries);
-        if (delaySeconds > 0) attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
-        const hasTurn = !attempt.stopped && !this.#stopping && await this.#turns.take(slot), start = performance.now();
+        const delaySeconds = suspects.admit(
+            message,
+            queues.latestOptions.get(message.queue)?.maxDeliveries,
+        );
+        if (delaySeconds > 0)
+            attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
+        const hasTurn = !attempt.stopped && !this.#stopping && (await this.#turns.take(slot)),
+            start = performance.now();
         if (hasTurn && message === suspects.current) await this.#isolate();
-        const lastAttempt = hasTurn && !this.#stopping && await queues.isLastAttempt(message);
+        const lastAttempt = hasTurn && !this.#stopping && (await queues.isLastAttempt(message));
         if (hasTurn) await this.#starts.next();
         if (!hasTurn || this.#stopping) giveBack(slot);
         const late = `the job ran longer than timeoutSeconds, ${timeoutSeconds}`;
-        const timer = setTimeout(() => attempt.stop(late, { status: 'failed', thrown: late }), timeoutSeconds * 1000);
+        const timer = setTimeout(
+            () => attempt.stop(late, { status: 'failed', thrown: late }),
+            timeoutSeconds * 1000,
+        );
         /** @type {import('../types.mjs').RunningJob | undefined} */
         let job;
-        const outcome = await attempt.run((payload, running) => handler(payload, job = running), lastAttempt);
+        const outcome = await attempt.run(
+            (payload, running) => handler(payload, (job = running)),
+            lastAttempt,
+        );
         clearTimeout(timer);
         if (hasTurn) this.#endTurn(slot, start);
         // A handler that was told to stop has neither failed nor finished its work.
         const ack = ackOf(message, attempt.lostLease ? { status: 'retry' } : outcome);
         if (job && ack.error !== undefined) {
-            const error = outcome.thrown === late ? Object.assign(new Error(late), { name: 'TimeoutError' }) : outcome.thrown;
+            const error =
+                outcome.thrown === late
+                    ? Object.assign(new Error(late), { name: 'TimeoutError' })
+                    : outcome.thrown;
             this.#awaitAtStop(this.#reports.failure(job, error, ack.error));
         }
         if (this.#finished.push({ slot, ack }) === 1) setImmediate(() => this.#flush());
@@ -258,13 +346,18 @@ export class Worker {
 
     /** If the suspect kills the process, the leases of jobs on their way to or from it expire too. */
     async #isolate() {
-        await changes.until(() => this.#stopping || !(this.#demand.isFetching || suspects.endangersOthers));
+        await changes.until(
+            () => this.#stopping || !(this.#demand.isFetching || suspects.endangersOthers),
+        );
         suspects.start();
     }
 
     #catchUp() {
         const acked = changes.until(() => this.#finished.length + this.#ackRequests.size === 0);
-        return atMost(Math.min(this.#leases.intervalMs, CATCH_UP_MS), Promise.all([acked, this.#leases.renewed]));
+        return atMost(
+            Math.min(this.#leases.intervalMs, CATCH_UP_MS),
+            Promise.all([acked, this.#leases.renewed]),
+        );
     }
 
     /** @param {Promise<void> | undefined} end */
@@ -277,7 +370,10 @@ export class Worker {
 
     /** @type {(slot: Slot, start: number) => Promise<void>} */
     async #endTurn(slot, start) {
-        const { source, attempt: { running } } = slot;
+        const {
+            source,
+            attempt: { running },
+        } = slot;
         source.noteEnd(performance.now() - start);
         this.#awaitAtStop(running);
         if (running && this.#options.holdSlots) {
@@ -294,8 +390,13 @@ export class Worker {
 
     #flush() {
         while (this.#finished.length > 0 && this.#ackRequests.size < ACK_REQUESTS) {
-            const all = this.#finished, { consumerGroup } = all[0].slot.message;
-            const batch = new Set(all.filter(({ slot }) => slot.message.consumerGroup === consumerGroup).slice(0, ACK_JOBS));
+            const all = this.#finished,
+                { consumerGroup } = all[0].slot.message;
+            const batch = new Set(
+                all
+                    .filter(({ slot }) => slot.message.consumerGroup === consumerGroup)
+                    .slice(0, ACK_JOBS),
+            );
             this.#finished = all.filter((each) => !batch.has(each));
             this.#ack(consumerGroup, [...batch]);
         }
@@ -304,14 +405,28 @@ export class Worker {
     /** @type {(consumerGroup: string, finished: Finished[]) => Promise<void>} */
     async #ack(consumerGroup, finished) {
         for (const { slot } of finished) if (slot.later.length === 0) letGo(slot);
-        const ask = this.#stopping || suspects.pausesFetching ? [] : this.#demand.open({ ahead: !suspects.current });
-        const request = { consumerGroup, acknowledgments: finished.map(({ ack }) => ack), next: ask.length > 0 ? this.#listFor(ask) : undefined };
-        const start = performance.now(), deadline = start + this.#options.leaseSeconds * 1000, open = { failing: false };
+        const ask =
+            this.#stopping || suspects.pausesFetching
+                ? []
+                : this.#demand.open({ ahead: !suspects.current });
+        const request = {
+            consumerGroup,
+            acknowledgments: finished.map(({ ack }) => ack),
+            next: ask.length > 0 ? this.#listFor(ask) : undefined,
+        };
+        const start = performance.now(),
+            deadline = start + this.#options.leaseSeconds * 1000,
+            open = { failing: false };
         this.#ackRequests.add(open);
-        const { results, next } = await sendAcks(this.#jobBroker, request, finished.map(({ slot }) => slot.message), () => {
-            open.failing = true;
-            return !this.#jobBroker.closed && performance.now() < deadline;
-        });
+        const { results, next } = await sendAcks(
+            this.#jobBroker,
+            request,
+            finished.map(({ slot }) => slot.message),
+            () => {
+                open.failing = true;
+                return !this.#jobBroker.closed && performance.now() < deadline;
+            },
+        );
         this.#ackRequests.delete(open);
         this.#demand.close(ask);
         finished.forEach(({ slot }, i) => {
@@ -320,10 +435,14 @@ export class Worker {
             suspects.remove(slot.message);
             if (slot.later.length > 0) {
                 letGo(slot);
-                if (success && !leaseReleased) this.#start(slot.source, slot.later, false, slot.bytes);
+                if (success && !leaseReleased)
+                    this.#start(slot.source, slot.later, false, slot.bytes);
             }
             this.#leases.remove(slot); // Only now, so that the later messages keep the lease's deadline.
-            if (!success && !slot.attempt.stopped) this.#reports.warn(`The ack of the job ${slot.message.transactionId} of ${slot.message.queue} failed: ${error}`);
+            if (!success && !slot.attempt.stopped)
+                this.#reports.warn(
+                    `The ack of the job ${slot.message.transactionId} of ${slot.message.queue} failed: ${error}`,
+                );
         });
         if (next?.messages?.length) {
             this.#demand.noteRoundTrip(performance.now() - start);
