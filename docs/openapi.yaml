@@ -1222,6 +1222,7 @@ paths:
       description: |
         One transaction with the limits of applyQueues, but without a dry run. Each queue also gets the profile jobs, and postponeByPush false.
         What an operator has changed since the last definition stays, with a warning. See job-rules.md.
+        A running worker of the queue restores its own definition after two minutes, unless a library's worker has started with this one.
       tags: [Queues]
       x-access: read-write
       requestBody:
@@ -1555,6 +1556,7 @@ paths:
                         remedy: {type: string}
                         groups: {type: array, items: {type: string}, description: 'In no_worker and starved, the groups that wait. In flow_paused, the paused group, or none if its whole queue is paused.'}
                         queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}
+                        schedules: {type: array, items: {type: string}, description: 'In no_worker, the keys of up to ten schedules that a task has defined and that still add jobs.'}
                         seconds: {type: integer, description: In no_worker and starved. How long nobody has taken a ready job.}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
                         count: {type: integer, description: 'The schedules that this group blocks, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
@@ -3033,7 +3035,7 @@ paths:
       operationId: sendHeartbeat
       summary: Send a worker's heartbeat
       description: >-
-        Send one every ten seconds, and within two when the leases change. It only feeds reports, and renews no lease. A repeated queue and group counts once.
+        Send one every ten seconds, and within two when the leases change. It feeds reports and keeps the worker's definitions in force, but renews no lease. A repeated queue and group counts once.
         A tenant keeps up to 5,000 workers in 32 MiB, which includes their queues and leases. Beyond that, the token that has the most loses workers first.
         Tokens with the same sub and queues claims count as one. A worker that finds no room gets a warning.
       tags: [Jobs]
@@ -3077,6 +3079,31 @@ paths:
                 required: [success]
                 properties:
                   success: {type: boolean}
+                  define: {type: array, items: {type: string}, description: The queues whose definitions the worker should now send again. Absent if the broker has no record of its definitions.}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/workers/{workerId}/definitions:
+    post:
+      operationId: sendWorkerDefinitions
+      summary: Send the definitions of a worker's tasks
+      description: |
+        Like applyDefinitions, but it leaves each queue that is defined by a live worker that started later. The answer also describes the queues.
+        A worker can send up to 10,000 definitions in several requests. It must then send heartbeats under the same id.
+      tags: [Jobs]
+      x-access: read-write
+      parameters:
+        - {name: workerId, in: path, required: true, description: As in sendHeartbeat., schema: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}}
+        - {name: uptimeMs, in: query, description: The time since the worker started. The default is 0., schema: {type: integer, format: int64, minimum: 0, maximum: 1000000000000}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [queues]
+              properties:
+                queues: {$ref: '#/components/schemas/QueuesByName'}
+      responses:
+        '200': {$ref: '#/components/responses/Applied'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/jobs/{queue}:
     get:
@@ -5816,6 +5843,14 @@ components:
               warnings:
                 type: array
                 items: {type: object, properties: {queue: {type: string}, text: {type: string}}}
+              queues:
+                type: object
+                description: By name. Only in sendWorkerDefinitions.
+                additionalProperties:
+                  type: object
+                  properties:
+                    options: {$ref: '#/components/schemas/QueueOptions'}
+                    consumerGroups: {type: array, items: {type: string}, description: From the oldest to the newest}
     NotFound:
       description: It does not exist.
       headers:

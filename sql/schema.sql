@@ -861,6 +861,7 @@ create table queen.schedules (
     skip_reason text,
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     generation bigint not null default 9223372036854775807,  -- functions/log/README.md
+    digest text,                                   -- schedule_digest_v1 from before the payload was encrypted anew
     primary key (queue, key, generation),
     check ((cron is null) = (timezone is null) and (cron is null) <> (every_seconds is null) and every_seconds > 0),
     check (not paused or not retry_at is distinct from 'infinity')
@@ -872,11 +873,24 @@ create index schedules_visible on schedules (visible_at);
 create index schedules_written on schedules (written_by, visible_at) where written_by is not null;
 create trigger schedules_moved_up before update on schedules for each row when (greatest(new.next_at, new.retry_at) < old.visible_at) execute function writer_note();
 
+-- A worker that has sent definitions. It does so before its first heartbeat.
+create table queen.defining_workers (
+    key bytea not null,            -- as in workers
+    tenant text not null,
+    queues text[] not null,        -- stored names
+    started_at timestamptz not null,
+    sent_at timestamptz not null,  -- its latest definitions
+    primary key (key)
+);
+create index defining_workers_start on defining_workers (tenant, started_at);
+
 -- A queue's last definition (functions/definitions/README.md).
 create table queen.queue_definitions (
     queue_id uuid not null,
-    options jsonb,                                 -- NULL = none were applied, because the queue is protected
+    options jsonb,                                 -- NULL = none were applied, because the queue is protected or read in order
     schedules jsonb not null default '{}'::jsonb,  -- schedule_digest_v1 by key
+    worker bytea,                                  -- its key in defining_workers; NULL = the request named none
+    started_at timestamptz,                        -- of that worker, or else the time of the request; NULL = a first use
     primary key (queue_id),
     foreign key (queue_id) references queues(id) on delete cascade
 );
@@ -1108,6 +1122,7 @@ create table queen.workers (
     busy_at timestamptz,                       -- its last heartbeat without a free slot, before it began to stop
     owner bytea not null default '\x'::bytea,  -- a hash of the caller's scope and subject
     bytes int not null default 0,              -- what it has reserved for its rows in all three tables
+    returned_at timestamptz,                   -- its first heartbeat after it last counted as lost
     primary key (key)
 );
 create index workers_tenant on workers (tenant);

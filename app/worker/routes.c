@@ -141,6 +141,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/workers", ACCESS_READ, WORK_REPORT, workers_handle_list, .reach = BY_QUEUE},
     {"POST", "api/v1/workers/:", ACCESS_READ_WRITE, WORK_CONTROL, workers_handle_heartbeat,
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+    {"POST", "api/v1/workers/:/definitions", ACCESS_READ_WRITE, WORK_CONTROL,
+     definitions_handle_worker, .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT},
     {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:/leases", ACCESS_READ, WORK_REPORT, dashboard_handle_leases,

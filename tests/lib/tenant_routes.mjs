@@ -85,6 +85,7 @@ export const byQueue = {
     'POST api/v1/configure': (w) => [[`${V1}/configure`, (r) => r.task === 'orders', { queue: w.queue, options: { retryLimit: 9 } }]],
     'GET api/v1/export': (w) => [[`${V1}/export`, w.mark], [`${V1}/export?queue=${w.queue}`, w.mark]],
     'POST api/v1/definitions': (w) => [[`${V1}/definitions`, w.mark, { queues: { [w.queue]: { schedules: { t: schedule(w) } } } }]],
+    'POST api/v1/workers/:/definitions': (w) => [[`${V1}/workers/w/definitions`, w.mark, { queues: { [w.queue]: { schedules: { u: schedule(w) } } } }]],
     'POST api/v1/definitions/create': (w) => [[`${V1}/definitions/create`, '"changes":[]', { queues: { [w.queue]: {} } }]],
     'POST api/v1/apply': (w) => [[`${V1}/apply`, w.mark, { queues: { [w.queue]: { options: { retryLimit: 9 }, schedules: { t: schedule(w) } } } }]],
     'DELETE api/v1/resources/queues/:': (w) => [[`${V1}/resources/queues/${w.queue}`, (r) => r.deleted]],

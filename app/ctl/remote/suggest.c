@@ -38,9 +38,11 @@ static void suggest_with(void (*print)(const char *format, ...), const struct op
     else
         suggest_put_option(&words, "group", suggestion.group);
     suggest_put_option(&words, "partition", suggestion.partition);
-    if (*options->queue == '-')
+    if (*options->queue == '-' || (suggestion.key != NULL && *suggestion.key == '-'))
         BUF_PUT_LITERAL(&words, " --");
     terminal_quote(&words, slice_of(options->queue));
+    if (suggestion.key != NULL)
+        terminal_quote(&words, slice_of(suggestion.key));
     if (suggestion.argument != NULL)
         buf_printf(&words, " %s", suggestion.argument);
     print("%s queenctl %s%.*s", lead, suggestion.command, (int)words.n, words.p);

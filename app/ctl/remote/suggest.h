@@ -7,6 +7,7 @@
 struct suggestion {
     const char *command;           /* with its flags, such as "dlq add --end-lease" */
     const char *group, *partition; /* may be NULL */
+    const char *key;               /* of a schedule; may be NULL */
     const char *argument;          /* follows the queue; may be NULL */
 };
 

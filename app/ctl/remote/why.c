@@ -87,6 +87,11 @@ static void why_print_finding(struct arena *arena, const struct options *options
                    answer_text(arena, finding, "remedy"));
     if (strcmp(state, "no_worker") == 0 || strcmp(state, "starved") == 0)
         suggest(options, "  To see its workers:", (struct suggestion){.command = "workers"});
+    struct json_value schedule;
+    for (struct json_iter it = answer_each(finding, "schedules"); json_next(&it, &schedule);)
+        suggest(options, "  If the task was removed:",
+                (struct suggestion){.command = "schedule delete",
+                                    .key = answer_text(arena, schedule, "")});
     if (strcmp(state, "no_consumer") == 0)
         suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
     if (strcmp(state, "flow_held") == 0)

@@ -76,12 +76,14 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
                 (struct suggestion){.command = "configure", .argument = "maxDeliveries=2"});
     /* In a loop, the consumer may have leased the head again before the command runs. */
     if (head_fails && (loops || !leased))
-        suggest(
-            options, "  skip it: ",
-            (struct suggestion){loops ? "dlq add --end-lease" : "dlq add", group, partition, NULL});
+        suggest(options, "  skip it: ",
+                (struct suggestion){.command = loops ? "dlq add --end-lease" : "dlq add",
+                                    .group = group,
+                                    .partition = partition});
     else if (leased && answer_int(cursor, "expiries") > 0 && !slow)
-        suggest(options, "  If the consumer that holds the lease is dead:",
-                (struct suggestion){"end-lease", group, partition, NULL});
+        suggest(
+            options, "  If the consumer that holds the lease is dead:",
+            (struct suggestion){.command = "end-lease", .group = group, .partition = partition});
 }
 
 void why_cursor_print(struct arena *arena, const struct options *options, struct json_value why,

@@ -19,6 +19,9 @@
 #include "worker/queue_file/doubts.h"
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
+#include "worker/workers/workers.h"
+
+#define UPTIME_MAX_MS INT64_C(1000000000000)
 
 PG_STATEMENT(
     check_statement, "apply_check",
@@ -46,9 +49,9 @@ PG_STATEMENT(look_statement, "apply_look",
 
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
-                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)"
                        " with ordinality"),
-             CONTENTS_TYPES, PG_BOOL, PG_BOOL);
+             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 /* Encryption that an operator has turned on outlasts a definition. */
@@ -64,15 +67,24 @@ PG_STATEMENT(define_look_statement, "define_look",
              " queen.schedule_get_v1(u.queue, u.key) as g) as s",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY);
 
-#define DEFINE_SQL(call)                                                                           \
-    WRITE_SQL("select * from " call " with ordinality"                                             \
-              " union all select *, 0 from queen.definitions_ordered_v1($1)")
+#define DEFINE_ROWS(call)                                                                          \
+    "select * from " call " with ordinality"                                                       \
+    " union all select *, 0 from queen.definitions_ordered_v1($1)"
+#define DEFINE_SQL(call) WRITE_SQL(DEFINE_ROWS(call))
+#define DEFINED_SCHEDULES                                                                          \
+    "array(select row(n.*)::queen.defined_schedule"                                                \
+    " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) as n)"
 
 PG_STATEMENT(define_statement, "define_write",
-             DEFINE_SQL("queen.definitions_apply_v1($1, $2, array("
-                        "select row(n.*)::queen.defined_schedule"
-                        " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) as n))"),
+             DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ")"),
              CONTENTS_TYPES);
+
+#define WORKER_ROWS                                                                                \
+    DEFINE_ROWS("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", $14, $15)")
+
+PG_STATEMENT(worker_statement, "define_for_worker",
+             WRITE_SQL(WORKER_ROWS " union all select *, 0 from queen.definitions_describe_v1($1)"),
+             CONTENTS_TYPES, PG_TEXT, PG_INT8);
 
 PG_STATEMENT(create_statement, "define_create",
              DEFINE_SQL("queen.definitions_create_v1($1, $2, $3)"), PG_TEXT_ARRAY, PG_TEXT_ARRAY,
@@ -91,6 +103,8 @@ struct apply_call {
     const struct apply_steps *steps;
     struct contents file;
     bool dry_run, override;
+    struct slice worker;       /* the id of the job worker that sends definitions, or empty */
+    int64_t worker_started_ms; /* by the monotonic clock */
 };
 
 static struct apply_call *apply_of(struct pg_job *job)
@@ -149,6 +163,16 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     contents_build(job, params);
     pg_param_bool(params, apply->override);
     pg_param_bool(params, apply->dry_run);
+    PG_ARRAY(params, PG_TIMESTAMPTZ, apply->file.schedule_count,
+             apply->file.schedules[i].same_us - CLOCK_PG_EPOCH_US);
+}
+
+static void worker_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct apply_call *apply = apply_of(job);
+    contents_build(job, params);
+    pg_param_text(params, apply->worker);
+    pg_param_int8(params, (int64_t)clock_mono_ms() - apply->worker_started_ms);
 }
 
 static bool row_is(const PGresult *r, int row, const char *kind)
@@ -209,28 +233,32 @@ static void row_audit(struct apply_call *apply, const PGresult *r, int row)
     struct admin_call *call = &apply->admin;
     struct slice queue = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_QUEUE));
     struct slice subject = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_SUBJECT));
+    struct audit *audit = NULL;
+    int64_t count = 1;
     if (row_is(r, row, "schedule")) {
         const char *action = row_schedule(apply, r, row) ? "schedule.put" : "schedule.delete";
-        audit_done(AUDIT_WATCH(call, action, {"queue", queue}, {"key", subject}), 1);
+        audit = AUDIT_WATCH(call, action, {"queue", queue}, {"key", subject});
     } else if (row_is(r, row, "audit")) {
-        struct audit *audit =
-            AUDIT_WATCH(call, "queue.configure", {"queue", queue}, {"changes", subject});
-        int64_t count = 1;
+        audit = AUDIT_WATCH(call, "queue.configure", {"queue", queue}, {"changes", subject});
         for (size_t i = 0; i < subject.n; i++)
             count += subject.p[i] == ',';
         audit_field(audit, "weakened", pg_get_bytes(r, row, ROW_OLD));
-        audit_done(audit, count);
     }
+    if (apply->worker.n > 0)
+        audit_field(audit, "worker_id", apply->worker);
+    audit_done(audit, count);
 }
 
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     struct apply_call *apply = apply_of(&call->pg.job);
-    struct slice pending = {0};
+    struct slice pending = {0}, description = {0};
     buf_printf(body, "{\"dryRun\":%s,\"changes\":[", apply->dry_run ? "true" : "false");
     for (int row = 0; row < PQntuples(r); row++)
         if (row_is(r, row, "pending"))
             pending = pg_get_bytes(r, row, ROW_SUBJECT);
+        else if (row_is(r, row, "description"))
+            description = pg_get_bytes(r, row, ROW_SUBJECT);
         else if (!row_is(r, row, "warning") && !row_is(r, row, "audit"))
             row_write(apply, r, row, body);
     BUF_PUT_LITERAL(body, "],\"warnings\":[");
@@ -240,7 +268,12 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
         else if (row_is(r, row, "queue"))
             doubts_write_new_queue(pg_get_bytes(r, row, ROW_QUEUE), body);
     doubts_write(&apply->file, request_arena(call->r), body);
-    BUF_PUT_LITERAL(body, "]}");
+    buf_putc(body, ']');
+    if (description.n > 0) {
+        BUF_PUT_LITERAL(body, ",\"queues\":");
+        json_write_compact(body, description);
+    }
+    buf_putc(body, '}');
     if (apply->dry_run)
         return 200;
     for (int row = 0; row < PQntuples(r); row++)
@@ -252,20 +285,12 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
     return confirm_changes(call, pending, body);
 }
 
-/* Who stored it does not count. A payload that lacks the current encryption does. */
-static bool schedule_matches(const struct admin_call *call, const struct file_schedule *schedule,
-                             const PGresult *r, int row)
+static bool schedule_needs_encryption(const struct admin_call *call,
+                                      const struct file_schedule *schedule, const PGresult *r,
+                                      int row)
 {
-    if (schedule->queue->encrypted && worker_has_key(call->w) &&
-        !cipher_is_current(call->w->cipher, pg_get_bytes(r, row, SCHEDULE_PAYLOAD)))
-        return false;
-    struct buf old = {0}, wanted = {0};
-    schedule_definition_write(&schedule->def, &wanted);
-    bool same =
-        row_write_schedule(call, r, row, &old) && slice_equal(buf_slice(&old), buf_slice(&wanted));
-    buf_free(&old);
-    buf_free(&wanted);
-    return same;
+    return schedule->queue->encrypted && worker_has_key(call->w) &&
+           !cipher_is_current(call->w->cipher, pg_get_bytes(r, row, SCHEDULE_PAYLOAD));
 }
 
 /* False: refused and answered. */
@@ -292,11 +317,14 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
             &apply->file, pg_get_bytes(r, row, SCHEDULE_QUEUE), pg_get_bytes(r, row, SCHEDULE_KEY));
         if (schedule == NULL)
             continue;
-        if (schedule_matches(call, schedule, r, row)) {
-            schedule->matched_us = pg_get_time_us(r, row, SCHEDULE_UPDATED_AT);
+        schedule->earliest = schedule_definition_earliest(r, row);
+        if (!schedule_definition_is_stored(&schedule->def, call, r, row))
+            continue;
+        schedule->same_us = pg_get_time_us(r, row, SCHEDULE_UPDATED_AT);
+        if (!schedule_needs_encryption(call, schedule, r, row)) {
+            schedule->matched_us = schedule->same_us;
             matched++;
         }
-        schedule->earliest = schedule_definition_earliest(r, row);
     }
     if (!schedules_start(call->r, &apply->file))
         return 0;
@@ -398,6 +426,31 @@ void definitions_handle_apply(const struct route_call *c)
                                              {&define_look_statement, keys_build},
                                              {&define_statement, contents_build}};
     definitions_start(apply_new(c, &steps), true);
+}
+
+void definitions_handle_worker(const struct route_call *c)
+{
+    static const struct apply_steps steps = {{&define_check_statement, check_build},
+                                             {&define_look_statement, keys_build},
+                                             {&worker_statement, worker_build}};
+    struct err err;
+    struct slice path, query;
+    int64_t uptime_ms = 0;
+    uri_split(request_head(c->r)->target, &path, &query);
+    if (!workers_check_id(c->names[0], &err) ||
+        !uri_param_int(query, "uptimeMs", &uptime_ms, &err)) {
+        request_answer_error(c->r, 400, "%s", err.text);
+        return;
+    }
+    if (uptime_ms < 0 || uptime_ms > UPTIME_MAX_MS) {
+        request_answer_error(c->r, 400, "uptimeMs must be from 0 to %lld",
+                             (long long)UPTIME_MAX_MS);
+        return;
+    }
+    struct apply_call *apply = apply_new(c, &steps);
+    apply->worker = c->names[0];
+    apply->worker_started_ms = (int64_t)clock_mono_ms() - uptime_ms;
+    definitions_start(apply, true);
 }
 
 void definitions_handle_create(const struct route_call *c)

@@ -16,7 +16,8 @@ struct file_schedule {
     struct schedule_definition def;
     /* The caller sets these. */
     struct slice stored; /* the payload and attributes, sealed */
-    int64_t matched_us;  /* updated_at of a stored schedule that is the same; 0 = none */
+    int64_t same_us;     /* updated_at of a stored schedule that is the same; 0 = none */
+    int64_t matched_us;  /* likewise, if it also has the current encryption */
     time_t earliest;     /* a new timing starts after this */
 };
 

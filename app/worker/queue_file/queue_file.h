@@ -12,4 +12,7 @@ void queue_file_handle_apply(const struct route_call *c);
 void definitions_handle_apply(const struct route_call *c);
 void definitions_handle_create(const struct route_call *c);
 
+/* POST /api/v1/workers/:id/definitions */
+void definitions_handle_worker(const struct route_call *c);
+
 #endif

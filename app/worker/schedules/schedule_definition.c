@@ -108,6 +108,22 @@ bool schedule_definition_load(struct schedule_definition *def, const struct admi
     return readable;
 }
 
+bool schedule_definition_is_stored(const struct schedule_definition *def,
+                                   const struct admin_call *call, const PGresult *r, int row)
+{
+    struct schedule_definition stored;
+    struct err err;
+    if (!schedule_definition_load(&stored, call, r, row, &err))
+        return false;
+    struct buf old = {0}, wanted = {0};
+    schedule_definition_write(&stored, &old);
+    schedule_definition_write(def, &wanted);
+    bool same = slice_equal(buf_slice(&old), buf_slice(&wanted));
+    buf_free(&old);
+    buf_free(&wanted);
+    return same;
+}
+
 void schedule_definition_write(const struct schedule_definition *def, struct buf *out)
 {
     if (def->every_s > 0) {

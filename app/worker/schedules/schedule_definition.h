@@ -28,6 +28,10 @@ MUST_CHECK bool schedule_definition_load(struct schedule_definition *def,
                                          const struct admin_call *call, const PGresult *r, int row,
                                          struct err *err);
 
+/* Whether the row has this definition, whoever stored it and whichever key encrypted it. */
+bool schedule_definition_is_stored(const struct schedule_definition *def,
+                                   const struct admin_call *call, const PGresult *r, int row);
+
 /* Sets `first` to the first time after `after`. Also checks the expression and the zone. */
 MUST_CHECK bool schedule_definition_start(struct schedule_definition *def, time_t after,
                                           struct err *err);

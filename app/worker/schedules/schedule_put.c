@@ -19,14 +19,15 @@
 
 PG_STATEMENT(write_statement, "schedule_put",
              "select " SCHEDULE_COLUMNS " from queen.schedule_put_v1($1, $2, nullif($3, ''),"
-             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11, $12)",
+             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11, $12, $13)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ,
-             PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL);
+             PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_TIMESTAMPTZ);
 
 struct put_call {
     struct admin_call admin;
     struct schedule_definition def;
     struct slice stored; /* its payload and attributes, sealed */
+    int64_t same_us;     /* updated_at of a stored schedule with this definition; 0 = none */
     bool created;
 };
 
@@ -93,6 +94,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
         schedule_condition_bind_as_seen(&put->admin, !put->created, params);
     pg_param_int4(params, put->def.syntax);
     pg_param_bool(params, put->def.skips_overlap);
+    pg_param_int8(params, put->same_us - CLOCK_PG_EPOCH_US);
 }
 
 static int look_render(struct admin_call *call, const PGresult *r, struct buf *body);
@@ -117,6 +119,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
     put->created = pg_is_null(r, 0, SCHEDULE_KEY);
     if (!put->created && put_changes_nothing(put, r))
         return put_answer(put, r, false, body);
+    if (!put->created && schedule_definition_is_stored(&put->def, call, r, 0))
+        put->same_us = pg_get_time_us(r, 0, SCHEDULE_UPDATED_AT);
     bool valid = schedule_definition_start(&put->def, schedule_definition_earliest(r, 0), &err);
     time_zone_release();
     if (!valid)

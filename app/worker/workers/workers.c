@@ -18,9 +18,10 @@ PG_STATEMENT(list_statement, "workers_list", "select queen.workers_list_v1($1, $
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(beat_statement, "worker_beat",
-             "select queen.worker_beat_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)", PG_TEXT,
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_TEXT);
+             "select queen.worker_beat_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11),"
+             " queen.definitions_due_v1($1)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT);
 
 struct beat {
     struct admin_call call;
@@ -30,6 +31,11 @@ struct beat {
     struct slice *queues, *groups, *leases;
     size_t queue_count, lease_count;
 };
+
+bool workers_check_id(struct slice id, struct err *err)
+{
+    return name_check_printable("id", id, WORD_MAX_BYTES, err);
+}
 
 void workers_handle_list(const struct route_call *c)
 {
@@ -61,7 +67,12 @@ static int beat_render(struct admin_call *call, const PGresult *r, struct buf *b
     if (!pg_get_bool(r, 0, 0))
         request_warn(call->r, "the worker is not listed, because the tenant's workers, with their "
                               "queues and leases, have reached 32 MiB");
-    BUF_PUT_LITERAL(body, "{\"success\":true}");
+    BUF_PUT_LITERAL(body, "{\"success\":true");
+    if (!pg_is_null(r, 0, 1)) {
+        BUF_PUT_LITERAL(body, ",\"define\":");
+        buf_put_slice(body, pg_get_bytes(r, 0, 1));
+    }
+    buf_putc(body, '}');
     return 200;
 }
 
@@ -131,7 +142,7 @@ static int beat_read(struct beat *b, struct err *err)
                                         {"state", &state},   {"pid", &pid},
                                         {"queues", &queues}, {"concurrency", &concurrency},
                                         {"leases", &leases}, {"running", &running}};
-    bool valid = name_check_printable("id", b->id, WORD_MAX_BYTES, err) &&
+    bool valid = workers_check_id(b->id, err) &&
                  json_field_body(request_body(b->call.r), JSON_FIELDS(fields), err) &&
                  beat_read_name(b, kind, "kind", WORD_MAX_BYTES, &b->kind, err) &&
                  beat_read_name(b, host, "host", HOST_MAX_BYTES, &b->host, err) &&

@@ -36,13 +36,14 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 }
 
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
-function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, queue: other }, configurable, tab = '') {
+function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, schedules, queue: other }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
     return notice(isAlarm({ state }) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
         state === 'no_worker' && (tab === 'workers' ? link('See the ready jobs', 'queue', { queue, state: 'ready' }) : link('See its workers', 'queue', { queue, tab: 'workers' })),
+        schedules && link('See its schedules', 'schedules', { queue }),
         state === 'flow_held' && link('See the held jobs', 'queue', { queue, state: 'held' }),
         other && other !== queue && link('Open that queue', 'queue', { queue: other }),
         flowKey && !session.caller?.confined && link('Open the flow', 'flow', { key: flowKey }),

@@ -12,6 +12,16 @@ declare
     v_changes jsonb;
     v_result record;
 begin
+    if p_last is null and queen.queue_is_read_in_order_v1(p_queue) then
+        return query select 'warning', 'its options stay as they are, because others read this ordered queue; '
+                                       'rename the task, or configure profile=jobs to end the order', null, null;
+        return;
+    end if;
+    -- Only an explicit false turns encryption off.
+    if p_queue.encryption_enabled and p_last -> 'encryptionEnabled' = 'true' then
+        p_new := '{"encryptionEnabled": true}' || p_new;
+    end if;
+
     return query
     select 'warning', format('%1$s stays %2$s, as an operator has set it; to hand it back to the definition, '
                              'configure %1$s=%3$s', o.option, o.stored, coalesce(o.wanted, 'null')), null, null

@@ -1,14 +1,17 @@
 -- definitions_apply_v1: merges definitions into their queues, all or none (README.md).
 --
 -- Parameters: p_queues, p_options  distinct names, and a JSON object for each
+--             p_worker     the id of the worker that sends them; NULL = they apply whichever workers run
+--             p_uptime_ms  how long that worker has run
 -- Returns:    as queues_apply_v1
 -- Algorithm:  calls for one queue take turns. Otherwise one could hold a schedule that has just been created, and wait
 --             for the queue, which an earlier call holds that has not seen the schedule.
--- Tables:     queue_definitions (insert), those of the functions that it calls
+-- Tables:     queue_definitions (insert, update), those of the functions that it calls
 -- Locks, in order: advisory locks ascending, the defined schedules by (queue, key), new queues by name,
---             the queues FOR UPDATE by id, new schedules
+--             the queues FOR UPDATE by id, the row of defining_workers, new schedules
 create or replace function queen.definitions_apply_v1(p_queues text[], p_options text[],
-                                                      p_schedules queen.defined_schedule[])
+                                                      p_schedules queen.defined_schedule[],
+                                                      p_worker text default null, p_uptime_ms bigint default 0)
 returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
 language plpgsql
 as $$
@@ -17,6 +20,8 @@ declare
     v_options text;
     v_queue queen.queues;
     v_last queen.queue_definitions;
+    v_worker queen.defining_workers;
+    v_replaceable text[] := p_queues;
 begin
     perform pg_advisory_xact_lock(hashtext('queen.definitions'), l.slot)
     from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as l;
@@ -28,6 +33,10 @@ begin
                  lateral (select from queen.schedules s where s.queue = k.queue and s.key = k.key for update) as l;
     return query select * from queen.definitions_create_v1(p_queues, p_options, p_may_configure => true);
     perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
+    if p_worker is not null then
+        v_worker := queen.defining_worker_add_v1(p_worker, p_uptime_ms, p_queues);
+        v_replaceable := queen.definitions_replaceable_v1(v_worker, p_queues);
+    end if;
 
     for queue_name, v_options in select * from unnest(p_queues, p_options) loop
         select * into v_queue from queen.queues q where q.name = queue_name;
@@ -35,7 +44,10 @@ begin
             raise serialization_failure using message = 'the queue was deleted meanwhile';
         end if;
         select * into v_last from queen.queue_definitions d where d.queue_id = v_queue.id;
-        insert into queen.queue_definitions (queue_id) select v_queue.id where v_last.queue_id is null;
+        continue when queue_name <> all (v_replaceable) and v_last.worker is distinct from v_worker.key;
+        insert into queen.queue_definitions (queue_id, worker, started_at)
+        values (v_queue.id, v_worker.key, coalesce(v_worker.started_at, clock_timestamp()))
+        on conflict (queue_id) do update set worker = excluded.worker, started_at = excluded.started_at;
         return query
         select queue_name, m.*, null::queen.schedules
         from queen.definition_options_merge_v1(

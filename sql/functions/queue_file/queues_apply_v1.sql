@@ -5,6 +5,7 @@
 --             p_matched_at  its updated_at when the caller found that it matches the file, else NULL. Only the caller
 --                           can compare encrypted payloads.
 --             p_dry_run     everything is done and then rolled back
+--             p_same_at     like p_matched_at, but whichever key has encrypted it
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
@@ -17,7 +18,7 @@
 create or replace function queen.queues_apply_v1(
     p_queues text[], p_options text[], p_owners text[], p_keys text[], p_crons text[], p_timezones text[], p_every_seconds int[],
     p_partitions text[], p_payloads bytea[], p_first_at timestamptz[], p_syntaxes int[], p_skips boolean[],
-    p_matched_at timestamptz[], p_override boolean, p_dry_run boolean)
+    p_matched_at timestamptz[], p_override boolean, p_dry_run boolean, p_same_at timestamptz[] default null)
 returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
 language plpgsql
 as $$
@@ -38,8 +39,9 @@ begin
 
     kind := 'schedule';
     for v_wanted in
-        select * from unnest(p_owners, p_keys, p_crons, p_timezones, p_every_seconds, p_partitions, p_payloads, p_first_at, p_syntaxes, p_skips, p_matched_at)
-            as u (queue, key, cron, timezone, every_seconds, partition, payload, first_at, syntax, skips, matched_at)
+        select * from unnest(p_owners, p_keys, p_crons, p_timezones, p_every_seconds, p_partitions, p_payloads, p_first_at, p_syntaxes, p_skips,
+                             p_matched_at, p_same_at)
+            as u (queue, key, cron, timezone, every_seconds, partition, payload, first_at, syntax, skips, matched_at, same_at)
     loop
         queue_name := v_wanted.queue;
         subject := v_wanted.key;
@@ -47,7 +49,8 @@ begin
         continue when schedule.updated_at = v_wanted.matched_at;
         perform from queen.schedule_put_v1(queue_name, subject, nullif(v_wanted.cron, ''), nullif(v_wanted.timezone, ''),
                                            nullif(v_wanted.every_seconds, 0), v_wanted.partition, v_wanted.payload,
-                                           v_wanted.first_at, p_cron_syntax => v_wanted.syntax, p_skips_overlap => v_wanted.skips);
+                                           v_wanted.first_at, p_cron_syntax => v_wanted.syntax, p_skips_overlap => v_wanted.skips,
+                                           p_same_at => v_wanted.same_at);
         if not found then
             raise exception 'the first tick of a schedule has passed' using errcode = 'QS003';
         end if;

@@ -5,6 +5,7 @@
 --             p_first_at  the first time of p_cron from now on
 --             p_if_match, p_if_none_match  as for schedule_meets_v1
 --             p_cron_syntax  the version of the grammar that p_cron needs (app/wire/cron.h)
+--             p_same_at   its updated_at, if the caller found that only its encryption or its producer changes
 -- Returns:    the row; none if a condition fails, or if p_first_at is needed and has passed. The caller then looks again.
 -- Raises:     QS001 timers_disabled when the switch for scheduling is off
 -- Algorithm:  a due tick stays, and so does the next tick of the same timing. Otherwise the timing starts after now and
@@ -14,7 +15,8 @@
 create or replace function queen.schedule_put_v1(p_queue text, p_key text, p_cron text, p_timezone text, p_every_seconds int,
                                                  p_partition text, p_payload bytea, p_first_at timestamptz,
                                                  p_if_match text default '', p_if_none_match text default '',
-                                                 p_cron_syntax int default 1, p_skips_overlap boolean default false)
+                                                 p_cron_syntax int default 1, p_skips_overlap boolean default false,
+                                                 p_same_at timestamptz default null)
 returns setof queen.schedules
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off
@@ -45,6 +47,7 @@ begin
                 payload = p_payload, next_at = v_next, updated_at = clock_timestamp(), cron_syntax = p_cron_syntax,
                 attempts = 0, last_error = null, retry_at = case when s.paused then s.retry_at end, awaits_key = false,
                 skips_overlap = p_skips_overlap,
+                digest = case when s.updated_at = p_same_at then queen.schedule_digest_v1(s) end,
                 last_job_id = case when p_skips_overlap and p_partition = 'Default' then s.last_job_id end
             where s.queue = p_queue and s.key = p_key
             returning s.* into v_new;

@@ -39,6 +39,7 @@ begin
     with advanced as (
         update queen.schedules s
         set next_at = p_nexts[t.i], payload = coalesce(p_payloads[t.i], s.payload),
+            digest = case when p_payloads[t.i] is null then s.digest else queen.schedule_digest_v1(s) end,
             (last_tick_at, skipped, skipped_at, skip_reason) = (
                 select case when o.why is null then p_ticks[t.i] else s.last_tick_at end, s.skipped + (o.why is not null)::int,
                        case when o.why is null then s.skipped_at else p_ticks[t.i] end, coalesce(o.why, s.skip_reason)

@@ -66,6 +66,7 @@ begin
     if deleted = 0 then
         perform queen.flows_tenant_delete_v1(c_tenant);
         delete from queen.workers w where w.tenant = c_tenant;
+        delete from queen.defining_workers w where w.tenant = c_tenant;
         perform queen.await_standby_v1();
     end if;
 end

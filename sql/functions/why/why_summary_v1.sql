@@ -4,7 +4,7 @@
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused, starved,
 --             no_worker, and schedules_blocked for each group
--- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
+-- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
@@ -25,15 +25,7 @@ as $$
                   union all
                   select 'starved', w.since, w.finding from queen.why_starved_v1(p_queue) as w
                   union all
-                  select 'no_worker', min(n.since), json_build_object(
-                      'state', 'no_worker',
-                      'explanation', format('%s no worker%s has polled for them for over a minute.',
-                          case when sum(n.ready) > 0 then 'Jobs are ready, but' else 'Jobs have expired, and' end,
-                          ' of the group ' || string_agg(nullif(n.consumer_group, '__QUEUE_MODE__'), ' or ')),
-                      'remedy', 'Start a worker. If one is running, check its log, queue name, group and tenant.',
-                      'groups', array_remove(array_agg(n.consumer_group order by n.consumer_group), null),
-                      'seconds', queen.seconds_since_v1(min(n.since)))
-                  from queen.why_no_worker_v1(p_queue) as n having count(*) > 0
+                  select 'no_worker', w.since, w.finding from queen.why_no_worker_finding_v1(p_queue) as w
                   union all
                   select 'schedules_blocked', b.since, queen.json_extend_v1(json_build_object('state', 'schedules_blocked', 'count', b.count), to_json(a))
                   from queen.schedules_blocked_v1(p_queue.name, false) as b, queen.schedule_advice_v1(b.key, b.consumer_group) as a

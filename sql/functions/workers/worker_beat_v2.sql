@@ -21,9 +21,8 @@ declare
     c_name_copies constant int := 3;   -- in the row, and in the half-filled pages of its index
     c_now constant timestamptz := clock_timestamp();
     c_tenant constant text := queen.scope_tenant_v1();
-    c_scope constant text := coalesce(queen.scope_v1(), c_tenant) || E'\n';
-    c_key constant bytea := sha256(convert_to(c_scope || p_id, 'UTF8'));
-    c_owner constant bytea := sha256(convert_to(c_scope || p_subject, 'UTF8'));
+    c_key constant bytea := queen.worker_key_v1(p_id);
+    c_owner constant bytea := queen.worker_key_v1(p_subject);
     c_leases constant text[] := array(select distinct l from unnest(p_leases) as l order by l);
     v_queues text[];
     v_groups text[];
@@ -44,7 +43,8 @@ begin
             c_now, case when p_state = 'working' and p_running >= p_concurrency then c_now end)
     on conflict (key) do update
     set owner = c_owner, kind = p_kind, host = p_host, pid = p_pid, concurrency = p_concurrency, running = p_running,
-        state = p_state, seen_at = c_now, busy_at = coalesce(excluded.busy_at, w.busy_at)
+        state = p_state, seen_at = c_now, busy_at = coalesce(excluded.busy_at, w.busy_at),
+        returned_at = case when queen.worker_is_lost_v1(w.seen_at) then c_now else w.returned_at end
     where w.state <> 'stopped'
     returning w.bytes, w.leases into v_old.bytes, v_old.leases;
     if not found then

@@ -2,7 +2,8 @@
 --
 -- Algorithm:  reports read all workers of a queue, so a tenant keeps only its newest 100 lost ones.
 --             Older ones stay while their leases may be live, which would otherwise pass for those of a busy client.
--- Tables:     workers, worker_queues, worker_leases, list_polls, missed_jobs (delete), queues, log_groups (read)
+-- Tables:     workers, worker_queues, worker_leases, defining_workers, list_polls, missed_jobs (delete),
+--             queues, log_groups (read)
 -- Locks:      the rows deleted, SKIP LOCKED
 create or replace function queen.workers_purge_v1()
 returns void
@@ -18,6 +19,10 @@ as $$
                where l.place > 100 and not exists (
                    select from queen.worker_queues n join queen.queues q on q.name = n.queue
                    where n.worker = l.key and l.seen_at + make_interval(mins => 1, secs => q.lease_time) > now()))
+        for update skip locked));
+    delete from queen.defining_workers d where d.key = any (array(
+        select x.key from queen.defining_workers x
+        where x.sent_at < now() - interval '2 minutes' and not exists (select from queen.workers w where w.key = x.key)
         for update skip locked));
     delete from queen.list_polls p where p.ctid = any (array(
         select x.ctid from queen.list_polls x

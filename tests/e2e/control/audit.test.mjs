@@ -25,6 +25,7 @@ const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, grou
 const audited = {
     'POST api/v1/configure': () => [`${V1}/configure`, { queue: QUEUE, options: { retryLimit: 9 } }, { message: 'queue.configure', count: '1', queue: QUEUE }],
     'POST api/v1/definitions': () => [`${V1}/definitions`, { queues: { defined: {} } }, { message: 'queue.configure', count: '12', queue: 'defined' }],
+    'POST api/v1/workers/:/definitions': () => [`${V1}/workers/w/definitions`, { queues: { worked: {} } }, { message: 'queue.configure', count: '12', queue: 'worked', worker_id: 'w' }],
     'POST api/v1/definitions/create': () => [`${V1}/definitions/create`, { queues: { used: {} } }, { message: 'queue.configure', count: '12', queue: 'used' }],
     'POST api/v1/apply': () => [`${V1}/apply`, { queues: { fresh: { options: { retryLimit: 9 } } } }, { message: 'queue.configure', count: '2', queue: 'fresh' }],
     'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '2' }],
