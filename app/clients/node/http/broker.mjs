@@ -2,36 +2,40 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QueenError } from '../errors.mjs';
+import { cleanToken, withoutPassword, withoutToken } from './credentials.mjs';
+import { mayBypassFetch } from './global_fetch.mjs';
 import { fromJson, toJson } from './json.mjs';
-import { isHangUp, isHttpUntouched, isPlainUrl, sendDirectly } from './transport.mjs';
+import { isHangUp, isPlainUrl, sendDirectly } from './transport.mjs';
+
+/** @import { Answer, Request } from './transport.mjs' */
 
 export const POLL_SECONDS = 30;
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
-const REPEATABLE = 'definitions/create'; // A part of a task's add, which must outlast a closed connection.
-const MIN_SECRET_LENGTH = 8; // A shorter token, such as "x", also occurs in an answer's own words.
-
-/** The pause after a failed request grows to five seconds. It is random, so that workers do not return together. @type {(failures: number) => number} */
-export const backoffMs = (failures) =>
-    Math.min(200 * 2 ** failures, 5000) * (1 - Math.random() / 2);
+const REPEATABLE_WRITE = 'definitions/create'; // It leaves an existing queue as it is.
 
 /** @typedef {string | (() => string | undefined | Promise<string | undefined>)} Token */
 /** @typedef {{ seconds?: number, controller?: AbortController }} Limits */
 
-/** fetch would refuse a bad token with an error that quotes it. @type {(given: unknown) => string} */
-function cleanToken(given) {
-    const token = String(given || '').trim();
-    if (/[^\t -~\x80-\xff]/.test(token))
-        throw new TypeError('the token has a character that a header cannot hold');
-    return token;
+/**
+ * The pause after a failed request grows to five seconds.
+ * It is random, so that workers do not return together.
+ * @param {number} failures
+ */
+export function backoffMs(failures) {
+    const longest = Math.min(200 * 2 ** failures, 5000);
+    return longest * (1 - Math.random() / 2);
 }
 
 export class Broker {
-    /** A worker points its copies at its logger. @type {(text: string) => void} */
+    /**
+     * A worker points its copies at its logger.
+     * @param {string} text
+     */
     warn = (text) => console.warn(text);
     #url;
     #token;
     #fetch;
-    #plainUrl;
+    #hasPlainUrl;
     /** @type {Set<AbortController>} */
     #requests = new Set();
     #closing = new AbortController();
@@ -45,7 +49,7 @@ export class Broker {
         this.#url = url.replace(/\/+$/, '');
         this.#token = token;
         this.#fetch = send;
-        this.#plainUrl = isPlainUrl(this.#url);
+        this.#hasPlainUrl = isPlainUrl(this.#url);
     }
 
     get url() {
@@ -54,7 +58,7 @@ export class Broker {
 
     /** Whether requests bypass fetch, which they do only if the application cannot tell. */
     get isDirect() {
-        return !this.#fetch && this.#plainUrl && isHttpUntouched();
+        return !this.#fetch && this.#hasPlainUrl && mayBypassFetch();
     }
 
     /** The copy can be closed by itself. */
@@ -72,21 +76,26 @@ export class Broker {
         return this.#closing.signal.aborted;
     }
 
-    /** Waits between requests, but not beyond close(). @param {number} ms */
+    /**
+     * Waits between requests, but not beyond close().
+     * @param {number} ms
+     */
     pause(ms) {
         return sleep(Math.max(ms, 0), undefined, { signal: this.#closing.signal }).catch(() => {});
     }
 
-    /** Calls a token function now, in the caller's context. @type {(signal?: AbortSignal) => string | Promise<string>} */
+    /**
+     * Calls a token function now, in the caller's context.
+     * @param {AbortSignal} [signal] ends the wait for an async function
+     * @returns {string | Promise<string>}
+     */
     token(signal) {
-        const source = this.#token,
-            given = typeof source === 'function' ? source() : source;
-        if (typeof source !== 'function' || typeof given !== 'object') return cleanToken(given);
-        const until = (/** @type {AbortSignal} */ end) =>
-            Promise.race([given, once(end, 'abort').then(() => Promise.reject(end.reason))]).then(
-                cleanToken,
-            );
-        return signal ? until(signal) : this.#within({}, until);
+        const source = this.#token;
+        if (typeof source !== 'function') return cleanToken(source);
+        const given = source();
+        if (typeof given !== 'object') return cleanToken(given);
+        if (signal) return awaitToken(given, signal);
+        return this.#within({}, (timeout) => awaitToken(given, timeout));
     }
 
     /**
@@ -99,60 +108,89 @@ export class Broker {
     request(method, path, body, options = {}) {
         return this.#within(options, async (signal) => {
             const json = typeof body === 'string' ? body : toJson(body);
-            const given = options.token ?? this.token(signal),
-                token = typeof given === 'string' ? given : await given;
-            const headers = {
-                'Content-Type': 'application/json',
-                ...(token && { Authorization: `Bearer ${token}` }),
-            };
-            const send = async () =>
-                (this.isDirect ? sendDirectly : (this.#fetch ?? fetch))(
-                    `${this.#url}/api/v1/${path}`,
-                    { method, headers, body: json, signal },
-                );
-            const response = await send().catch((error) =>
-                path === REPEATABLE && isHangUp(error) ? send() : Promise.reject(error),
-            );
-            const warning = response.headers.get('Queen-Warning');
-            if (warning) this.warn(`Queen warns: ${warning}`);
-            const text = await response.text();
-            if (!response.ok)
-                throw new QueenError(
-                    response.status,
-                    token.length < MIN_SECRET_LENGTH ? text : text.replaceAll(token, '[token]'),
-                );
-            return response.status === 204
-                ? null
-                : fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
+            const given = options.token ?? this.token(signal);
+            const token = typeof given === 'string' ? given : await given;
+            /** @type {Record<string, string>} */
+            const headers = { 'Content-Type': 'application/json' };
+            if (token) headers.Authorization = `Bearer ${token}`;
+
+            const answer = await this.#sendOrRepeat(path, { method, headers, body: json, signal });
+            return this.#read(answer, token);
         });
     }
 
-    /** @type {<Result>(limits: Limits, call: (signal: AbortSignal) => Promise<Result>) => Promise<Result>} */
+    /**
+     * Repeats a harmless request once after a hang-up.
+     * @param {string} path
+     * @param {Request} request
+     */
+    async #sendOrRepeat(path, request) {
+        try {
+            return await this.#send(path, request);
+        } catch (error) {
+            const mayRepeat = path === REPEATABLE_WRITE && isHangUp(error);
+            if (!mayRepeat) throw error;
+            return this.#send(path, request);
+        }
+    }
+
+    /**
+     * @param {string} path
+     * @param {Request} request
+     * @returns {Promise<Answer>}
+     */
+    #send(path, request) {
+        const send = this.isDirect ? sendDirectly : (this.#fetch ?? fetch);
+        return send(`${this.#url}/api/v1/${path}`, request);
+    }
+
+    /**
+     * @param {Answer} answer
+     * @param {string} token
+     */
+    async #read(answer, token) {
+        const warning = answer.headers.get('Queen-Warning');
+        if (warning) this.warn(`Queen warns: ${warning}`);
+        const text = await answer.text();
+        if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));
+        if (answer.status === 204) return null;
+        return fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
+    }
+
+    /**
+     * Gives the call a signal that aborts at the time limit, or at close().
+     * @template Result
+     * @param {Limits} limits
+     * @param {(signal: AbortSignal) => Promise<Result>} call
+     * @returns {Promise<Result>}
+     */
     async #within({ seconds = REQUEST_SECONDS, controller = new AbortController() }, call) {
         this.#closing.signal.throwIfAborted();
-        const expire = () =>
-            controller.abort(
-                Object.assign(new Error(`Queen did not answer within ${seconds} seconds`), {
-                    name: 'TimeoutError',
-                }),
-            );
-        const timer = setTimeout(expire, seconds * 1000);
+        const timer = setTimeout(() => controller.abort(timeoutError(seconds)), seconds * 1000);
         this.#requests.add(controller);
         try {
             return await call(controller.signal);
         } catch (error) {
-            throw this.#withoutPassword(error);
+            throw withoutPassword(error, this.#url);
         } finally {
             clearTimeout(timer);
             this.#requests.delete(controller);
         }
     }
+}
 
-    /** fetch quotes a URL that it refuses, also in the error's stack and cause. @type {(error: any) => unknown} */
-    #withoutPassword(error) {
-        const credentials = /\/\/.*@/s.exec(this.#url)?.[0];
-        return credentials && error?.message?.includes(credentials)
-            ? new TypeError(error.message.replaceAll(credentials, '//[credentials]@'))
-            : error;
-    }
+/** @param {number} seconds */
+function timeoutError(seconds) {
+    const error = new Error(`Queen did not answer within ${seconds} seconds`);
+    error.name = 'TimeoutError';
+    return error;
+}
+
+/**
+ * @param {Promise<unknown>} pending
+ * @param {AbortSignal} signal
+ */
+async function awaitToken(pending, signal) {
+    const aborted = once(signal, 'abort').then(() => signal.throwIfAborted());
+    return cleanToken(await Promise.race([pending, aborted]));
 }

@@ -1,5 +1,5 @@
-// Requests over node:http, which cost a fraction of fetch's CPU time. Answers and errors look like those of fetch.
-import { channel } from 'node:diagnostics_channel';
+// Requests over node:http, which cost a fraction of fetch's CPU time.
+// Answers and errors look like those of fetch.
 import http from 'node:http';
 import https from 'node:https';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -9,9 +9,10 @@ import zlib from 'node:zlib';
 
 const IDLE_MS = 4000; // Less than most servers keep an idle connection.
 const CONNECT_SECONDS = 10;
-const FRESH_MS = 5; // After an answer, the event loop's view of the connections counts as current for this long.
+const FRESH_MS = 5; // For this long after an answer, the loop's view of the connections is current.
 const REDIRECTS = [301, 302, 303, 307, 308];
-const DISPATCHERS = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+const HANG_UP_CODES = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
+const FETCH_HEADERS = { Accept: '*/*', 'Accept-Encoding': 'gzip', 'User-Agent': 'node' };
 const DECODERS = new Map([
     ['gzip', zlib.gunzip],
     ['x-gzip', zlib.gunzip],
@@ -20,58 +21,30 @@ const DECODERS = new Map([
 ]);
 
 /**
- * @typedef {{ method: string, headers: Record<string, string>, body?: string, signal: AbortSignal }} Request
- * @typedef {{ ok: boolean, status: number, headers: { get(name: string): unknown }, text(): string | Promise<string> }} Answer
+ * @typedef {object} Request
+ * @property {string} method
+ * @property {Record<string, string>} headers
+ * @property {string} [body]
+ * @property {AbortSignal} signal
+ *
+ * @typedef {object} Answer The part of fetch's Response that the package uses.
+ * @property {boolean} ok
+ * @property {number} status
+ * @property {{ get(name: string): unknown }} headers
+ * @property {() => string | Promise<string>} text
  */
 
-const fetchTracing = channel('undici:request:create'),
-    utf8 = new TextDecoder();
-const agents = new Map(
-    [http, https].map(({ Agent }, secure) => [
-        secure ? 'https:' : 'http:',
-        new Agent({ keepAlive: true, timeout: IDLE_MS }),
-    ]),
-);
-/** @type {WeakMap<object, boolean>} */
-const verdicts = new WeakMap();
+const utf8 = new TextDecoder();
+const agents = new Map([
+    ['http:', new http.Agent({ keepAlive: true, timeout: IDLE_MS })],
+    ['https:', new https.Agent({ keepAlive: true, timeout: IDLE_MS })],
+]);
 let answeredAt = 0;
 
-/** @type {(value: any, check: (value: any) => boolean) => boolean} */
-const passes = (value, check) =>
-    verdicts.get(value) ?? Boolean(verdicts.set(value, check(value)).get(value));
-
-/** Only its source tells Node's own fetch from one that was replaced before this module was loaded. @param {Function} send */
-const isBuiltIn = (send) =>
-    /lazyUndici\(\)|'internal\/deps\/undici\/undici'/.test(Function.prototype.toString.call(send));
-
-/** Any use of fetch installs an Agent without options. @param {any} dispatcher */
-function isDefault(dispatcher) {
-    const { options, factory } = Object.fromEntries(
-        Object.getOwnPropertySymbols(dispatcher).map((key) => [key.description, dispatcher[key]]),
-    );
-    return (
-        dispatcher.constructor?.name === 'Agent' &&
-        dispatcher.dispatch === Object.getPrototypeOf(dispatcher).dispatch &&
-        factory?.name === 'defaultFactory' &&
-        Boolean(options) &&
-        Object.values(options).every((value) => value === undefined || value === Infinity)
-    );
-}
-
-/** False if the application has replaced, configured or traced fetch, or has mocked node:http. Requests must then use fetch. */
-export function isHttpUntouched() {
-    return (
-        typeof fetch === 'function' &&
-        passes(fetch, isBuiltIn) &&
-        !fetchTracing.hasSubscribers &&
-        http.ClientRequest.name === 'ClientRequest' &&
-        DISPATCHERS.map((key) => Reflect.get(globalThis, key)).every(
-            (dispatcher) => !dispatcher || passes(dispatcher, isDefault),
-        )
-    );
-}
-
-/** Leaves it to fetch to refuse a URL. @param {string} text */
+/**
+ * Any other URL goes to fetch, which refuses it.
+ * @param {string} text
+ */
 export function isPlainUrl(text) {
     try {
         const { protocol, username, password } = new URL(text);
@@ -81,134 +54,172 @@ export function isPlainUrl(text) {
     }
 }
 
-/** Whether the connection ended before the answer began. The server may have read the request. @type {(error: any) => boolean} */
-export const isHangUp = (error) =>
-    error?.message === 'fetch failed' &&
-    ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes(error.cause?.code);
-
-/** @param {(socket: import('node:net').Socket) => boolean} isStale */
-function dropIdle(isStale) {
-    for (const socket of [...agents.values()].flatMap((agent) =>
-        Object.values(agent.freeSockets).flat(),
-    )) {
-        if (socket && isStale(socket)) socket.destroy();
-    }
+/**
+ * Whether the connection ended before the answer began. The server may have read the request.
+ * @param {any} error
+ */
+export function isHangUp(error) {
+    return error?.message === 'fetch failed' && HANG_UP_CODES.includes(error.cause?.code);
 }
 
-/** @type {(url: URL, request: Request) => Promise<{ response: http.IncomingMessage, content: Buffer }>} */
-const exchange = (url, { method, headers, body, signal }) =>
-    new Promise((resolve, reject) => {
-        signal.throwIfAborted();
-        const { protocol, hostname, port, path } = urlToHttpOptions(url),
-            content = body === undefined ? undefined : Buffer.from(body);
-        const request = new http.ClientRequest({
-            protocol,
-            hostname,
-            port,
-            path,
-            method,
-            agent: agents.get(url.protocol),
-            headers: {
-                ...headers,
-                Accept: '*/*',
-                'Accept-Encoding': 'gzip',
-                'User-Agent': 'node',
-                ...(content && { 'Content-Length': content.length }),
-            },
-        });
-        let failure = 'fetch failed';
-        const abort = () => fail(signal.reason);
-        /** @param {unknown} cause */
-        function fail(cause) {
-            const error = signal.aborted ? signal.reason : new TypeError(failure, { cause });
-            if (isHangUp(error)) dropIdle(() => true); // A server closes its idle connections together.
-            request.destroy();
-            reject(error);
-        }
-        signal.addEventListener('abort', abort);
-        request.on('error', fail).on('close', () => signal.removeEventListener('abort', abort));
-        if (!request.reusedSocket) {
-            let left = CONNECT_SECONDS; // Counted in ticks, so that a blocked loop does not use them up.
-            const timer = setInterval(
-                () =>
-                    --left ||
-                    fail(
-                        Object.assign(new Error('Connect Timeout Error'), {
-                            code: 'UND_ERR_CONNECT_TIMEOUT',
-                        }),
-                    ),
-                1000,
-            );
-            const stop = () => clearInterval(timer);
-            request
-                .on('close', stop)
-                .on('socket', (socket) =>
-                    socket.once(protocol === 'https:' ? 'secureConnect' : 'connect', stop),
-                );
-        }
-        request
-            .on('response', (response) => {
-                /** @type {Buffer[]} */
-                const chunks = [];
-                failure = 'terminated';
-                response
-                    .on('error', fail)
-                    .on('data', (chunk) => chunks.push(chunk))
-                    .on('end', () => {
-                        answeredAt = performance.now();
-                        if (!request.writableFinished) request.destroy(); // The server has refused the body, and may never read the rest.
-                        resolve({ response, content: Buffer.concat(chunks) });
-                    });
-            })
-            .end(content);
-    });
-
-/** Hands a redirect over to fetch, by fetch's rules. @type {(from: URL, to: URL, status: number, request: Request) => Promise<Answer>} */
-function follow(from, to, status, request) {
-    const headers = { ...request.headers },
-        becomesGet = status === 303 || (status < 303 && request.method === 'POST');
-    if (to.origin !== from.origin) delete headers.Authorization;
-    return fetch(to, {
-        ...request,
-        headers,
-        ...(becomesGet && { method: 'GET', body: undefined }),
-    });
-}
-
-/** @type {(content: Buffer, encodings: string | undefined) => Promise<string>} */
-async function textOf(content, encodings) {
-    for (const name of encodings
-        ?.toLowerCase()
-        .split(/\s*,\s*/)
-        .reverse() ?? []) {
-        const decode = DECODERS.get(name);
-        if (decode && content.length > 0)
-            content = await promisify(decode)(content).catch((cause) =>
-                Promise.reject(new TypeError('terminated', { cause })),
-            );
-    }
-    return utf8.decode(content);
-}
-
-/** @type {(address: string, request: Request) => Promise<Answer>} */
+/**
+ * @param {string} address
+ * @param {Request} request
+ * @returns {Promise<Answer>}
+ */
 export async function sendDirectly(address, request) {
-    if (performance.now() - answeredAt > FRESH_MS) {
-        // A loop that was blocked has not seen which connections the server has closed. Two turns include a poll.
-        await nextTurn();
-        await nextTurn();
-        dropIdle((socket) => socket.readableEnded);
-    }
-    const url = new URL(address),
-        {
-            response: { statusCode: status = 0, headers },
-            content,
-        } = await exchange(url, request);
-    if (REDIRECTS.includes(status) && headers.location)
-        return follow(url, new URL(headers.location, url), status, request);
+    await noticeClosedConnections();
+    const url = new URL(address);
+    const { response, content } = await exchange(url, request);
+    answeredAt = performance.now();
+
+    const { statusCode: status = 0, headers } = response;
+    const location = REDIRECTS.includes(status) && headers.location;
+    if (location) return follow(url, new URL(location, url), status, request);
     return {
         ok: status < 300,
         status,
         headers: { get: (name) => headers[name.toLowerCase()] },
         text: () => textOf(content, headers['content-encoding']),
     };
+}
+
+/** An event loop that was blocked has not seen which connections the server has closed. */
+async function noticeClosedConnections() {
+    if (performance.now() - answeredAt <= FRESH_MS) return;
+    await nextTurn();
+    await nextTurn(); // Between two turns, the loop polls its sockets.
+    for (const socket of idleSockets()) {
+        if (socket.readableEnded) socket.destroy();
+    }
+}
+
+function* idleSockets() {
+    for (const agent of agents.values()) {
+        yield* Object.values(agent.freeSockets).flatMap((sockets) => sockets ?? []);
+    }
+}
+
+/**
+ * Sends the request, and reads the whole answer.
+ * @param {URL} url
+ * @param {Request} request
+ * @returns {Promise<{ response: http.IncomingMessage, content: Buffer }>}
+ */
+function exchange(url, request) {
+    const { signal } = request;
+    return new Promise((resolve, reject) => {
+        signal.throwIfAborted();
+        const outgoing = start(url, request);
+        let failure = 'fetch failed';
+
+        /** @param {unknown} cause */
+        function fail(cause) {
+            const error = signal.aborted ? signal.reason : new TypeError(failure, { cause });
+            if (isHangUp(error)) {
+                // A server closes its idle connections together.
+                for (const socket of idleSockets()) socket.destroy();
+            }
+            outgoing.destroy();
+            reject(error);
+        }
+
+        /** @param {http.IncomingMessage} response */
+        function read(response) {
+            /** @type {Buffer[]} */
+            const chunks = [];
+            failure = 'terminated';
+            response.on('error', fail);
+            response.on('data', (chunk) => chunks.push(chunk));
+            response.on('end', () => {
+                // A server that has refused the body may never read the rest.
+                if (!outgoing.writableFinished) outgoing.destroy();
+                resolve({ response, content: Buffer.concat(chunks) });
+            });
+        }
+
+        signal.addEventListener('abort', fail);
+        outgoing.on('close', () => signal.removeEventListener('abort', fail));
+        outgoing.on('error', fail);
+        outgoing.on('response', read);
+        if (!outgoing.reusedSocket) limitConnecting(outgoing, url.protocol, fail);
+    });
+}
+
+/**
+ * @param {URL} url
+ * @param {Request} request
+ */
+function start(url, { method, headers, body }) {
+    const { protocol, hostname, port, path } = urlToHttpOptions(url);
+    const content = body === undefined ? undefined : Buffer.from(body);
+    const length = content && { 'Content-Length': content.length };
+    const outgoing = new http.ClientRequest({
+        protocol,
+        hostname,
+        port,
+        path,
+        method,
+        agent: agents.get(url.protocol),
+        headers: { ...headers, ...FETCH_HEADERS, ...length },
+    });
+    return outgoing.end(content);
+}
+
+/**
+ * Calls `fail` unless the connection opens in time, with its TLS handshake.
+ * It counts the ticks of a timer, so that a blocked event loop does not use up the time.
+ * @param {http.ClientRequest} outgoing
+ * @param {string} protocol
+ * @param {(cause: Error) => void} fail
+ */
+function limitConnecting(outgoing, protocol, fail) {
+    let secondsLeft = CONNECT_SECONDS;
+    const timer = setInterval(() => {
+        secondsLeft -= 1;
+        if (secondsLeft > 0) return;
+        const error = new Error('Connect Timeout Error');
+        fail(Object.assign(error, { code: 'UND_ERR_CONNECT_TIMEOUT' }));
+    }, 1000);
+    const stop = () => clearInterval(timer);
+    const opened = protocol === 'https:' ? 'secureConnect' : 'connect';
+    outgoing.on('socket', (socket) => socket.once(opened, stop));
+    outgoing.on('close', stop);
+}
+
+/**
+ * Hands a redirect over to fetch, by fetch's rules.
+ * @param {URL} from
+ * @param {URL} to
+ * @param {number} status
+ * @param {Request} request
+ * @returns {Promise<Answer>}
+ */
+function follow(from, to, status, request) {
+    const next = { ...request, headers: { ...request.headers } };
+    if (to.origin !== from.origin) delete next.headers.Authorization;
+    const becomesGet = status === 303 || (status < 303 && request.method === 'POST');
+    if (becomesGet) {
+        next.method = 'GET';
+        next.body = undefined;
+    }
+    return fetch(to, next);
+}
+
+/**
+ * @param {Buffer} content
+ * @param {string} [encodings] in the order in which the server applied them
+ */
+async function textOf(content, encodings = '') {
+    if (content.length === 0) return '';
+    let decoded = content;
+    try {
+        for (const name of encodings.toLowerCase().split(',').reverse()) {
+            const decode = DECODERS.get(name.trim());
+            if (decode) decoded = await promisify(decode)(decoded);
+        }
+    } catch (cause) {
+        throw new TypeError('terminated', { cause });
+    }
+    return utf8.decode(decoded);
 }
