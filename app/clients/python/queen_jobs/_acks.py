@@ -4,10 +4,11 @@ import json
 from collections.abc import Callable
 from typing import Any, TypedDict
 
-from ._attempt import Delivery, Outcome, not_stored
+from ._attempt import Outcome, not_stored
 from ._broker import Broker, backoff_seconds
 from ._errors import error_text, has_status, log
 from ._input import present
+from ._types import Delivery
 
 MAX_ERROR_LENGTH = 8000
 

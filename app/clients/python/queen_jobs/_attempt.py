@@ -3,70 +3,26 @@ import asyncio
 import inspect
 import threading
 import time
-from collections.abc import Awaitable, Callable, Generator, Mapping
+from collections.abc import Awaitable, Generator
 from concurrent.futures import Future
 from contextlib import closing, nullcontext, suppress
-from dataclasses import dataclass, field
-from typing import Any, Literal, NoReturn, TypedDict, cast, overload
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, Literal, cast
 
 from ._broker import Broker, complete
-from ._database import AsyncSession, Transaction
 from ._django import fresh_shared_connections, with_fresh_connections
-from ._errors import JobCancelled, JobPostponed, PermanentError, has_status, log
-from ._input import check_range, path_of, to_json
+from ._errors import JobCancelled, PermanentError, has_status, log
+from ._input import path_of, to_json
 from ._loop_guard import LoopGuard
 from ._loops import HandlerLoop, run_in_own_loop
-from ._receipts import FakeAnswer, once
+from ._receipts import once
 from ._signature import takes_job
 from ._threads import in_thread
+from ._types import Delivery, Handler, RunningJob
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
-MAX_POSTPONE_SECONDS = 31_536_000
 
-
-@dataclass(frozen=True)
-class RunningJob:
-    id: str
-    attempt: int  # 1 for the first.
-    progress: Callable[[object], Any]  # Stores any JSON up to 1 KiB, and raises if the job must stop. An async handler may await it.
-    queue: str = ""
-    last_attempt: bool = False  # Whether a failure now makes the job dead.
-    signal: threading.Event = field(default_factory=threading.Event, compare=False)  # Is set when the job must stop.
-    _delays: list[float] = field(default_factory=list, compare=False, repr=False)
-    payload: Any = field(default=None, compare=False, repr=False)  # As JSON, also if the task has a schema.
-    headers: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
-    _delivery: Mapping[str, Any] | None = field(default=None, compare=False, repr=False)  # None in a unit test.
-
-    @overload
-    def once(self, tx: AsyncSession) -> Awaitable[bool]: ...
-
-    @overload
-    def once(self, tx: Transaction) -> bool: ...
-
-    def once(self, tx: object) -> object:
-        """Stores a receipt in the open transaction. Returns False if another attempt has committed one. Await it if `tx` is async."""
-        return once(tx, self._delivery) if self._delivery else FakeAnswer(True)
-
-    def postpone(self, seconds: float) -> NoReturn:
-        """Ends the handler, and runs the job again later without using a retry."""
-        check_range("seconds", seconds, 0, MAX_POSTPONE_SECONDS)
-        self._delays.append(seconds)  # The handler may catch the exception.
-        raise JobPostponed
-
-
-Handler = Callable[..., object]  # Takes the payload, and the RunningJob if it has a second parameter.
-Handlers = Mapping[str, Handler]
-
-
-class Delivery(TypedDict):
-    queue: str
-    partition: str
-    transactionId: str
-    deliveryAttempt: int
-    leaseId: str
-    consumerGroup: str
-    offset: int
-    data: Any
 
 
 @dataclass
@@ -99,7 +55,7 @@ class Attempt:
         self._work = work
         self._job = RunningJob(delivery["transactionId"], delivery["deliveryAttempt"], self._progress, delivery["queue"], last,
                                payload=delivery["data"], headers=cast("dict[str, str]", delivery.get("headers") or {}),
-                               _delivery=None if fake else delivery)
+                               _once=None if fake else partial(once, delivery=delivery))
         self.stop_reason: str | None = None
         self.started_at: float | None = None  # An async handler has to wait while its loop is blocked.
         self.ended = False

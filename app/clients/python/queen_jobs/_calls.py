@@ -4,69 +4,20 @@ import math
 import time
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, TypedDict
+from typing import Any, Literal
 from urllib.parse import urlencode
 
 from ._broker import POLL_SECONDS, Broker
-from ._database import Connection, Cursor, execute
+from ._database import execute
 from ._definitions import FirstUses
 from ._errors import QueenError, is_not_found
 from ._groups import Groups
-from ._input import Flow, camel_case, item_of, name_of, path_of, present, time_of, timer_of, to_json
+from ._input import camel_case, item_of, name_of, path_of, present, time_of, timer_of, to_json
 from ._queues import Queues
 from ._shared_adds import push
+from ._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
-
-
-class Job(TypedDict, total=False):
-    """The main fields; openapi.yaml has all."""
-
-    state: Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
-    queue: str
-    transactionId: str  # The job's id, which `add` returned. The `id` from `get` and `wait` is that of its message.
-    data: Any  # The payload; None once retention has deleted it.
-    consumerGroup: str | None
-    lastError: str | None
-    attempts: int | None
-    runAt: str | None  # When a scheduled job or a retry is due.
-    progress: Any
-    result: Any
-    flow: dict[str, Any]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
-
-
-class FlowJob(Job):
-    id: str  # What `add` returned.
-    payload: Any
-
-
-class _ScheduledCount(TypedDict, total=False):
-    scheduled: int  # Jobs that wait for their own time. Absent if there are none.
-
-
-class FlowStatus(_ScheduledCount):
-    key: str
-    held: int  # Jobs that wait for the key.
-    open: int  # Jobs that are ready, running or retrying.
-    failed: int  # Jobs that are dead or cancelled.
-    jobs: list[FlowJob]  # One page.
-    nextAfter: str | None  # The `after` of the next page.
-
-
-class NewJob(TypedDict, total=False):
-    """The arguments of `add`. The payload is required."""
-
-    payload: object
-    id: str
-    delay_seconds: float
-    run_at: datetime
-    unique_key: str
-    flow: Flow
-
-
-class Added(NamedTuple):
-    id: str  # Of the new job, or of the one that has this id or key already.
-    duplicate: bool  # Whether nothing was added.
 
 
 class Calls:

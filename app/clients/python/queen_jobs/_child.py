@@ -4,13 +4,13 @@ import socket
 from collections.abc import Mapping
 from contextlib import closing
 
-from ._attempt import Attempt, Handler, RunningJob
+from ._attempt import Attempt
 from ._broker import Broker
 from ._channel import Channel
 from ._errors import error_text, log
-from ._jobs import OnError
 from ._loops import HandlerLoop
 from ._reports import Reports
+from ._types import Handler, OnError, RunningJob
 
 
 async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler], on_error: OnError | None) -> None:

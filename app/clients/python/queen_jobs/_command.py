@@ -9,18 +9,16 @@ from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable
 from typing import Any
 
-from ._attempt import RunningJob
 from ._calls import Calls
 from ._channel import VARIABLE
+from ._checks import check_range
 from ._child import serve
 from ._errors import FailedInChild
-from ._input import check_range
-from ._jobs import OnError
 from ._loops import run_in_own_loop
 from ._probe import start_probe
 from ._stopping import stop_requests
 from ._supervisor import Supervisor
-from ._task_handlers import Around
+from ._types import Around, OnError, RunningJob
 from ._work_options import MAX_JOBS, QueueWork, WorkOptions
 
 

@@ -2,26 +2,7 @@
 import inspect
 import sys
 from collections.abc import Mapping
-from typing import Any, Protocol
-
-
-class Cursor(Protocol):
-    def execute(self, query: Any, values: Any, /) -> object: ...
-
-
-class Connection(Protocol):
-    def cursor(self) -> Any: ...
-
-
-class Session(Protocol):
-    def execute(self, *args: Any, **kwargs: Any) -> Any: ...
-
-
-class AsyncSession(Protocol):
-    async def execute(self, *args: Any, **kwargs: Any) -> Any: ...
-
-
-Transaction = Session | Connection
+from typing import Any
 
 
 def execute(target: Any, query: str, values: tuple[object, ...]) -> object:

@@ -6,29 +6,18 @@ import math
 import os
 import re
 import time
-from collections.abc import Callable, Coroutine, Iterable
-from typing import Any, Protocol
 from urllib.parse import unquote
 
-from ._attempt import Attempt, Delivery, Handler
+from ._attempt import Attempt
 from ._broker import Broker
 from ._errors import error_text
 from ._queues import Queues
 from ._signature import warn_of_lost_default
 from ._task import BaseTask
 from ._task_handlers import handler_of
+from ._types import Delivery, Endpoint, Handler, Headers, Response
 
 SIGNATURE_SECONDS = 300
-
-Response = tuple[bytes, int, dict[str, str]]  # The body, the status and the headers, as a Flask view returns them.
-
-
-class Headers(Protocol):
-    def items(self) -> Iterable[tuple[str, str]]: ...
-
-
-Endpoint = Callable[[Headers, bytes], Coroutine[Any, Any, Response]]
-
 
 def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) -> Endpoint:
     # During a rotation there are two secrets, and the runner signs with both.

@@ -11,7 +11,8 @@ from ._calls import Calls
 from ._errors import error_text
 from ._fake_broker import WAITING, AddedJob, FakeBroker
 from ._jobs import AsyncJobs, Jobs
-from ._task_handlers import Around, Work, work_of
+from ._task_handlers import Work, work_of
+from ._types import Around
 
 Fake = TypeVar("Fake", "FakeJobs", "AsyncFakeJobs")
 

@@ -5,20 +5,14 @@ import re
 import uuid
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Any, Literal, TypedDict
+from typing import Any
 from urllib.parse import quote
 
+from ._checks import check_names
 from ._signature import warn_of_lost_default
+from ._types import Flow
 
 MAX_HEADERS, MAX_HEADER_BYTES = 64, 8192
-
-
-class Flow(TypedDict, total=False):
-    key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
-    concurrency: int  # The job waits until fewer jobs of its key are open.
-    cooldown_seconds: float  # Its place stays taken this long after its end.
-    after: Literal["completed", "ended"]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
-    strict: bool  # A replay waits for its key again, and a delay does not change the turn of an `after` job.
 
 
 def to_json(value: object) -> str:
@@ -35,19 +29,6 @@ def camel_case(options: Mapping[str, object]) -> dict[str, object]:
             raise TypeError(f"{name} must be a number, not a timedelta")
     return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
             for name, value in options.items()}
-
-
-def check_range(name: str, value: float, least: float, most: float) -> None:
-    if not isinstance(value, (int, float)) or not least <= value <= most:
-        raise ValueError(f"{name} must be a number from {least} to {most}")
-
-
-def check_names(options: Mapping[str, object], kind: type, owner: str) -> None:
-    if not isinstance(options, Mapping):
-        raise TypeError(f"the options of {owner} must be a dict")
-    for name in options:
-        if name not in kind.__annotations__:
-            raise TypeError(f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}")
 
 
 def check_handlers(handlers: Mapping[str, Any]) -> None:

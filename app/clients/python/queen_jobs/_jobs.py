@@ -7,16 +7,16 @@ from contextlib import AbstractContextManager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
-from ._attempt import Handler, RunningJob
 from ._broker import Broker, complete
 from ._calls import Calls
 from ._credentials import Token
-from ._endpoint import Endpoint, Headers, Response, endpoint
+from ._endpoint import endpoint
 from ._loops import run_in_own_loop
 from ._stopping import Event, stop_requests
 from ._task import AsyncTask, Task, decorator_of
-from ._task_handlers import Around, Work, work_of
+from ._task_handlers import Work, work_of
 from ._task_types import TaskOptions
+from ._types import Around, Endpoint, Handler, Headers, OnError, Response
 from ._work_options import QueueWork, WorkOptions
 from ._worker import Worker
 
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 T = TypeVar("T")
 R = TypeVar("R")
-OnError = Callable[[BaseException, RunningJob], object]
+
 
 _workers: dict[Worker, tuple[int, Calls]] = {}  # With their process and client. A copy or a fork of a client has no workers.
 

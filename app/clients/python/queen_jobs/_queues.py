@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
-from ._attempt import Delivery
 from ._broker import REQUEST_SECONDS, Broker, complete
 from ._errors import QueenError, is_not_found, log
 from ._input import name_of, path_of
+from ._types import Delivery
 
 KEEP_SECONDS = 60
 LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do without them.

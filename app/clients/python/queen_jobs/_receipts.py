@@ -24,14 +24,6 @@ class _Pending:
         raise TypeError("an async transaction needs `await job.once(tx)`")
 
 
-class FakeAnswer(int):
-    """A unit test's mock does not show whether it stands for an async transaction, so this answer may be awaited."""
-
-    def __await__(self) -> Generator[None, None, bool]:
-        yield from ()
-        return bool(self)
-
-
 def once(tx: object, delivery: Mapping[str, Any]) -> object:
     if "partitionId" not in delivery:
         raise RuntimeError("job.once needs a job from `work`")

@@ -4,11 +4,11 @@ import inspect
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any
 
-from ._attempt import RunningJob
 from ._django import with_fresh_connections
 from ._errors import log
 from ._loops import HandlerLoop
 from ._threads import in_thread
+from ._types import RunningJob
 
 MAX_THREADS = 32
 MAX_PENDING = 10_000

@@ -12,15 +12,28 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar,
 from urllib.parse import urlencode
 
 from ._broker import complete
-from ._calls import Added, Calls
-from ._database import Transaction
+from ._calls import Calls
+from ._checks import check_names, check_range
 from ._errors import QueenError, is_not_found
-from ._input import camel_case, check_names, check_range, headers_of, item_of, name_of, path_of, present, timer_of, to_json
+from ._input import camel_case, headers_of, item_of, name_of, path_of, present, timer_of, to_json
 from ._schema import Schema
 from ._signature import names_job
-from ._task_types import (AddOptions, BatchOptions, NewTaskJob, QueueOptions, RateLimit, Recurrence, Schedule, State, TaskJob, TaskOptions,
-                          TaskPage, Time)
+from ._task_types import (
+    AddOptions,
+    BatchOptions,
+    NewTaskJob,
+    QueueOptions,
+    RateLimit,
+    Recurrence,
+    Schedule,
+    State,
+    TaskJob,
+    TaskOptions,
+    TaskPage,
+    Time,
+)
 from ._tracing import trace_headers
+from ._types import Added, Transaction
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

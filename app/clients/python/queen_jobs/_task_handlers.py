@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from concurrent.futures import Future
 from typing import Any
 
-from ._attempt import Handler, Handlers, RunningJob
 from ._definitions import send_definitions
 from ._django import with_fresh_connections
 from ._errors import PermanentError
@@ -14,9 +13,9 @@ from ._signature import is_async
 from ._task import AnyTask, BaseTask
 from ._threads import in_thread
 from ._tracing import span_of
+from ._types import Around, Handler, Handlers, RunningJob
 from ._work_options import QueueWork, records_of
 
-Around = Callable[[RunningJob, Callable[[], Any]], Any]
 Work = Handlers | Iterable[AnyTask]
 
 

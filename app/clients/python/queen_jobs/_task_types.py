@@ -5,8 +5,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar
 
-from ._database import Transaction
-from ._input import Flow
+from ._types import Flow, Transaction
 
 if TYPE_CHECKING:
     from typing_extensions import NotRequired

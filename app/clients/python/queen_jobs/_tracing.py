@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from importlib import import_module
 from typing import Any
 
-from ._attempt import RunningJob
+from ._types import RunningJob
 
 MAX_HEADER_LENGTH = 2048  # Baggage can come from a visitor, and must not take a job's headers over the broker's limit.
 _NO_SPAN = nullcontext()

@@ -5,9 +5,10 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, cast
 
-from ._attempt import Handler, Handlers
 from ._broker import Broker
-from ._input import check_handlers, check_range
+from ._checks import check_range
+from ._input import check_handlers
+from ._types import Handler, Handlers
 
 MAX_JOBS = 1000  # Of one poll.
 MAX_QUEUES = 1000  # Of one poll or heartbeat.

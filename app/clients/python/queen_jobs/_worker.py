@@ -12,7 +12,7 @@ from contextlib import closing
 from typing import Any
 
 from ._acks import Ack, Acks, Message, ack_of
-from ._attempt import Attempt, Handlers, Outcome
+from ._attempt import Attempt, Outcome
 from ._broker import POLL_SECONDS, Broker, backoff_seconds
 from ._demand import Ask, Demand
 from ._errors import log, worker_logger
@@ -26,6 +26,7 @@ from ._slot import Lease, Slot
 from ._source import Source
 from ._suspects import suspects_of
 from ._turns import Turns
+from ._types import Handlers
 from ._work_options import QueueWork, WorkOptions, records_of
 
 ACK_REQUESTS = 2  # While this many are open, further acks gather into one.

@@ -13,12 +13,12 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
-from .._attempt import Handler, RunningJob
 from .._errors import PermanentError, error_text
 from .._input import to_json
 from .._jobs import Jobs
 from .._task import Task
-from .._task_handlers import Around, handler_of, work_of
+from .._task_handlers import handler_of, work_of
+from .._types import Around, Handler, RunningJob
 from .._work_options import QueueWork
 from ._registry import find_task
 from ._results import WORKER_ID, error_of, result_of_payload, update
@@ -37,7 +37,7 @@ class _Run:
         self.args = ([Context(task_result=self.result, job=job)] if self.result.task.takes_context else []) + self.result.args
 
     def start(self) -> None:
-        if self._job._delivery:  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
+        if self._job._once:  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
             reset_queries()
         self._send(task_started)
 

@@ -7,9 +7,9 @@ from typing import Any, TypedDict
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
+from .._checks import check_names
 from .._credentials import Token
 from .._fake import FakeJobs
-from .._input import check_names
 from .._jobs import Jobs
 from ._running import run_plain
 

@@ -1,0 +1,15 @@
+"""Checks of arguments that every layer uses."""
+from collections.abc import Mapping
+
+
+def check_range(name: str, value: float, least: float, most: float) -> None:
+    if not isinstance(value, (int, float)) or not least <= value <= most:
+        raise ValueError(f"{name} must be a number from {least} to {most}")
+
+
+def check_names(options: Mapping[str, object], kind: type, owner: str) -> None:
+    if not isinstance(options, Mapping):
+        raise TypeError(f"the options of {owner} must be a dict")
+    for name in options:
+        if name not in kind.__annotations__:
+            raise TypeError(f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}")
