@@ -1,7 +1,6 @@
 """Adds and runs background jobs with the Queen broker."""
 from ._errors import JobCancelled, PermanentError, QueenError
-from ._fake import AsyncFakeJobs, FakeJobs
-from ._jobs import AsyncJobs, Jobs
+from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
 from ._task import AsyncTask, Task
 from ._task_types import NewTaskJob, TaskJob, TaskOptions, TaskPage
 from ._types import Added, Cursor, Flow, FlowStatus, Handlers, Headers, Job, NewJob, Response, RunningJob

@@ -15,7 +15,7 @@ def _tasks_of(target: str) -> list[AnyTask]:
         raise CannotWork(f"{target} must be a Jobs, an AsyncJobs or a list of tasks")
     if not tasks:
         raise CannotWork(f"{target} has no tasks; its module must import the modules that define them")
-    if any(task._calls is not tasks[0]._calls or task._calls._is_fake for task in tasks):
+    if any(task._core is not tasks[0]._core or task._core.is_fake for task in tasks):
         raise CannotWork(f"the tasks of {target} must belong to one client, which cannot be a fake")
     return list(tasks)
 
@@ -28,7 +28,7 @@ def main() -> None:
     given = parser.parse_args()
     try:
         tasks = _tasks_of(given.target)
-        work(tasks[0]._calls, lambda around: work_of(tasks, around), given)
+        work(tasks[0]._core, lambda around: work_of(tasks, around), given)
     except CannotWork as error:
         sys.exit(f"queen_jobs: {error}")
 

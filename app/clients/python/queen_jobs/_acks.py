@@ -6,8 +6,8 @@ from typing import Any, TypedDict
 
 from ._attempt import Outcome, not_stored
 from ._broker import Broker, backoff_seconds
+from ._encoding import present
 from ._errors import error_text, has_status, log
-from ._input import present
 from ._types import Delivery
 
 MAX_ERROR_LENGTH = 8000

@@ -12,8 +12,8 @@ from typing import Any, Literal, cast
 
 from ._broker import Broker, complete
 from ._django import fresh_shared_connections, with_fresh_connections
+from ._encoding import path_of, to_json
 from ._errors import JobCancelled, PermanentError, has_status, log
-from ._input import path_of, to_json
 from ._loop_guard import LoopGuard
 from ._loops import HandlerLoop, run_in_own_loop
 from ._receipts import once

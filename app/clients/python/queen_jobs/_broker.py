@@ -14,8 +14,8 @@ import httpx
 
 from ._connections import Request
 from ._credentials import Token, bearer, split_url, without_secret
+from ._encoding import to_json
 from ._errors import QueenError, log
-from ._input import to_json
 from ._transport import is_direct, is_hang_up, send
 
 POLL_SECONDS = 30

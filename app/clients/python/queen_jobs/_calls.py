@@ -1,5 +1,4 @@
 """The calls that Jobs and AsyncJobs share."""
-import inspect
 import math
 import time
 from collections.abc import Iterable, Mapping
@@ -7,31 +6,23 @@ from datetime import datetime
 from typing import Any, Literal
 from urllib.parse import urlencode
 
-from ._broker import POLL_SECONDS, Broker
-from ._database import execute
-from ._definitions import FirstUses
+from ._broker import POLL_SECONDS
+from ._core import Core
+from ._encoding import name_of, path_of, present, to_json
 from ._errors import QueenError, is_not_found
-from ._groups import Groups
-from ._input import camel_case, item_of, name_of, path_of, present, time_of, timer_of, to_json
-from ._queues import Queues
-from ._shared_adds import push
+from ._input import camel_case, item_of, time_of, timer_of
 from ._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
 
 MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
 
 
 class Calls:
-    _is_fake = False  # A fake never waits, and uses no transaction.
-
-    def __init__(self, broker: Broker, group: str | None = None) -> None:
-        self._broker = broker
-        self._queues = Queues(broker)
-        self._groups = Groups(broker, group)
-        self._first_uses = FirstUses(broker)
+    def __init__(self, core: Core) -> None:
+        self._core = core
 
     async def create_queue(self, /, queue: str, **options: object) -> None:
         """Creates a job queue, or changes the given options of one, such as retry_limit. It is safe at every start."""
-        await self._queues.create(queue, camel_case(options))
+        await self._core.queues.create(queue, camel_case(options))
 
     async def add(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
                   run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> str:
@@ -62,16 +53,16 @@ class Calls:
         Returns the id, which finds no job if another one with the key was waiting.
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
-        await (self._push(queue, [item]) if self._is_fake else self._insert(cursor, item))
-        self._queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
+        await (self._push(queue, [item]) if self._core.is_fake else self._insert(cursor, item))
+        self._core.queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
         return str(item["transactionId"])
 
     async def debounce(self, queue: str, key: str, payload: object, *,
                        delay_seconds: float | None = None, run_at: datetime | None = None) -> str:
         """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
         queue, key = name_of(queue), name_of(key)
-        await self._broker.request("POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)])
-        await self._queues.check(queue)
+        await self._core.broker.request("POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)])
+        await self._core.queues.check(queue)
         return key
 
     async def move(self, queue: str, id: str, *, delay_seconds: float | None = None, run_at: datetime | None = None) -> bool:
@@ -83,12 +74,12 @@ class Calls:
                        every_seconds: int | None = None, overlap: Literal["allow", "skip"] | None = None) -> None:
         """Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start."""
         options = camel_case(present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap))
-        await self._broker.request("PUT", path_of("schedules", queue, key), {"payload": payload, **options})
-        await self._queues.check(queue)
+        await self._core.broker.request("PUT", path_of("schedules", queue, key), {"payload": payload, **options})
+        await self._core.queues.check(queue)
 
     async def unschedule(self, queue: str, key: str) -> bool:
         """Returns False if there was no such schedule."""
-        return bool((await self._broker.request("DELETE", path_of("schedules", queue, key)))["deleted"])
+        return bool((await self._core.broker.request("DELETE", path_of("schedules", queue, key)))["deleted"])
 
     async def get(self, queue: str, id: str) -> Job | None:
         return await self._read(queue, id, {})
@@ -97,14 +88,14 @@ class Calls:
                    limit: int | None = None, after: str | None = None) -> FlowStatus:
         """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
         query = urlencode(present(state=state, limit=limit, after=after))
-        status: FlowStatus = await self._broker.request("GET", f"{path_of('flows', key)}?{query}")
+        status: FlowStatus = await self._core.broker.request("GET", f"{path_of('flows', key)}?{query}")
         for job in status["jobs"]:
             job["id"], job["payload"] = job["transactionId"], job.get("data")
         return status
 
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
-        if self._is_fake:
+        if self._core.is_fake:
             return await self.get(queue, id)
         if math.isnan(seconds):
             raise ValueError("seconds must be a number")
@@ -118,7 +109,7 @@ class Calls:
             if job:
                 group = job["consumerGroup"] or group  # The queue may get a second group.
             else:
-                await self._broker.sleep(min(timeout, MISSING_QUEUE_SECONDS))
+                await self._core.broker.sleep(min(timeout, MISSING_QUEUE_SECONDS))
 
     async def cancel(self, queue: str, id: str) -> bool:
         """Cancels the job, even if it is running. Returns False if it is completed, dead or unknown."""
@@ -132,41 +123,22 @@ class Calls:
         return await self._change(queue, id, "run", {}, ("running", "completed", "cancelled"))
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        added = await self._store(queue, items)
-        await self._queues.check(queue)
+        added = await self._core.store(queue, items)
+        await self._core.queues.check(queue)
         return added
-
-    async def _store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        results = await push(self._broker, queue, items)
-        for item, result in zip(items, results):
-            if result["status"] == "failed":
-                raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
-            if "flow" in item and not result.get("flow"):
-                raise RuntimeError("Queen stored the job without its flow; upgrade every host to 0.8.0 or later")
-        return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
 
     async def _insert(self, cursor: Cursor | Connection, item: dict[str, Any]) -> None:
         function = "push_unique" if "uniqueKey" in item else "push"  # The second argument is the key, or else a null partition.
         call, values = f"{function}(%s::text, %s::text, %s::text", (item.get("uniqueKey"), to_json(item["payload"]))
         if "flow" in item:
             call, values = "push_flow(%s::text, %s::text, %s::jsonb", (values[1], to_json(item["flow"]))
-        await self._execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
+        await self._core.execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
                             (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")),
                             "`await AsyncJobs().add_in_transaction(...)`")
 
-    async def _execute(self, target: object, query: str, values: tuple[object, ...], async_form: str) -> None:
-        result = execute(target, query, values)
-        if not inspect.isawaitable(result):
-            return
-        if self._broker.blocks:
-            if inspect.iscoroutine(result):
-                result.close()
-            raise TypeError(f"an async connection needs {async_form}")
-        await result
-
     async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:
         try:
-            job: Job = await self._groups.within(queue, lambda group: self._broker.request(
+            job: Job = await self._core.groups.within(queue, lambda group: self._core.broker.request(
                 "GET", f"{path_of('jobs', queue, id)}?{urlencode({'consumerGroup': group or '', **query})}"))
             return job
         except QueenError as error:
@@ -176,7 +148,7 @@ class Calls:
 
     async def _change(self, queue: str, id: str, action: str, body: dict[str, object], too_late: tuple[str, ...]) -> bool:
         try:
-            await self._groups.within(queue, lambda group: self._broker.request(
+            await self._core.groups.within(queue, lambda group: self._core.broker.request(
                 "POST", f"{path_of('jobs', queue, id)}/{action}", present(**body, consumerGroup=group)))
             return True
         except QueenError as error:

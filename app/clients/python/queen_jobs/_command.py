@@ -9,10 +9,10 @@ from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable
 from typing import Any
 
-from ._calls import Calls
 from ._channel import VARIABLE
 from ._checks import check_range
 from ._child import serve
+from ._core import Core
 from ._errors import FailedInChild
 from ._loops import run_in_own_loop
 from ._probe import start_probe
@@ -70,7 +70,7 @@ def _function_of(target: str | None) -> Any:
     return function
 
 
-def work(client: Calls, records_of: Callable[[Around | None], list[QueueWork]], given: Namespace, on_lost: OnError | None = None) -> None:
+def work(client: Core, records_of: Callable[[Around | None], list[QueueWork]], given: Namespace, on_lost: OnError | None = None) -> None:
     """`on_lost` gets the failures that no child can report: timeouts and crashes."""
     records, on_error = records_of(_function_of(given.around)), _function_of(given.on_error)
     handlers = {record.queue: record.handler for record in records}
@@ -78,7 +78,7 @@ def work(client: Calls, records_of: Callable[[Around | None], list[QueueWork]], 
         sys.stdout.reconfigure(line_buffering=True)  # A kill must not lose what jobs have printed.
     if descriptor := os.environ.pop(VARIABLE, None):
         with stop_requests(None):  # systemd signals every process, but only the parent decides when a job ends.
-            return run_in_own_loop(serve(int(descriptor), client._broker, handlers, on_error), contain=False)
+            return run_in_own_loop(serve(int(descriptor), client.broker, handlers, on_error), contain=False)
 
     def report(error: BaseException, job: RunningJob) -> object:
         if isinstance(error, FailedInChild):

@@ -13,8 +13,6 @@ from ._broker import Broker
 from ._errors import error_text
 from ._queues import Queues
 from ._signature import warn_of_lost_default
-from ._task import BaseTask
-from ._task_handlers import handler_of
 from ._types import Delivery, Endpoint, Handler, Headers, Response
 
 SIGNATURE_SECONDS = 300
@@ -25,8 +23,6 @@ def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) 
     if not encoded:
         raise ValueError("QUEENCTL_WORK_SECRET must be the runner's secret: whsec_ and base64")
     key = base64.b64decode(encoded[1])
-    if isinstance(work, BaseTask):
-        work = handler_of(work, None)
     warn_of_lost_default(work, "an endpoint")
 
     async def handle(request_headers: Headers, body: bytes) -> Response:

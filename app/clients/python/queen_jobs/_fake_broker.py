@@ -6,8 +6,9 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote
 
 from ._broker import Broker
+from ._encoding import to_json
 from ._errors import QueenError
-from ._input import camel_case, to_json
+from ._input import camel_case
 
 WAITING = ("scheduled", "ready", "retrying")
 STATES_IN_FLOW = {"scheduled": ("scheduled",), "held": ("held",), "open": ("ready", "running", "retrying"), "failed": ("dead", "cancelled")}
@@ -48,6 +49,9 @@ class FakeBroker(Broker):
         answer = self._answer(method, path, json.loads(to_json(body)))
         self.release()
         return answer
+
+    def added(self, queue: str | None) -> list[AddedJob]:
+        return [job for job in self.jobs if queue in (None, job.queue)]
 
     def release(self) -> None:
         """Releases each held job whose `after` is met. Later `after` jobs do not count."""

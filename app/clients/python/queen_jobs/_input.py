@@ -1,26 +1,16 @@
 """Checks the caller's arguments, and gives them the broker's names."""
-import json
 import math
 import re
 import uuid
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any
-from urllib.parse import quote
 
 from ._checks import check_names
-from ._signature import warn_of_lost_default
+from ._encoding import name_of, present
 from ._types import Flow
 
 MAX_HEADERS, MAX_HEADER_BYTES = 64, 8192
-
-
-def to_json(value: object) -> str:
-    return json.dumps(value, allow_nan=False, separators=(",", ":"))
-
-
-def present(**fields: object) -> dict[str, Any]:
-    return {name: value for name, value in fields.items() if value is not None}
 
 
 def camel_case(options: Mapping[str, object]) -> dict[str, object]:
@@ -29,28 +19,6 @@ def camel_case(options: Mapping[str, object]) -> dict[str, object]:
             raise TypeError(f"{name} must be a number, not a timedelta")
     return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
             for name, value in options.items()}
-
-
-def check_handlers(handlers: Mapping[str, Any]) -> None:
-    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)):
-        raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}')
-    for queue, work in handlers.items():
-        name_of(queue)
-        warn_of_lost_default(work, queue)
-
-
-def name_of(given: str | bytes) -> str:
-    """Refuses a name that no path could hold. Stores such as Redis return a saved id as bytes."""
-    name = given.decode() if isinstance(given, bytes) else given
-    if not isinstance(name, str):
-        raise TypeError(f"a queue, an id or a key must be a string, not {name!r:.100}")
-    if name in ("", ".", ".."):
-        raise ValueError('a queue, an id or a key cannot be empty, "." or ".."')
-    return name
-
-
-def path_of(route: str, *names: str) -> str:
-    return "/".join([route, *(quote(name_of(name), safe="") for name in names)])
 
 
 def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: bool = False) -> dict[str, Any]:

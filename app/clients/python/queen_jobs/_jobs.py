@@ -2,19 +2,22 @@
 import inspect
 import logging
 import os
-from collections.abc import Callable, Coroutine, Mapping
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Coroutine, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
 from ._broker import Broker, complete
 from ._calls import Calls
+from ._core import Core
 from ._credentials import Token
 from ._endpoint import endpoint
+from ._fake import run_waiting
+from ._fake_broker import AddedJob, FakeBroker
 from ._loops import run_in_own_loop
 from ._stopping import Event, stop_requests
 from ._task import AsyncTask, Task, decorator_of
-from ._task_handlers import Work, work_of
+from ._task_handlers import Work, as_handler, work_of
 from ._task_types import TaskOptions
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
 from ._work_options import QueueWork, WorkOptions
@@ -22,8 +25,6 @@ from ._worker import Worker
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
-
-    from ._fake import AsyncFakeJobs, FakeJobs
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -43,9 +44,9 @@ def _modes_of(handlers: Work, contain: bool | None, hold_slots: bool | None) -> 
 
 
 async def _work(client: Calls, handlers: list[QueueWork], options: WorkOptions, stop_requests: Callable[[], int]) -> None:
-    if client._is_fake:
+    if client._core.is_fake:
         raise RuntimeError("FakeJobs has no worker; call run(handlers)")
-    worker = Worker(client._broker, client._groups.given, handlers, options, stop_requests)
+    worker = Worker(client._core.broker, client._core.groups.given, handlers, options, stop_requests)
     _workers[worker] = os.getpid(), client
     try:
         await worker.work()
@@ -75,7 +76,8 @@ class Jobs:
     """
 
     def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
-        self._calls = Calls(_broker_at(url, token, blocks=True), group)
+        self._core = Core(_broker_at(url, token, blocks=True), group)
+        self._calls = Calls(self._core)
 
     create_queue = _blocking(Calls.create_queue)
     add = _blocking(Calls.add)
@@ -99,12 +101,11 @@ class Jobs:
 
     def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
         """Decorates a function that takes a payload, and `job` if it names that parameter. It makes no request."""
-        return decorator_of(Task, self._calls, self.tasks, name, options)
+        return decorator_of(Task, self._core, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[FakeJobs]":
         """For unit tests. Inside the `with` block, this client and its tasks use a new FakeJobs."""
-        from ._fake import FakeJobs, replacing
-        return replacing(self, FakeJobs())
+        return _replacing(self, FakeJobs())
 
     def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
              lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
@@ -130,7 +131,7 @@ class Jobs:
 
         The secret is the runner's, and keeps others from calling the function.
         """
-        answer = endpoint(self._calls._broker, self._calls._queues, work, secret)
+        answer = endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
 
         def handle(request_headers: Headers, body: bytes) -> Response:
             return complete(answer(request_headers, body))
@@ -142,7 +143,7 @@ class AsyncJobs(Calls):
     """Jobs for asyncio."""
 
     def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
-        super().__init__(_broker_at(url, token, blocks=False), group)
+        super().__init__(Core(_broker_at(url, token, blocks=False), group))
 
     @cached_property
     def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:
@@ -150,12 +151,11 @@ class AsyncJobs(Calls):
 
     def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
         """Like `Jobs.task`, but the task's calls are coroutines."""
-        return decorator_of(AsyncTask, self, self.tasks, name, options)
+        return decorator_of(AsyncTask, self._core, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[AsyncFakeJobs]":
         """Like `Jobs.fake`. It takes a plain `with`."""
-        from ._fake import AsyncFakeJobs, replacing
-        return replacing(self, AsyncFakeJobs())
+        return _replacing(self, AsyncFakeJobs())
 
     async def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
                    lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
@@ -172,4 +172,59 @@ class AsyncJobs(Calls):
 
     def handler(self, work: Handler, secret: str | None = None) -> Endpoint:
         """Like `Jobs.handler`, but returns an async function."""
-        return endpoint(self._broker, self._queues, work, secret)
+        return endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
+
+
+class FakeJobs(Jobs):
+    """Keeps jobs in memory, and runs them only in `run`. `wait` returns at once, and `add_in_transaction` does not use its cursor."""
+
+    def __init__(self) -> None:
+        self._broker = FakeBroker(blocks=True)
+        self._core = Core(self._broker, is_fake=True)
+        self._calls = Calls(self._core)
+
+    def added(self, queue: str | None = None) -> list[AddedJob]:
+        """The jobs that were added, oldest first."""
+        return self._broker.added(queue)
+
+    def schedules(self) -> list[dict[str, Any]]:
+        """The schedules that are set. They add no jobs."""
+        return list(self._broker.schedules.values())
+
+    def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
+        """Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
+
+        It raises what a handler raises, and for a result that is not JSON. By default, it runs all tasks.
+        """
+        complete(run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around))
+
+
+class AsyncFakeJobs(AsyncJobs):
+    """FakeJobs for asyncio."""
+
+    def __init__(self) -> None:
+        self._broker = FakeBroker(blocks=False)
+        self._core = Core(self._broker, is_fake=True)
+
+    def added(self, queue: str | None = None) -> list[AddedJob]:
+        return self._broker.added(queue)
+
+    def schedules(self) -> list[dict[str, Any]]:
+        return list(self._broker.schedules.values())
+
+    async def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
+        await run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around)
+
+
+Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)
+
+
+def core_of(client: Jobs | AsyncJobs) -> Core:
+    return client._core
+
+
+@contextmanager
+def _replacing(client: Jobs | AsyncJobs, fake: Fake) -> Iterator[Fake]:
+    vars(fake)["tasks"] = client.tasks
+    with core_of(client).replaced_by(core_of(fake)):
+        yield fake

@@ -7,8 +7,8 @@ from typing import Any
 
 from ._attempt import LEASE_LOST
 from ._broker import Broker
+from ._encoding import path_of
 from ._errors import log
-from ._input import path_of
 from ._queues import read_job
 from ._slot import Lease, Slot
 

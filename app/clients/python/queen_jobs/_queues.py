@@ -8,8 +8,8 @@ from typing import Any
 from urllib.parse import urlencode
 
 from ._broker import REQUEST_SECONDS, Broker, complete
+from ._encoding import name_of, path_of
 from ._errors import QueenError, is_not_found, log
-from ._input import name_of, path_of
 from ._types import Delivery
 
 KEEP_SECONDS = 60

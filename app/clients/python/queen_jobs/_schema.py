@@ -3,7 +3,7 @@ import inspect
 import json
 from typing import Any
 
-from ._input import to_json
+from ._encoding import to_json
 
 
 class Schema:

@@ -11,8 +11,8 @@ from typing import Any
 from urllib.error import URLError
 
 from ._broker import Broker, complete
+from ._encoding import path_of, to_json
 from ._errors import QueenError, has_status, is_not_found
-from ._input import path_of, to_json
 from ._threads import in_thread
 from ._transport import is_hang_up
 

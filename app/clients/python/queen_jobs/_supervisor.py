@@ -5,11 +5,11 @@ import sys
 import time
 from collections.abc import Callable
 
-from ._calls import Calls
 from ._child_attempt import ChildAttempt
 from ._children import Children
+from ._core import Core
+from ._encoding import path_of
 from ._errors import has_status
-from ._input import path_of
 from ._work_options import QueueWork, WorkOptions
 from ._worker import CHECK_SECONDS, Worker
 
@@ -17,7 +17,7 @@ TOKEN_CHECKS_PER_LEASE = 6
 
 
 class Supervisor:
-    def __init__(self, client: Calls, records: list[QueueWork], options: WorkOptions, signals: Callable[[], int]) -> None:
+    def __init__(self, client: Core, records: list[QueueWork], options: WorkOptions, signals: Callable[[], int]) -> None:
         self._client, self._records, self._options, self._signals = client, records, options, signals
         self._worker: Worker | None = None
         self._refusal: str | None = None
@@ -38,7 +38,7 @@ class Supervisor:
             if not stop_requests():
                 queues = ", ".join(record.queue for record in self._records)
                 print(f"Running the jobs of {queues}, {self._options.concurrency} at a time", file=sys.stderr)
-                self._worker = Worker(self._client._broker, self._client._groups.given, self._records, self._options, stop_requests,
+                self._worker = Worker(self._client.broker, self._client.groups.given, self._records, self._options, stop_requests,
                                       functools.partial(ChildAttempt, children, asyncio.get_running_loop()))
                 work = asyncio.create_task(self._worker.work())
                 while not work.done():
@@ -52,7 +52,7 @@ class Supervisor:
 
     async def _watch_token(self) -> None:
         """A restart may bring a new token. It would not help in an outage, so only an unbroken run of 401s counts."""
-        broker, seconds = self._client._broker.with_mode(blocks=False), self._options.lease_seconds
+        broker, seconds = self._client.broker.with_mode(blocks=False), self._options.lease_seconds
         since = time.monotonic()
         while True:
             await asyncio.sleep(seconds / TOKEN_CHECKS_PER_LEASE)

@@ -14,8 +14,10 @@ from urllib.parse import urlencode
 from ._broker import complete
 from ._calls import Calls
 from ._checks import check_names, check_range
+from ._core import Core
+from ._encoding import name_of, path_of, present, to_json
 from ._errors import QueenError, is_not_found
-from ._input import camel_case, headers_of, item_of, name_of, path_of, present, timer_of, to_json
+from ._input import camel_case, headers_of, item_of, timer_of
 from ._schema import Schema
 from ._signature import names_job
 from ._task_types import (
@@ -47,7 +49,7 @@ ADD_ALL = "select count(queen.add(%s::text, job->>0, job->1)) from jsonb_array_e
 
 
 class BaseTask(Generic[T, P, R]):
-    def __init__(self, calls: Calls, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions) -> None:
+    def __init__(self, core: Core, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions) -> None:
         check_names(options, TaskOptions, "a task")
         given = present(**options)
         for option in RANGES.keys() & given:
@@ -58,7 +60,7 @@ class BaseTask(Generic[T, P, R]):
         functools.update_wrapper(self, function, updated=())
         self.name, self.options = name_of(name), options
         self.function: Callable[..., R] = function
-        self._calls, self._takes_job = calls, names_job(function)
+        self._core, self._calls, self._takes_job = core, Calls(core), names_job(function)
         self._schema = Schema(given["schema"]) if "schema" in given else None
         self._queue_options = camel_case({option: given[option] for option in QueueOptions.__annotations__ if option in given})
         self._schedules = {name_of(key): self._schedule_of(schedule) for key, schedule in given.get("schedules", {}).items()}
@@ -96,7 +98,7 @@ AnyTask = BaseTask[Any, Any, Any]
 SomeTask = TypeVar("SomeTask", bound=AnyTask)
 
 
-def decorator_of(kind: type[SomeTask], calls: Calls, tasks: dict[str, Any], name: str, options: TaskOptions) -> Callable[[Any], SomeTask]:
+def decorator_of(kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: str, options: TaskOptions) -> Callable[[Any], SomeTask]:
     """A function may be defined again, as when its module is reloaded."""
     if not isinstance(name, str):
         raise TypeError('a task needs the name of its queue, as in @jobs.task("mail")')
@@ -104,7 +106,7 @@ def decorator_of(kind: type[SomeTask], calls: Calls, tasks: dict[str, Any], name
     def define(function: Any) -> SomeTask:
         if name in tasks and _origin_of(tasks[name].function) != _origin_of(function):
             raise ValueError(f"the task {name} is defined twice; the first has {tasks[name].function!r}")
-        tasks[name] = task = kind(calls, name, function, options)
+        tasks[name] = task = kind(core, name, function, options)
         return task
 
     return define
@@ -150,7 +152,7 @@ class AsyncTask(BaseTask[T, P, R]):
 
     async def list(self, *, state: State | None = None, limit: int | None = None, after: str | None = None) -> TaskPage[T]:
         try:
-            page = await self._calls._groups.within(self.name, lambda group: self._calls._broker.request(
+            page = await self._core.groups.within(self.name, lambda group: self._core.broker.request(
                 "GET", f"{path_of('jobs', self.name)}?{urlencode(present(state=state, limit=limit, after=after, consumerGroup=group))}"))
         except QueenError as error:
             if is_not_found(error):
@@ -185,12 +187,12 @@ class AsyncTask(BaseTask[T, P, R]):
             raise RuntimeError(f"the queue {self.name} is protected, so only an admin can pause or resume it")
 
     async def _request(self, method: str, path: str, body: object) -> Any:
-        return await self._calls._broker.request(method, path, await self._after_first_use(body))
+        return await self._core.broker.request(method, path, await self._after_first_use(body))
 
     async def _after_first_use(self, body: object) -> Any:
-        if self._calls._first_uses.is_due(self.name):
+        if self._core.first_uses.is_due(self.name):
             body = json.loads(to_json(body))  # The caller may change its payload meanwhile.
-            await self._calls._first_uses.create(self.name, self._queue_options)
+            await self._core.first_uses.create(self.name, self._queue_options)
         return body
 
     def _item_of(self, shared: Mapping[str, str], payload: T, headers: Mapping[str, str] | None = None, **options: Any) -> dict[str, Any]:
@@ -202,11 +204,11 @@ class AsyncTask(BaseTask[T, P, R]):
     async def _add(self, items: builtins.list[dict[str, Any]], tx: Transaction | None) -> builtins.list[Added]:
         if tx is not None and self.options.get("encryption_enabled"):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
-        if tx is None or self._calls._is_fake:
-            return await self._calls._store(self.name, await self._after_first_use(items))
+        if tx is None or self._core.is_fake:
+            return await self._core.store(self.name, await self._after_first_use(items))
         rows = [[to_json(item["payload"]), {**{name: item[name] for name in item.keys() - {"queue", "payload"}}, "jobQueue": True}]
                 for item in items]
-        await self._calls._execute(tx, ADD_ALL, (self.name, to_json(rows)), "a task of AsyncJobs")
+        await self._core.execute(tx, ADD_ALL, (self.name, to_json(rows)), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
 
     def _job_of(self, answer: Mapping[str, Any]) -> TaskJob[T]:
@@ -223,7 +225,7 @@ class Task(BaseTask[T, P, R]):
 
     @functools.cached_property
     def _async(self) -> AsyncTask[T, P, R]:
-        return AsyncTask(self._calls, self.name, self.function, self.options)
+        return AsyncTask(self._core, self.name, self.function, self.options)
 
     def add(self, payload: T, **options: Unpack[AddOptions]) -> str:
         """Returns the id of the new job, or of the one that has this id or key already. With `tx`, it is added at the commit."""

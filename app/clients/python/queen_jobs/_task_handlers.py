@@ -38,6 +38,11 @@ def record_of(task: AnyTask, around: Around | None) -> QueueWork:
                      options.get("priority") or 0, prepare=lambda broker: send_definitions(broker, "definitions", queues))
 
 
+def as_handler(work: Handler) -> Handler:
+    """An endpoint takes a task or a plain function."""
+    return handler_of(work, None) if isinstance(work, BaseTask) else work
+
+
 def handler_of(task: AnyTask, around: Around | None) -> Handler:
     function, schema, takes_job = task.function, task._schema, task._takes_job
     runs_in_loop, around_is_async = inspect.iscoroutinefunction(function), is_async(around)

@@ -1,13 +1,14 @@
 """What a worker is told to do: its options, and a record for each queue."""
 import logging
 from collections import Counter
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, cast
 
 from ._broker import Broker
 from ._checks import check_range
-from ._input import check_handlers
+from ._encoding import name_of
+from ._signature import warn_of_lost_default
 from ._types import Handler, Handlers
 
 MAX_JOBS = 1000  # Of one poll.
@@ -62,3 +63,11 @@ def records_of(work: Handlers | list[QueueWork]) -> list[QueueWork]:
     if count > 1:
         raise ValueError(f"the task {queue} is listed twice")
     return work
+
+
+def check_handlers(handlers: Mapping[str, Any]) -> None:
+    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)):
+        raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}')
+    for queue, work in handlers.items():
+        name_of(queue)
+        warn_of_lost_default(work, queue)

@@ -13,9 +13,9 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
+from .._encoding import to_json
 from .._errors import PermanentError, error_text
-from .._input import to_json
-from .._jobs import Jobs
+from .._jobs import Jobs, core_of
 from .._task import Task
 from .._task_handlers import handler_of, work_of
 from .._types import Around, Handler, RunningJob
@@ -93,5 +93,5 @@ def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]
             is_async = inspect.iscoroutinefunction(find_task(payload["task"]).func)
         return (in_loop if is_async else plain)(payload, job)
 
-    in_loop = handler_of(Task(jobs._calls, alias, partial(_run_async, alias), {}), around)
+    in_loop = handler_of(Task(core_of(jobs), alias, partial(_run_async, alias), {}), around)
     return [replace(record, handler=partial(handle, record.handler)) for record in work_of(jobs.tasks.values(), around)]

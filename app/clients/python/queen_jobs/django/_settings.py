@@ -9,8 +9,7 @@ from django.db import connections
 
 from .._checks import check_names
 from .._credentials import Token
-from .._fake import FakeJobs
-from .._jobs import Jobs
+from .._jobs import FakeJobs, Jobs
 from ._running import run_plain
 
 

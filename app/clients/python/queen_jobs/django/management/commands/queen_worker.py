@@ -10,6 +10,7 @@ from django.db import DatabaseError, connections
 from django.db.backends.signals import connection_created
 from django.tasks import DEFAULT_TASK_BACKEND_ALIAS, task_backends
 from queen_jobs._command import CannotWork, add_arguments, work
+from queen_jobs._jobs import core_of
 from queen_jobs.django import Backend
 from queen_jobs.django._registry import discover
 from queen_jobs.django._running import records_of, report_lost
@@ -36,12 +37,12 @@ class Command(BaseCommand):
         if backend not in task_backends or not isinstance(task_backends[backend], Backend):
             raise CommandError(f"TASKS[{backend!r}] must have the BACKEND queen_jobs.django.Backend")
         jobs = task_backends[backend]._jobs
-        if jobs._calls._is_fake:
+        if core_of(jobs).is_fake:
             raise CommandError("a test has no worker; call the backend's run()")
         discover()
         connections.close_all()  # Tasks run in other threads, so these would only stay idle.
         connection_created.connect(end_queries_with_process)
         try:
-            work(jobs._calls, partial(records_of, backend, jobs), Namespace(**options), partial(report_lost, backend))
+            work(core_of(jobs), partial(records_of, backend, jobs), Namespace(**options), partial(report_lost, backend))
         except CannotWork as error:
             raise CommandError(error) from None
