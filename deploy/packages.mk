@@ -3,7 +3,7 @@ PACKAGE_VERSION := $(shell sed -n 's/.*define QUEEN_VERSION *"\(.*\)"/\1/p' $(wi
 NODE_PACKAGE    := build/packages/queen-jobs-$(PACKAGE_VERSION).tgz
 PYTHON_PACKAGE  := build/packages/queen_jobs-$(PACKAGE_VERSION)-py3-none-any.whl
 NODE_SOURCES    := $(wildcard $(addprefix app/clients/node/,package.json README.md *.mjs */*.mjs))
-PYTHON_SOURCES  := $(wildcard $(addprefix app/clients/python/,README.md pyproject.toml queen_jobs/py.typed queen_jobs/*.py queen_jobs/django/*.py queen_jobs/django/*/*/*.py))
+PYTHON_SOURCES  := $(wildcard $(addprefix app/clients/python/,README.md pyproject.toml queen_jobs/py.typed queen_jobs/*.py queen_jobs/*/*.py queen_jobs/django/*/*/*.py))
 
 # ls fails if a package's version is not the broker's.
 .PHONY: packages
@@ -17,5 +17,5 @@ $(NODE_PACKAGE): $(NODE_SOURCES) app/clients/node
 	mkdir -p $(@D)
 	cd app/clients/node && npm run --silent build && npm pack --loglevel=error --pack-destination ../../../$(@D) >/dev/null
 
-$(PYTHON_PACKAGE): $(PYTHON_SOURCES) app/clients/python/queen_jobs
+$(PYTHON_PACKAGE): $(PYTHON_SOURCES) $(sort $(dir $(PYTHON_SOURCES)))
 	python3 -m pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir $(@D) app/clients/python

@@ -57,13 +57,14 @@ describe('a program for the single-file job modules', { timeout: 300000 }, () =>
         const out = await python(`${checkout}/app/clients/python`, `
 import asyncio, os, threading
 from unittest.mock import Mock
-from queen_jobs import AsyncJobs, Jobs, _broker
+from queen_jobs import AsyncJobs, Jobs
+from queen_jobs._http.broker import Broker
 
 committed = threading.Event()
 async def request(*args, **options):
     os.write(1, b"blocked " if threading.current_thread() is threading.main_thread() or not committed.wait(60) else b"later ")
     raise TimeoutError
-_broker.Broker.request = request
+Broker.request = request
 
 jobs, async_jobs = Jobs(), AsyncJobs()
 for payload in 1, 2:

@@ -15,7 +15,7 @@ from urllib.error import URLError
 import httpx
 from case import jobs
 from queen_jobs import AsyncJobs, Jobs
-from queen_jobs._broker import Broker
+from queen_jobs._http.broker import Broker
 from relay import Relay, RelayCase
 
 
@@ -43,7 +43,7 @@ class Blocking(RelayCase):
 
     def test_a_proxy(self):
         with (patch.dict(os.environ, http_proxy=self.relay.url, no_proxy=""),
-              patch("queen_jobs._connections._is_this_host", lambda _: False)):
+              patch("queen_jobs._http.connections._is_this_host", lambda _: False)):
             self.push((behind := Relay()).url)
         self.assertEqual([len(self.relay.pushes), len(behind.pushes)], [1, 0])
 

@@ -2,12 +2,12 @@
 import unittest
 from unittest.mock import Mock
 
-from queen_jobs._demand import Demand
-from queen_jobs._queues import Queues
-from queen_jobs._slot import Slot
-from queen_jobs._source import Source
-from queen_jobs._turns import MAX_WAIT_SECONDS, Turns
-from queen_jobs._work_options import QueueWork
+from queen_jobs._worker.demand import Demand
+from queen_jobs._client.queues import Queues
+from queen_jobs._worker.slot import Slot
+from queen_jobs._worker.source import Source
+from queen_jobs._worker.turns import MAX_WAIT_SECONDS, Turns
+from queen_jobs._worker.work_options import QueueWork
 
 
 class Asking(unittest.TestCase):

@@ -2,10 +2,10 @@
 import sys
 from argparse import ArgumentParser
 
-from ._command import CannotWork, add_arguments, load, work
 from ._jobs import AsyncJobs, Jobs
-from ._task import AnyTask, BaseTask
-from ._task_handlers import work_of
+from ._processes.command import CannotWork, add_arguments, load, work
+from ._tasks.task import AnyTask, BaseTask
+from ._tasks.task_handlers import work_of
 
 
 def _tasks_of(target: str) -> list[AnyTask]:

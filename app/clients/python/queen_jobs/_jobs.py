@@ -7,21 +7,21 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
-from ._broker import Broker, complete
-from ._calls import Calls
-from ._core import Core
-from ._credentials import Token
-from ._endpoint import endpoint
-from ._fake import run_waiting
-from ._fake_broker import AddedJob, FakeBroker
-from ._loops import run_in_own_loop
-from ._stopping import Event, stop_requests
-from ._task import AsyncTask, Task, decorator_of
-from ._task_handlers import Work, as_handler, work_of
+from ._client.calls import Calls
+from ._client.core import Core
+from ._execution.endpoint import endpoint
+from ._execution.loops import run_in_own_loop
+from ._http.broker import Broker, complete
+from ._http.credentials import Token
 from ._task_types import TaskOptions
+from ._tasks.task import AsyncTask, Task, decorator_of
+from ._tasks.task_handlers import Work, as_handler, work_of
+from ._testing.fake_broker import AddedJob, FakeBroker
+from ._testing.fake_run import run_waiting
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
-from ._work_options import QueueWork, WorkOptions
-from ._worker import Worker
+from ._worker.stopping import Event, stop_requests
+from ._worker.work_options import QueueWork, WorkOptions
+from ._worker.worker import Worker
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

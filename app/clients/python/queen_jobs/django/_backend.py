@@ -16,8 +16,8 @@ from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 from django.utils import timezone
 
-from .._encoding import to_json
 from .._errors import PermanentError, QueenError
+from .._http.encoding import to_json
 from .._jobs import FakeJobs, Jobs
 from ._registry import declared, find_task
 from ._results import new_result, result_of_job, split_id, update

@@ -13,13 +13,13 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
-from .._encoding import to_json
 from .._errors import PermanentError, error_text
+from .._http.encoding import to_json
 from .._jobs import Jobs, core_of
-from .._task import Task
-from .._task_handlers import handler_of, work_of
+from .._tasks.task import Task
+from .._tasks.task_handlers import handler_of, work_of
 from .._types import Around, Handler, RunningJob
-from .._work_options import QueueWork
+from .._worker.work_options import QueueWork
 from ._registry import find_task
 from ._results import WORKER_ID, error_of, result_of_payload, update
 

@@ -8,7 +8,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
 from .._checks import check_names
-from .._credentials import Token
+from .._http.credentials import Token
 from .._jobs import FakeJobs, Jobs
 from ._running import run_plain
 

@@ -9,8 +9,8 @@ from django.core.management.base import BaseCommand, CommandError
 from django.db import DatabaseError, connections
 from django.db.backends.signals import connection_created
 from django.tasks import DEFAULT_TASK_BACKEND_ALIAS, task_backends
-from queen_jobs._command import CannotWork, add_arguments, work
 from queen_jobs._jobs import core_of
+from queen_jobs._processes.command import CannotWork, add_arguments, work
 from queen_jobs.django import Backend
 from queen_jobs.django._registry import discover
 from queen_jobs.django._running import records_of, report_lost

@@ -1,0 +1,1 @@
+"""The calls by queue name: validation, queues, transactions and receipts."""

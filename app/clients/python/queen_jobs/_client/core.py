@@ -1,0 +1,51 @@
+"""The state that a client shares with its tasks and workers."""
+import inspect
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from .._http.broker import Broker
+from .._http.shared_adds import push
+from .._types import Added
+from .database import execute
+from .definitions import FirstUses
+from .groups import Groups
+from .queues import Queues
+
+
+class Core:
+    def __init__(self, broker: Broker, group: str | None = None, *, is_fake: bool = False) -> None:
+        self.broker = broker
+        self.queues = Queues(broker)
+        self.groups = Groups(broker, group)
+        self.first_uses = FirstUses(broker)
+        self.is_fake = is_fake  # A fake never waits, and uses no transaction.
+
+    @contextmanager
+    def replaced_by(self, other: "Core") -> Iterator[None]:
+        """Tasks hold their client's core, so its state is replaced in place."""
+        own_state = dict(vars(self))
+        vars(self).update(vars(other))
+        try:
+            yield
+        finally:
+            vars(self).update(own_state)
+
+    async def store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+        results = await push(self.broker, queue, items)
+        for item, result in zip(items, results):
+            if result["status"] == "failed":
+                raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
+            if "flow" in item and not result.get("flow"):
+                raise RuntimeError("Queen stored the job without its flow; upgrade every host to 0.8.0 or later")
+        return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
+
+    async def execute(self, target: object, query: str, values: tuple[object, ...], async_form: str) -> None:
+        result = execute(target, query, values)
+        if not inspect.isawaitable(result):
+            return
+        if self.broker.blocks:
+            if inspect.iscoroutine(result):
+                result.close()
+            raise TypeError(f"an async connection needs {async_form}")
+        await result

@@ -1,0 +1,36 @@
+"""Chooses a queue's consumer group: the caller's, or else the oldest, so that a stray later one changes nothing."""
+from collections.abc import Awaitable, Callable
+from typing import Any
+from urllib.parse import urlencode
+
+from .._errors import QueenError, log
+from .._http.broker import Broker
+
+DEFAULT_GROUP = "__QUEUE_MODE__"
+
+
+class Groups:
+    def __init__(self, broker: Broker, given: str | None) -> None:
+        self._broker = broker
+        self.given = given
+        self._chosen: dict[str, str] = {}
+
+    async def choose(self, queue: str) -> str:
+        if self.given:
+            return self.given
+        groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
+        oldest: str = min(groups, key=lambda group: group["subscriptionCreatedAt"] or "never")["name"] if groups else DEFAULT_GROUP
+        if len(groups) > 1:
+            log.warning("Queen warns: the queue %s has %d consumer groups; the oldest, %s, is used unless you set the option group",
+                        queue, len(groups), "the default group" if oldest == DEFAULT_GROUP else oldest)
+        return oldest
+
+    async def within(self, queue: str, call: Callable[[str | None], Awaitable[Any]]) -> Any:
+        """Makes a call of the job routes, and repeats it if the broker asks for another group."""
+        try:
+            return await call(self.given or self._chosen.get(queue))
+        except QueenError as error:
+            if self.given or error.answer.get("code") not in ("group_required", "no_such_group"):
+                raise
+        self._chosen[queue] = await self.choose(queue)
+        return await call(self._chosen[queue])

@@ -1,0 +1,79 @@
+"""Checks the caller's arguments, and gives them the broker's names."""
+import math
+import re
+import uuid
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import Any
+
+from .._checks import check_names
+from .._http.encoding import name_of, present
+from .._types import Flow
+
+MAX_HEADERS, MAX_HEADER_BYTES = 64, 8192
+
+
+def camel_case(options: Mapping[str, object]) -> dict[str, object]:
+    for name, value in options.items():
+        if isinstance(value, timedelta):
+            raise TypeError(f"{name} must be a number, not a timedelta")
+    return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
+            for name, value in options.items()}
+
+
+def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: bool = False) -> dict[str, Any]:
+    if isinstance(delay_seconds, float) and not math.isfinite(delay_seconds):
+        raise ValueError("delay_seconds must be a finite number")
+    if run_at is None:
+        if required and delay_seconds is None:
+            raise TypeError("delay_seconds or run_at is required")
+        return camel_case(present(delay_seconds=delay_seconds))
+    if delay_seconds is not None:
+        raise TypeError("give delay_seconds or run_at, not both")
+    if not isinstance(run_at, datetime) or run_at.utcoffset() is None:
+        raise ValueError("run_at must be a datetime with a time zone")
+    return {"deliverAt": run_at.isoformat()}
+
+
+def _flow_of(flow: Flow) -> dict[str, object]:
+    """The broker checks the limits."""
+    if not isinstance(flow, Mapping) or not isinstance(flow.get("key"), str):
+        raise TypeError("flow.key must be a string")
+    name_of(flow["key"])
+    check_names(flow, Flow, "a flow")
+    if any(isinstance(value, float) and not math.isfinite(value) for value in flow.values()):
+        raise ValueError("flow.concurrency and flow.cooldown_seconds must be finite numbers")
+    if flow.get("after") not in (None, "completed", "ended"):
+        raise ValueError('flow.after must be "completed" or "ended"')
+    if not isinstance(flow.get("strict"), (bool, type(None))):
+        raise TypeError("flow.strict must be True or False")
+    return camel_case(present(**flow))
+
+
+def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: float | None = None,
+            run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> dict[str, Any]:
+    queue, id = name_of(queue), str(uuid.uuid4()) if id is None else name_of(id)
+    if flow is not None and unique_key is not None:
+        raise TypeError("give flow or unique_key, not both")
+    keys = present(uniqueKey=unique_key, flow=None if flow is None else _flow_of(flow))
+    return {"queue": queue, "payload": payload, "transactionId": id, **keys, **time_of(delay_seconds, run_at)}
+
+
+def timer_of(queue: str, key: str, payload: object, delay_seconds: float | None = None, run_at: datetime | None = None) -> dict[str, Any]:
+    queue, key = name_of(queue), name_of(key)
+    return {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload, **time_of(delay_seconds, run_at, required=True)}
+
+
+def headers_of(*sources: Mapping[str, str] | None) -> dict[str, Any]:
+    """Returns the field `headers`, if there are any. Later sources win. The broker would drop a bad header with only a warning."""
+    headers = {}
+    for source in sources:
+        for name, value in dict(source or {}).items():
+            if not isinstance(name, str) or not re.fullmatch(r"(?!queen-)[a-z0-9._-]{1,64}", name.lower()):
+                raise ValueError(f"the header name {name!r:.100} must have 1 to 64 of a-z0-9._- and not begin with queen-")
+            if not isinstance(value, str):
+                raise TypeError(f"the header {name} must be a string")
+            headers[name.lower()] = value
+    if len(headers) > MAX_HEADERS or sum(len(name) + len(value.encode()) for name, value in headers.items()) > MAX_HEADER_BYTES:
+        raise ValueError(f"a job can have {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in all")
+    return {"headers": headers} if headers else {}

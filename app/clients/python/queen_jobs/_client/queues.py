@@ -1,0 +1,119 @@
+"""Creates queues, and remembers their options."""
+import math
+import threading
+import time
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import urlencode
+
+from .._errors import QueenError, is_not_found, log
+from .._http.broker import REQUEST_SECONDS, Broker, complete
+from .._http.encoding import name_of, path_of
+from .._types import Delivery
+
+KEEP_SECONDS = 60
+LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do without them.
+
+
+@dataclass
+class Knowledge:
+    options: dict[str, Any]
+    problem: str | None = None  # Until it is logged.
+    until: float = field(default_factory=lambda: time.monotonic() + KEEP_SECONDS)
+
+
+def _holds_jobs(options: dict[str, Any]) -> bool:
+    return options.get("leaseScope") == "message" and not options.get("spread")
+
+
+async def read_job(broker: Broker, delivery: Delivery) -> Any:
+    query = urlencode({"consumerGroup": delivery["consumerGroup"], "partition": delivery["partition"], "offset": delivery["offset"]})
+    return await broker.request("GET", f"{path_of('jobs', delivery['queue'], delivery['transactionId'])}?{query}", seconds=LOOKUP_SECONDS)
+
+
+class Queues:
+    def __init__(self, broker: Broker) -> None:
+        self._broker = broker
+        self._known: dict[str, Knowledge] = {}
+        self._checks: dict[str, threading.Thread] = {}
+        self._checking: set[str] = set()
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Queues, (self._broker,)  # Threads and readings of the clock mean nothing in another process.
+
+    async def create(self, queue: str, wanted: dict[str, object]) -> None:
+        queue = name_of(queue)
+        options = {"profile": "jobs", "postponeByPush": False, **wanted}
+        answer = await self._broker.request("POST", "configure", {"queue": queue, "options": options})
+        if not _holds_jobs(answer["options"]):
+            raise RuntimeError(f"{queue} did not become a job queue; check its options protected, leaseScope and spread")
+        self._known[queue] = Knowledge(answer["options"])
+
+    async def prepare(self, queue: str) -> None:
+        """Comes before a poll, which would create an ordered queue."""
+        try:
+            await self._read(queue, REQUEST_SECONDS)
+        except QueenError as error:
+            if not is_not_found(error):
+                raise
+            await self.create(queue, {})
+            log.warning("Queen warns: the queue %s did not exist, so the worker has created it", queue)
+        await self.check(queue)
+
+    async def check(self, queue: str) -> None:
+        """Warns unless it is a job queue. Of concurrent callers, only the first checks."""
+        if queue in self._checking:
+            return
+        self._checking.add(queue)
+        try:
+            knowledge = await self._look_up(queue)
+        finally:
+            self._checking.discard(queue)
+        if knowledge.problem:
+            log.warning("Queen warns: the queue %s %s", queue, knowledge.problem)
+        knowledge.problem = None
+
+    def check_in_background(self, queue: str) -> None:
+        """Uses a thread, which outlasts the caller's event loop."""
+        known, running = self._known.get(queue), self._checks.get(queue)
+        if (known and not known.problem and time.monotonic() < known.until) or (running and running.is_alive()):
+            return
+        blocking = Queues(self._broker.with_mode(blocks=True))
+        blocking._known = self._known
+        self._checks[queue] = thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
+        with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
+            thread.start()
+
+    def known_option(self, queue: str, name: str) -> object:
+        """The queue must have been prepared."""
+        return self._known[queue].options.get(name)
+
+    async def is_last_attempt(self, delivery: Delivery) -> bool:
+        """Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request."""
+        options = (await self._look_up(delivery["queue"])).options
+        limit: float = options.get("retryLimit", math.inf)
+        # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
+        if _holds_jobs(options) and (delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"):
+            with suppress(Exception):
+                return int((await read_job(self._broker, delivery))["retriesLeft"]) == 0
+        return delivery["deliveryAttempt"] > limit
+
+    async def _look_up(self, queue: str) -> Knowledge:
+        """Never raises."""
+        if known := self._known.get(queue):
+            if time.monotonic() < known.until:
+                return known
+            self._known[queue] = Knowledge(known.options)  # Serves other callers meanwhile, and stays if the request fails.
+        try:
+            await self._read(queue, LOOKUP_SECONDS)
+        except Exception as error:
+            if is_not_found(error):
+                self._known[queue] = Knowledge({}, "does not exist; check its name, or call create_queue first")
+            self._known.setdefault(queue, Knowledge({}, f"could not be checked for its kind: {error}"))
+        return self._known[queue]
+
+    async def _read(self, queue: str, seconds: float) -> None:
+        options = (await self._broker.request("GET", f"{path_of('resources/queues', queue)}?limit=1", seconds=seconds))["options"]
+        problem = None if _holds_jobs(options) else "is not a job queue; check its name, or call create_queue first"
+        self._known[queue] = Knowledge(options, problem)

@@ -1,0 +1,196 @@
+"""One call of a handler: the `job` that it gets, and the outcome of whatever it does."""
+import asyncio
+import inspect
+import threading
+import time
+from collections.abc import Awaitable, Generator
+from concurrent.futures import Future
+from contextlib import closing, nullcontext, suppress
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, Literal, cast
+
+from .._client.receipts import once
+from .._errors import JobCancelled, PermanentError, has_status, log
+from .._http.broker import Broker, complete
+from .._http.encoding import path_of, to_json
+from .._http.threads import in_thread
+from .._types import Delivery, Handler, RunningJob
+from .django_connections import fresh_shared_connections, with_fresh_connections
+from .loop_guard import LoopGuard
+from .loops import HandlerLoop, run_in_own_loop
+from .signature import takes_job
+
+LEASE_LOST = "the job was cancelled, or its lease has expired"
+
+
+
+@dataclass
+class Outcome:
+    status: Literal["completed", "failed", "dlq", "retry"]
+    result_json: str | None = None
+    error: BaseException | None = None
+    delay_seconds: float | None = None
+
+    def take_error(self) -> BaseException | None:
+        """A traceback leads back to the outcome. That cycle would keep the handler's locals until a full garbage collection."""
+        error, self.error = self.error, None
+        return error
+
+
+class _Reported:
+    """Lets code that a plain handler runs in an event loop of its own await `progress` too."""
+
+    def __await__(self) -> Generator[None, None, None]:
+        yield from ()
+
+
+class Attempt:
+    ends_when_stopped = False  # If so, the ack waits for its end, so that no retry can overlap it.
+
+    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False) -> None:
+        self._fake = fake  # In a unit test, a result that is not JSON fails the job, and the test keeps its connections.
+        self._broker = broker
+        self._delivery = delivery
+        self._work = work
+        self._job = RunningJob(delivery["transactionId"], delivery["deliveryAttempt"], self._progress, delivery["queue"], last,
+                               payload=delivery["data"], headers=cast("dict[str, str]", delivery.get("headers") or {}),
+                               _once=None if fake else partial(once, delivery=delivery))
+        self.stop_reason: str | None = None
+        self.started_at: float | None = None  # An async handler has to wait while its loop is blocked.
+        self.ended = False
+        self._request_loop: asyncio.AbstractEventLoop | None = None  # The worker's.
+        self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
+        self._task_thread: int | None = None
+        self._unsent: list[object] = []  # Its latest progress.
+        self._reports: asyncio.Task[None] | None = None
+
+    async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
+        """Returns any exception in the outcome. With a blocking broker, a plain handler runs in the caller's thread."""
+        if self._broker.blocks:
+            begun = self._call()
+        elif inspect.iscoroutinefunction(self._work):
+            begun = None
+        elif handler_loop:
+            begun = await handler_loop.in_thread(lambda: with_fresh_connections(self._call))
+        else:
+            begun = await asyncio.wrap_future(in_thread(lambda: with_fresh_connections(self._call)))
+        if isinstance(begun, Outcome):
+            return begun
+        if handler_loop:
+            self._request_loop = asyncio.get_running_loop()
+            return await handler_loop.start(lambda: self._run_in_worker(begun, handler_loop))
+        rest = self._run_guarded(begun)
+        return in_thread(lambda: run_in_own_loop(rest)).result() if self._broker.blocks else await asyncio.create_task(rest)
+
+    def stop(self, reason: str) -> None:
+        """Tells the handler to stop. Any thread may call it."""
+        if self.ended or self.stop_reason:
+            return
+        self.stop_reason = reason
+        self._job.signal.set()
+        if task := self._task:
+            with suppress(RuntimeError):  # The loop is closed.
+                task.get_loop().call_soon_threadsafe(task.cancel, reason)
+
+    def _call(self) -> object:
+        """Returns the Outcome, or what remains to be awaited."""
+        try:
+            self._raise_if_stopped()
+            self.started_at = time.monotonic()
+            result = self._work(self._delivery["data"], *([self._job] if takes_job(self._work) else []))
+            return result if _is_pending(result) else self._end(self._success_of(result))
+        except BaseException as error:
+            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread() and not self._task:
+                raise  # The user's Ctrl-C.
+            return self._end(_failure_of(error))
+
+    async def _run_in_worker(self, begun: object, handler_loop: HandlerLoop) -> Outcome:
+        """A loop that shuts down cancels every task, so what a handler does then is no outcome."""
+        outcome = None if handler_loop.is_closing() else await self._run_in_task(begun)
+        return outcome if outcome and not handler_loop.is_closing() else Outcome("retry")
+
+    async def _run_guarded(self, begun: object) -> Outcome:
+        with closing(LoopGuard(asyncio.get_running_loop(), enabled=True)) as guard:
+            guard.cover_current_task()
+            return await self._run_in_task(begun)
+
+    async def _run_in_task(self, begun: object) -> Outcome:
+        """`begun` is what the handler has returned, or None if it is yet to be called."""
+        self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
+        outcome = None
+        try:
+            async with nullcontext() if self._fake else fresh_shared_connections():
+                begun = self._call() if begun is None else begun
+                outcome = begun if isinstance(begun, Outcome) else await self._await(begun)
+        except asyncio.CancelledError as error:
+            return outcome or self._end(_failure_of(error))
+        return outcome
+
+    async def _await(self, result: Any) -> Outcome:
+        try:
+            while _is_pending(result):
+                self._raise_if_stopped()
+                result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
+            return self._end(self._success_of(result))
+        except BaseException as error:
+            return self._end(_failure_of(error))
+
+    def _success_of(self, result: object) -> Outcome:
+        if inspect.isgenerator(result) or inspect.isasyncgen(result):
+            raise TypeError("a handler cannot be a generator, because its body would not run")
+        try:
+            return Outcome("completed", None if result is None else to_json(result))
+        except Exception as error:
+            if self._fake:
+                raise TypeError(not_stored("result", self._delivery, error)) from error
+            log.warning(not_stored("result", self._delivery, error))  # The work is done, so it must not run again.
+            return Outcome("completed")
+
+    def _end(self, outcome: Outcome) -> Outcome:
+        self.ended, self._task = True, None
+        return Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
+
+    def _raise_if_stopped(self) -> None:
+        if self.stop_reason:
+            raise JobCancelled(self.stop_reason)
+
+    def _progress(self, value: object) -> Awaitable[None]:
+        self._raise_if_stopped()
+        if threading.get_ident() != self._task_thread:
+            complete(self._report(self._broker.with_mode(blocks=True), value))
+            self._raise_if_stopped()
+            return _Reported()
+        self._unsent = [value]
+        if not self._reports or self._reports.done():
+            self._reports = asyncio.create_task(self._report_unsent())
+        return asyncio.shield(self._reports)
+
+    async def _report_unsent(self) -> None:
+        """Reports go one at a time, so that a handler need not await them."""
+        while self._unsent and not self.ended and not self.stop_reason:
+            report, loop = self._report(self._broker.with_mode(blocks=False), self._unsent.pop()), self._request_loop
+            await (asyncio.wrap_future(asyncio.run_coroutine_threadsafe(report, loop)) if loop else report)
+
+    async def _report(self, broker: Broker, value: object) -> None:
+        job = self._delivery
+        report = {"leaseId": job["leaseId"], "consumerGroup": job["consumerGroup"], "offset": job["offset"], "progress": value}
+        try:
+            await broker.request("POST", f"{path_of('jobs', job['queue'], job['transactionId'])}/progress", report)
+        except Exception as error:
+            if has_status(error, 409):
+                self.stop(LEASE_LOST)
+            else:
+                log.warning(not_stored("progress", job, error))  # A lost report must not fail the job.
+
+
+def _is_pending(result: object) -> bool:
+    return result is not None and (inspect.isawaitable(result) or isinstance(result, Future))
+
+
+def not_stored(what: str, job: Delivery, error: Exception) -> str:
+    return f"The {what} of a job was not stored: {error} (job {job['transactionId']} of {job['queue']})"
+
+
+def _failure_of(error: BaseException) -> Outcome:
+    return Outcome("dlq" if isinstance(error, PermanentError) else "failed", error=error)

@@ -1,0 +1,152 @@
+"""The two event loops of a worker. Async handlers run in the caller's, and requests in one that no handler can block."""
+import asyncio
+import contextvars
+import socket
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Coroutine
+from concurrent.futures import Future
+from contextlib import closing, suppress
+from typing import Any
+
+from .._http.threads import T, in_thread, off_loop
+from .loop_guard import LoopGuard, use_daemon_threads
+
+PULSE_SECONDS = 0.1  # Also bounds the delay of a signal that another thread has received.
+LEFTOVER_SECONDS = 0.5  # For handlers that have outlasted both a stop and their time to clean up.
+
+_handler_tasks: set[asyncio.Task[None]] = set()
+
+
+class HandlerLoop:
+    """Starts async handlers in the loop in which it was made, each in a copy of its maker's context."""
+
+    def __init__(self, *, contain: bool) -> None:
+        self.loop = asyncio.get_running_loop()
+        self._guard = LoopGuard(self.loop, enabled=contain)
+        self.seen_at = time.monotonic()  # When the loop last showed that it is not blocked.
+        self._context = contextvars.copy_context()
+        self._starts: list[Callable[[], Coroutine[Any, Any, None]]] = []
+        self._results: deque[tuple[asyncio.Future[Any], object]] = deque()  # On their way to the request loop.
+        self._is_announced = False
+        self._open = self.loop.create_future()
+        self._sentinel = self.loop.create_task(self._stay_open())
+
+    async def _stay_open(self) -> None:
+        """A shutdown of the loop cancels this task, and with it the future, before any handler sees its own cancel."""
+        await self._open
+
+    def is_closing(self) -> bool:
+        return self._open.done() or self.loop.is_closed()
+
+    def close(self) -> None:
+        self._guard.close()
+        self._open.cancel()
+
+    async def wait_for(self, future: asyncio.Future[None]) -> None:
+        """A cancel does not reach the future."""
+        while not future.done():
+            self.seen_at = time.monotonic()
+            await asyncio.wait([future], timeout=PULSE_SECONDS)
+        future.result()
+
+    def start(self, call: Callable[[], Coroutine[Any, Any, T]]) -> asyncio.Future[T]:
+        """For the request loop. The call must not raise. A batch crosses over at once, because each wake-up hands over the GIL."""
+        caller = asyncio.get_running_loop()
+        result: asyncio.Future[T] = caller.create_future()
+
+        async def run() -> None:
+            self.seen_at = time.monotonic()
+            self._guard.cover_current_task()
+            self._send_back(result, await call())
+
+        if not self._starts:
+            caller.call_soon(self._hand_over)
+        self._starts.append(run)
+        return result
+
+    def in_thread(self, call: Callable[[], T]) -> asyncio.Future[T]:
+        """Like `start`, for a plain handler."""
+        result: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+        in_thread(call).add_done_callback(lambda ended: self._send_back(result, ended.result()))
+        return result
+
+    def _send_back(self, result: asyncio.Future[T], value: T) -> None:
+        """Results share a wake-up too. It is sent at once, because the next handler may block this thread."""
+        self._results.append((result, value))
+        if not self._is_announced:
+            self._is_announced = True
+            _post(result.get_loop(), self._deliver)
+
+    def _deliver(self) -> None:
+        self._is_announced = False
+        while self._results:
+            result, value = self._results.popleft()
+            if not result.done():
+                result.set_result(value)
+
+    def _hand_over(self) -> None:
+        def create_tasks() -> None:
+            for run in starts:
+                _handler_tasks.add(task := self.loop.create_task(run()))
+                task.add_done_callback(_handler_tasks.discard)
+
+        starts, self._starts = self._starts, []
+        _post(self.loop, lambda: self._context.copy().run(create_tasks))
+
+
+def _post(loop: asyncio.AbstractEventLoop, call: Callable[[], None]) -> None:
+    with suppress(RuntimeError):  # The loop is closed.
+        loop.call_soon_threadsafe(call)
+
+
+class _RequestLoop(asyncio.SelectorEventLoop):
+    async def getaddrinfo(self, host: Any, port: Any, **options: Any) -> Any:
+        """Avoids the default executor, which takes no calls once the interpreter has begun to exit."""
+        return await off_loop(lambda: socket.getaddrinfo(host, port, **options))
+
+
+def start_request_loop(call: Coroutine[Any, Any, None]) -> Future[None]:
+    caller, callers_loop = threading.get_native_id(), asyncio.get_running_loop()
+
+    def run() -> None:
+        if threading.get_native_id() == caller:  # gevent's threads share a real one, which can run only one loop.
+            return asyncio.run_coroutine_threadsafe(call, callers_loop).result()
+        with closing(_RequestLoop()) as loop:
+            try:
+                loop.run_until_complete(call)
+            finally:
+                loop.run_until_complete(_shut_down(loop))
+
+    return in_thread(run)
+
+
+async def _shut_down(loop: asyncio.AbstractEventLoop) -> None:
+    while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks, timeout=0.1)  # anyio can swallow a cancel while it connects.
+    await loop.shutdown_asyncgens()
+
+
+def run_in_own_loop(call: Coroutine[Any, Any, T], *, contain: bool = True) -> T:
+    """Like asyncio.run, which would wait for ever for a handler that ignores its cancel."""
+    results: list[T] = []
+
+    async def main() -> None:
+        loop = asyncio.get_running_loop()
+        if contain:
+            use_daemon_threads(loop)
+        try:
+            results.append(await call)
+        finally:
+            if asyncio.all_tasks() & _handler_tasks:
+                loop.call_later(LEFTOVER_SECONDS, loop.stop)
+
+    try:
+        asyncio.run(main())
+    except RuntimeError:  # The loop was stopped.
+        if not results:
+            raise
+    return results[0]

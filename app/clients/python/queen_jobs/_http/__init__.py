@@ -1,0 +1,1 @@
+"""Requests to the broker: credentials, transports and shared adds."""

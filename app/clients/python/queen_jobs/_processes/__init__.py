@@ -1,0 +1,1 @@
+"""The worker that runs jobs in child processes."""

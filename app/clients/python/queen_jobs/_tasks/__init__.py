@@ -1,0 +1,1 @@
+"""Tasks: their definitions, calls, schemas and traces."""

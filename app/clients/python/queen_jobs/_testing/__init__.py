@@ -1,0 +1,1 @@
+"""The broker in memory that the fakes use."""

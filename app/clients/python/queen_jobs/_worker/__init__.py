@@ -1,0 +1,1 @@
+"""The worker: polling, acks, leases, heartbeats, prefetch and crash isolation."""

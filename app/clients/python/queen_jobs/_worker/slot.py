@@ -1,0 +1,68 @@
+"""A job in the worker, from its arrival until its ack is answered."""
+import asyncio
+import time
+from dataclasses import dataclass, field
+
+from .._execution.attempt import Attempt, Outcome
+from .acks import Message
+from .source import Source
+
+
+@dataclass(eq=False)
+class Lease:
+    id: str
+    deadline: float  # On this process's monotonic clock.
+    failing: bool = False  # Whether its last renewal ended in an error, or its deadline has passed since.
+
+
+@dataclass(eq=False)
+class Slot:
+    source: Source
+    message: Message
+    later: list[Message]  # The next messages of an ordered partition.
+    lease: Lease
+    alone: bool = False  # Whether it has its lease to itself, so that a crash counts against it.
+    size: int = 0  # Its share of the answer's bytes.
+    holds: int = 1  # It counts in source.held until both its ack and a hung handler have let go.
+    task: asyncio.Task[None] | None = None  # From the start of its turn.
+    timer: asyncio.TimerHandle | None = None
+    attempt: Attempt | None = None
+    lost: bool = False  # Whether the job was cancelled, or has lost its lease.
+    arrived_at: float = field(default_factory=time.monotonic)
+    outcome: asyncio.Future[Outcome] = field(default_factory=asyncio.Future)
+
+    @property
+    def started_at(self) -> float | None:
+        return self.attempt.started_at if self.attempt else None
+
+    @property
+    def expiries(self) -> int:
+        return self.message.get("leaseExpiries") or 0
+
+    @property
+    def is_unfinished(self) -> bool:
+        return not (self.outcome.done() or (self.attempt and self.attempt.ended))
+
+    @property
+    def is_between_threads(self) -> bool:
+        return self.attempt is not None and not self.outcome.done() and (self.attempt.ended or self.started_at is None)
+
+    def let_go(self) -> None:
+        self.holds -= 1
+        if not self.holds:
+            self.source.held -= 1
+            self.source.held_bytes -= self.size
+
+    def end(self, outcome: Outcome) -> None:
+        if not self.outcome.done():
+            self.outcome.set_result(outcome)
+
+    def interrupt(self, outcome: Outcome, reason: str) -> None:
+        """A handler that has just ended keeps its own outcome."""
+        if self.is_unfinished:
+            if self.attempt:
+                self.attempt.stop(reason)
+            self.end(outcome)
+
+    def give_back(self, delay_seconds: float | None = None) -> None:
+        self.interrupt(Outcome("retry", delay_seconds=delay_seconds), "the worker is stopping")
