@@ -1,10 +1,44 @@
 """Adds and runs background jobs with the Queen broker."""
+
 from ._errors import JobCancelled, PermanentError, QueenError
 from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
 from ._task_types import NewTaskJob, TaskJob, TaskOptions, TaskPage
 from ._tasks.task import AsyncTask, Task
-from ._types import Added, Cursor, Flow, FlowStatus, Handlers, Headers, Job, NewJob, Response, RunningJob
+from ._types import (
+    Added,
+    Cursor,
+    Flow,
+    FlowStatus,
+    Handlers,
+    Headers,
+    Job,
+    NewJob,
+    Response,
+    RunningJob,
+)
 
-__all__ = ["Added", "AsyncFakeJobs", "AsyncJobs", "AsyncTask", "Cursor", "FakeJobs", "Flow", "FlowStatus", "Handlers", "Headers", "Job",
-           "JobCancelled", "Jobs", "NewJob", "NewTaskJob", "PermanentError", "QueenError", "Response", "RunningJob", "Task", "TaskJob",
-           "TaskOptions", "TaskPage"]
+__all__ = [
+    "Added",
+    "AsyncFakeJobs",
+    "AsyncJobs",
+    "AsyncTask",
+    "Cursor",
+    "FakeJobs",
+    "Flow",
+    "FlowStatus",
+    "Handlers",
+    "Headers",
+    "Job",
+    "JobCancelled",
+    "Jobs",
+    "NewJob",
+    "NewTaskJob",
+    "PermanentError",
+    "QueenError",
+    "Response",
+    "RunningJob",
+    "Task",
+    "TaskJob",
+    "TaskOptions",
+    "TaskPage",
+]

@@ -1,4 +1,5 @@
 """python -m queen_jobs work MODULE:NAME"""
+
 import sys
 from argparse import ArgumentParser
 
@@ -14,7 +15,9 @@ def _tasks_of(target: str) -> list[AnyTask]:
     if not (isinstance(tasks, (list, tuple)) and all(isinstance(task, BaseTask) for task in tasks)):
         raise CannotWork(f"{target} must be a Jobs, an AsyncJobs or a list of tasks")
     if not tasks:
-        raise CannotWork(f"{target} has no tasks; its module must import the modules that define them")
+        raise CannotWork(
+            f"{target} has no tasks; its module must import the modules that define them"
+        )
     if any(task._core is not tasks[0]._core or task._core.is_fake for task in tasks):
         raise CannotWork(f"the tasks of {target} must belong to one client, which cannot be a fake")
     return list(tasks)
@@ -22,8 +25,12 @@ def _tasks_of(target: str) -> list[AnyTask]:
 
 def main() -> None:
     parser = ArgumentParser(prog="python -m queen_jobs")
-    command = parser.add_subparsers(dest="command", required=True).add_parser("work", help="run tasks in child processes")
-    command.add_argument("target", metavar="MODULE:NAME", help="a Jobs, an AsyncJobs or a list of tasks")
+    command = parser.add_subparsers(dest="command", required=True).add_parser(
+        "work", help="run tasks in child processes"
+    )
+    command.add_argument(
+        "target", metavar="MODULE:NAME", help="a Jobs, an AsyncJobs or a list of tasks"
+    )
     add_arguments(command)
     given = parser.parse_args()
     try:

@@ -1,4 +1,5 @@
 """Checks of arguments that every layer uses."""
+
 from collections.abc import Mapping
 
 
@@ -12,4 +13,6 @@ def check_names(options: Mapping[str, object], kind: type, owner: str) -> None:
         raise TypeError(f"the options of {owner} must be a dict")
     for name in options:
         if name not in kind.__annotations__:
-            raise TypeError(f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}")
+            raise TypeError(
+                f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}"
+            )

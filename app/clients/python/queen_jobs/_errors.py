@@ -1,4 +1,5 @@
 """The package's errors and log, and the text that is stored for an exception."""
+
 import json
 import logging
 import traceback
@@ -62,8 +63,12 @@ def has_status(error: Exception, *statuses: int) -> bool:
 
 def is_not_found(error: Exception) -> bool:
     """A wrong URL or group gives 404 too."""
-    return (isinstance(error, QueenError) and error.status == 404 and "error" in error.answer
-            and error.answer.get("code") not in ("no_such_route", "no_such_group"))
+    return (
+        isinstance(error, QueenError)
+        and error.status == 404
+        and "error" in error.answer
+        and error.answer.get("code") not in ("no_such_route", "no_such_group")
+    )
 
 
 def error_text(error: BaseException, *, headline: bool = True) -> str:
@@ -72,8 +77,14 @@ def error_text(error: BaseException, *, headline: bool = True) -> str:
         return str(error)
     try:
         head = traceback.format_exception_only(error) if headline and error.__traceback__ else []
-        start = error.__traceback__  # The broker cuts the text, so the worker's own frames would crowd out the handler's.
-        while start and start.tb_next and start.tb_frame.f_globals.get("__name__", "").startswith("queen_jobs."):
+        start = (
+            error.__traceback__
+        )  # The broker cuts the text, so the worker's own frames would crowd out the handler's.
+        while (
+            start
+            and start.tb_next
+            and start.tb_frame.f_globals.get("__name__", "").startswith("queen_jobs.")
+        ):
             start = start.tb_next
         return "".join(head + traceback.format_exception(type(error), error, start))
     except Exception:

@@ -1,4 +1,5 @@
 """The two forms of the client."""
+
 import inspect
 import logging
 import os
@@ -31,22 +32,35 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 
-_workers: dict[Worker, tuple[int, Calls]] = {}  # With their process and client. A copy or a fork of a client has no workers.
+_workers: dict[
+    Worker, tuple[int, Calls]
+] = {}  # With their process and client. A copy or a fork of a client has no workers.
 
 
 def _broker_at(url: str | None, token: Token, *, blocks: bool) -> Broker:
-    return Broker(url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632", token or os.environ.get("QUEEN_TOKEN"), blocks=blocks)
+    return Broker(
+        url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632",
+        token or os.environ.get("QUEEN_TOKEN"),
+        blocks=blocks,
+    )
 
 
 def _modes_of(handlers: Work, contain: bool | None, hold_slots: bool | None) -> tuple[bool, bool]:
     are_tasks = not isinstance(handlers, Mapping)
-    return not are_tasks if contain is None else contain, are_tasks if hold_slots is None else hold_slots
+    return (
+        not are_tasks if contain is None else contain,
+        are_tasks if hold_slots is None else hold_slots,
+    )
 
 
-async def _work(client: Calls, handlers: list[QueueWork], options: WorkOptions, stop_requests: Callable[[], int]) -> None:
+async def _work(
+    client: Calls, handlers: list[QueueWork], options: WorkOptions, stop_requests: Callable[[], int]
+) -> None:
     if client._core.is_fake:
         raise RuntimeError("FakeJobs has no worker; call run(handlers)")
-    worker = Worker(client._core.broker, client._core.groups.given, handlers, options, stop_requests)
+    worker = Worker(
+        client._core.broker, client._core.groups.given, handlers, options, stop_requests
+    )
     _workers[worker] = os.getpid(), client
     try:
         await worker.work()
@@ -55,10 +69,16 @@ async def _work(client: Calls, handlers: list[QueueWork], options: WorkOptions, 
 
 
 def _is_healthy(client: Calls) -> bool:
-    return {worker.healthy() for worker, owner in _workers.copy().items() if owner == (os.getpid(), client)} == {True}
+    return {
+        worker.healthy()
+        for worker, owner in _workers.copy().items()
+        if owner == (os.getpid(), client)
+    } == {True}
 
 
-def _blocking(call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate["Jobs", P], T]:
+def _blocking(
+    call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate["Jobs", P], T]:
     def method(self: "Jobs", /, *args: P.args, **kwargs: P.kwargs) -> T:
         result: T = complete(getattr(self._calls, call.__name__)(*args, **kwargs))
         return result
@@ -75,7 +95,9 @@ class Jobs:
     The token may be a function, plain or async, which is called for each request.
     """
 
-    def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
+    def __init__(
+        self, url: str | None = None, token: Token = None, *, group: str | None = None
+    ) -> None:
         self._core = Core(_broker_at(url, token, blocks=True), group)
         self._calls = Calls(self._core)
 
@@ -99,7 +121,9 @@ class Jobs:
         """The tasks that are defined, by name."""
         return {}
 
-    def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
+    def task(
+        self, name: str, **options: "Unpack[TaskOptions]"
+    ) -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
         """Decorates a function that takes a payload, and `job` if it names that parameter. It makes no request."""
         return decorator_of(Task, self._core, self.tasks, name, options)
 
@@ -107,9 +131,21 @@ class Jobs:
         """For unit tests. Inside the `with` block, this client and its tasks use a new FakeJobs."""
         return _replacing(self, FakeJobs())
 
-    def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-             lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
-             around: Around | None = None, on_error: OnError | None = None, logger: logging.Logger | None = None) -> None:
+    def work(
+        self,
+        handlers: Work,
+        *,
+        concurrency: int = 10,
+        timeout_seconds: float = 3600,
+        grace_seconds: float | None = None,
+        lease_seconds: float = 60,
+        stop: Event | None = None,
+        contain: bool | None = None,
+        hold_slots: bool | None = None,
+        around: Around | None = None,
+        on_error: OnError | None = None,
+        logger: logging.Logger | None = None,
+    ) -> None:
         """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Tasks take turns; in a dict, earlier queues go first.
 
         Plain functions run in threads, and async ones in one event loop. An attempt fails after timeout_seconds.
@@ -117,16 +153,28 @@ class Jobs:
         With contain=False, the event loop is not patched. With hold_slots=True, a timed-out handler keeps its slot until it ends.
         Both are the defaults for tasks. `around(job, run)` wraps each attempt of a task, and `on_error(error, job)` gets each failure.
         """
-        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds,
-                              *_modes_of(handlers, contain, hold_slots), on_error, logger)
+        options = WorkOptions(
+            concurrency,
+            timeout_seconds,
+            grace_seconds,
+            lease_seconds,
+            *_modes_of(handlers, contain, hold_slots),
+            on_error,
+            logger,
+        )
         with stop_requests(stop) as requests:
-            run_in_own_loop(_work(self._calls, work_of(handlers, around), options, requests), contain=options.contain)
+            run_in_own_loop(
+                _work(self._calls, work_of(handlers, around), options, requests),
+                contain=options.contain,
+            )
 
     def healthy(self) -> bool:
         """Whether `work` is running, and each call of it can take and finish jobs. Any thread may ask, and it makes no request."""
         return _is_healthy(self._calls)
 
-    def handler(self, work: Handler, secret: str | None = None) -> Callable[[Headers, bytes], Response]:
+    def handler(
+        self, work: Handler, secret: str | None = None
+    ) -> Callable[[Headers, bytes], Response]:
         """For `queenctl work --post`: turns a function into one that takes a request's headers and body, and returns the response.
 
         The secret is the runner's, and keeps others from calling the function.
@@ -142,14 +190,18 @@ class Jobs:
 class AsyncJobs(Calls):
     """Jobs for asyncio."""
 
-    def __init__(self, url: str | None = None, token: Token = None, *, group: str | None = None) -> None:
+    def __init__(
+        self, url: str | None = None, token: Token = None, *, group: str | None = None
+    ) -> None:
         super().__init__(Core(_broker_at(url, token, blocks=False), group))
 
     @cached_property
     def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:
         return {}
 
-    def task(self, name: str, **options: "Unpack[TaskOptions]") -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
+    def task(
+        self, name: str, **options: "Unpack[TaskOptions]"
+    ) -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
         """Like `Jobs.task`, but the task's calls are coroutines."""
         return decorator_of(AsyncTask, self._core, self.tasks, name, options)
 
@@ -157,12 +209,31 @@ class AsyncJobs(Calls):
         """Like `Jobs.fake`. It takes a plain `with`."""
         return _replacing(self, AsyncFakeJobs())
 
-    async def work(self, handlers: Work, *, concurrency: int = 10, timeout_seconds: float = 3600, grace_seconds: float | None = None,
-                   lease_seconds: float = 60, stop: Event | None = None, contain: bool | None = None, hold_slots: bool | None = None,
-                   around: Around | None = None, on_error: OnError | None = None, logger: logging.Logger | None = None) -> None:
+    async def work(
+        self,
+        handlers: Work,
+        *,
+        concurrency: int = 10,
+        timeout_seconds: float = 3600,
+        grace_seconds: float | None = None,
+        lease_seconds: float = 60,
+        stop: Event | None = None,
+        contain: bool | None = None,
+        hold_slots: bool | None = None,
+        around: Around | None = None,
+        on_error: OnError | None = None,
+        logger: logging.Logger | None = None,
+    ) -> None:
         """Like `Jobs.work`, in the caller's event loop. Cancelling its task stops it in the same way as a signal."""
-        options = WorkOptions(concurrency, timeout_seconds, grace_seconds, lease_seconds,
-                              *_modes_of(handlers, contain, hold_slots), on_error, logger)
+        options = WorkOptions(
+            concurrency,
+            timeout_seconds,
+            grace_seconds,
+            lease_seconds,
+            *_modes_of(handlers, contain, hold_slots),
+            on_error,
+            logger,
+        )
         with stop_requests(stop) as requests:
             await _work(self, work_of(handlers, around), options, requests)
 
@@ -196,7 +267,9 @@ class FakeJobs(Jobs):
 
         It raises what a handler raises, and for a result that is not JSON. By default, it runs all tasks.
         """
-        complete(run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around))
+        complete(
+            run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around)
+        )
 
 
 class AsyncFakeJobs(AsyncJobs):
@@ -213,7 +286,9 @@ class AsyncFakeJobs(AsyncJobs):
         return list(self._broker.schedules.values())
 
     async def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
-        await run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around)
+        await run_waiting(
+            self._broker, self.tasks.values() if handlers is None else handlers, around
+        )
 
 
 Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)

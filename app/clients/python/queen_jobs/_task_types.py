@@ -1,4 +1,5 @@
 """The options that a task takes, and the jobs that it returns."""
+
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
@@ -14,7 +15,9 @@ else:
     GenericDict = dict  # Python 3.10 has no generic TypedDict.
 
 T = TypeVar("T")
-State = Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+State = Literal[
+    "scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"
+]
 
 
 class RateLimit(TypedDict):

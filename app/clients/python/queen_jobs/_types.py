@@ -1,4 +1,5 @@
 """The public types, and the delivery that every layer passes on."""
+
 import threading
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from dataclasses import dataclass, field
@@ -34,14 +35,18 @@ class Flow(TypedDict, total=False):
     key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
     concurrency: int  # The job waits until fewer jobs of its key are open.
     cooldown_seconds: float  # Its place stays taken this long after its end.
-    after: Literal["completed", "ended"]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
+    after: Literal[
+        "completed", "ended"
+    ]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
     strict: bool  # A replay waits for its key again, and a delay does not change the turn of an `after` job.
 
 
 class Job(TypedDict, total=False):
     """The main fields; openapi.yaml has all."""
 
-    state: Literal["scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"]
+    state: Literal[
+        "scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"
+    ]
     queue: str
     transactionId: str  # The job's id, which `add` returned. The `id` from `get` and `wait` is that of its message.
     data: Any  # The payload; None once retention has deleted it.
@@ -51,7 +56,9 @@ class Job(TypedDict, total=False):
     runAt: str | None  # When a scheduled job or a retry is due.
     progress: Any
     result: Any
-    flow: dict[str, Any]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
+    flow: dict[
+        str, Any
+    ]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
 
 
 class FlowJob(Job):
@@ -88,7 +95,9 @@ class Added(NamedTuple):
     duplicate: bool  # Whether nothing was added.
 
 
-Response = tuple[bytes, int, dict[str, str]]  # The body, the status and the headers, as a Flask view returns them.
+Response = tuple[
+    bytes, int, dict[str, str]
+]  # The body, the status and the headers, as a Flask view returns them.
 
 
 class Headers(Protocol):
@@ -110,14 +119,22 @@ class FakeAnswer(int):
 class RunningJob:
     id: str
     attempt: int  # 1 for the first.
-    progress: Callable[[object], Any]  # Stores any JSON up to 1 KiB, and raises if the job must stop. An async handler may await it.
+    progress: Callable[
+        [object], Any
+    ]  # Stores any JSON up to 1 KiB, and raises if the job must stop. An async handler may await it.
     queue: str = ""
     last_attempt: bool = False  # Whether a failure now makes the job dead.
-    signal: threading.Event = field(default_factory=threading.Event, compare=False)  # Is set when the job must stop.
+    signal: threading.Event = field(
+        default_factory=threading.Event, compare=False
+    )  # Is set when the job must stop.
     _delays: list[float] = field(default_factory=list, compare=False, repr=False)
-    payload: Any = field(default=None, compare=False, repr=False)  # As JSON, also if the task has a schema.
+    payload: Any = field(
+        default=None, compare=False, repr=False
+    )  # As JSON, also if the task has a schema.
     headers: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
-    _once: Callable[[object], object] | None = field(default=None, compare=False, repr=False)  # None in a unit test.
+    _once: Callable[[object], object] | None = field(
+        default=None, compare=False, repr=False
+    )  # None in a unit test.
 
     @overload
     def once(self, tx: AsyncSession) -> Awaitable[bool]: ...
@@ -136,7 +153,9 @@ class RunningJob:
         raise JobPostponed
 
 
-Handler = Callable[..., object]  # Takes the payload, and the RunningJob if it has a second parameter.
+Handler = Callable[
+    ..., object
+]  # Takes the payload, and the RunningJob if it has a second parameter.
 Handlers = Mapping[str, Handler]
 OnError = Callable[[BaseException, RunningJob], object]
 Around = Callable[[RunningJob, Callable[[], Any]], Any]

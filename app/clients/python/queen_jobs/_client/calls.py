@@ -1,4 +1,5 @@
 """The calls that Jobs and AsyncJobs share."""
+
 import math
 import time
 from collections.abc import Iterable, Mapping
@@ -24,18 +25,44 @@ class Calls:
         """Creates a job queue, or changes the given options of one, such as retry_limit. It is safe at every start."""
         await self._core.queues.create(queue, camel_case(options))
 
-    async def add(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
-                  run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> str:
+    async def add(
+        self,
+        queue: str,
+        payload: object,
+        *,
+        id: str | None = None,
+        delay_seconds: float | None = None,
+        run_at: datetime | None = None,
+        unique_key: str | None = None,
+        flow: Flow | None = None,
+    ) -> str:
         """Returns the id of the new job, or of the one that has this id or key already.
 
         An id makes the call safe to repeat within the dedup window. With a key, nothing is added while a job with that key waits.
         """
-        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]))[0].id
+        return (
+            await self._push(
+                queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]
+            )
+        )[0].id
 
-    async def add_or_find(self, queue: str, payload: object, *, id: str | None = None, delay_seconds: float | None = None,
-                          run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> Added:
+    async def add_or_find(
+        self,
+        queue: str,
+        payload: object,
+        *,
+        id: str | None = None,
+        delay_seconds: float | None = None,
+        run_at: datetime | None = None,
+        unique_key: str | None = None,
+        flow: Flow | None = None,
+    ) -> Added:
         """Like `add`, but also tells whether the job was a duplicate."""
-        return (await self._push(queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]))[0]
+        return (
+            await self._push(
+                queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]
+            )
+        )[0]
 
     async def add_many(self, queue: str, jobs: Iterable[NewJob]) -> list[Added]:
         """Adds the jobs in one request. If it raises, some may be stored, so give them ids before you repeat it."""
@@ -44,9 +71,18 @@ class Calls:
             raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
         return await self._push(queue, [item_of(queue, **job) for job in jobs]) if jobs else []
 
-    async def add_in_transaction(self, cursor: Cursor | Connection, queue: str, payload: object, *, id: str | None = None,
-                                 delay_seconds: float | None = None, run_at: datetime | None = None,
-                                 unique_key: str | None = None, flow: Flow | None = None) -> str:
+    async def add_in_transaction(
+        self,
+        cursor: Cursor | Connection,
+        queue: str,
+        payload: object,
+        *,
+        id: str | None = None,
+        delay_seconds: float | None = None,
+        run_at: datetime | None = None,
+        unique_key: str | None = None,
+        flow: Flow | None = None,
+    ) -> str:
         """Adds the job when the transaction commits. It must be in Queen's database.
 
         Takes a cursor or connection of psycopg or Django, or a Session or Connection of SQLAlchemy.
@@ -54,41 +90,84 @@ class Calls:
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
         await (self._push(queue, [item]) if self._core.is_fake else self._insert(cursor, item))
-        self._core.queues.check_in_background(queue)  # The caller's transaction must not wait for the broker.
+        self._core.queues.check_in_background(
+            queue
+        )  # The caller's transaction must not wait for the broker.
         return str(item["transactionId"])
 
-    async def debounce(self, queue: str, key: str, payload: object, *,
-                       delay_seconds: float | None = None, run_at: datetime | None = None) -> str:
+    async def debounce(
+        self,
+        queue: str,
+        key: str,
+        payload: object,
+        *,
+        delay_seconds: float | None = None,
+        run_at: datetime | None = None,
+    ) -> str:
         """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
         queue, key = name_of(queue), name_of(key)
-        await self._core.broker.request("POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)])
+        await self._core.broker.request(
+            "POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)]
+        )
         await self._core.queues.check(queue)
         return key
 
-    async def move(self, queue: str, id: str, *, delay_seconds: float | None = None, run_at: datetime | None = None) -> bool:
+    async def move(
+        self,
+        queue: str,
+        id: str,
+        *,
+        delay_seconds: float | None = None,
+        run_at: datetime | None = None,
+    ) -> bool:
         """Gives a scheduled, held or retrying job another time. Returns False if it is in another state, or unknown."""
         when = time_of(delay_seconds, run_at, required=True)
-        return await self._change(queue, id, "move", when, ("ready", "running", "completed", "dead", "cancelled"))
+        return await self._change(
+            queue, id, "move", when, ("ready", "running", "completed", "dead", "cancelled")
+        )
 
-    async def schedule(self, queue: str, key: str, payload: object, *, cron: str | None = None, timezone: str | None = None,
-                       every_seconds: int | None = None, overlap: Literal["allow", "skip"] | None = None) -> None:
+    async def schedule(
+        self,
+        queue: str,
+        key: str,
+        payload: object,
+        *,
+        cron: str | None = None,
+        timezone: str | None = None,
+        every_seconds: int | None = None,
+        overlap: Literal["allow", "skip"] | None = None,
+    ) -> None:
         """Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start."""
-        options = camel_case(present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap))
-        await self._core.broker.request("PUT", path_of("schedules", queue, key), {"payload": payload, **options})
+        options = camel_case(
+            present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap)
+        )
+        await self._core.broker.request(
+            "PUT", path_of("schedules", queue, key), {"payload": payload, **options}
+        )
         await self._core.queues.check(queue)
 
     async def unschedule(self, queue: str, key: str) -> bool:
         """Returns False if there was no such schedule."""
-        return bool((await self._core.broker.request("DELETE", path_of("schedules", queue, key)))["deleted"])
+        return bool(
+            (await self._core.broker.request("DELETE", path_of("schedules", queue, key)))["deleted"]
+        )
 
     async def get(self, queue: str, id: str) -> Job | None:
         return await self._read(queue, id, {})
 
-    async def flow(self, key: str, *, state: Literal["scheduled", "held", "open", "failed"] | None = None,
-                   limit: int | None = None, after: str | None = None) -> FlowStatus:
+    async def flow(
+        self,
+        key: str,
+        *,
+        state: Literal["scheduled", "held", "open", "failed"] | None = None,
+        limit: int | None = None,
+        after: str | None = None,
+    ) -> FlowStatus:
         """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
         query = urlencode(present(state=state, limit=limit, after=after))
-        status: FlowStatus = await self._core.broker.request("GET", f"{path_of('flows', key)}?{query}")
+        status: FlowStatus = await self._core.broker.request(
+            "GET", f"{path_of('flows', key)}?{query}"
+        )
         for job in status["jobs"]:
             job["id"], job["payload"] = job["transactionId"], job.get("data")
         return status
@@ -103,8 +182,14 @@ class Calls:
         group = None
         while True:
             timeout = max(0.001, min(deadline - time.monotonic(), POLL_SECONDS))
-            job = await self._read(queue, id, present(wait="true", timeout=math.ceil(timeout * 1000), consumerGroup=group))
-            if time.monotonic() >= deadline or (job and job["state"] in ("completed", "dead", "cancelled")):
+            job = await self._read(
+                queue,
+                id,
+                present(wait="true", timeout=math.ceil(timeout * 1000), consumerGroup=group),
+            )
+            if time.monotonic() >= deadline or (
+                job and job["state"] in ("completed", "dead", "cancelled")
+            ):
                 return job
             if job:
                 group = job["consumerGroup"] or group  # The queue may get a second group.
@@ -128,28 +213,58 @@ class Calls:
         return added
 
     async def _insert(self, cursor: Cursor | Connection, item: dict[str, Any]) -> None:
-        function = "push_unique" if "uniqueKey" in item else "push"  # The second argument is the key, or else a null partition.
-        call, values = f"{function}(%s::text, %s::text, %s::text", (item.get("uniqueKey"), to_json(item["payload"]))
+        function = (
+            "push_unique" if "uniqueKey" in item else "push"
+        )  # The second argument is the key, or else a null partition.
+        call, values = (
+            f"{function}(%s::text, %s::text, %s::text",
+            (item.get("uniqueKey"), to_json(item["payload"])),
+        )
         if "flow" in item:
-            call, values = "push_flow(%s::text, %s::text, %s::jsonb", (values[1], to_json(item["flow"]))
-        await self._core.execute(cursor, f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
-                            (item["queue"], *values, item["transactionId"], item.get("delaySeconds"), item.get("deliverAt")),
-                            "`await AsyncJobs().add_in_transaction(...)`")
+            call, values = (
+                "push_flow(%s::text, %s::text, %s::jsonb",
+                (values[1], to_json(item["flow"])),
+            )
+        await self._core.execute(
+            cursor,
+            f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
+            (
+                item["queue"],
+                *values,
+                item["transactionId"],
+                item.get("delaySeconds"),
+                item.get("deliverAt"),
+            ),
+            "`await AsyncJobs().add_in_transaction(...)`",
+        )
 
     async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:
         try:
-            job: Job = await self._core.groups.within(queue, lambda group: self._core.broker.request(
-                "GET", f"{path_of('jobs', queue, id)}?{urlencode({'consumerGroup': group or '', **query})}"))
+            job: Job = await self._core.groups.within(
+                queue,
+                lambda group: self._core.broker.request(
+                    "GET",
+                    f"{path_of('jobs', queue, id)}?{urlencode({'consumerGroup': group or '', **query})}",
+                ),
+            )
             return job
         except QueenError as error:
             if is_not_found(error):
                 return None
             raise
 
-    async def _change(self, queue: str, id: str, action: str, body: dict[str, object], too_late: tuple[str, ...]) -> bool:
+    async def _change(
+        self, queue: str, id: str, action: str, body: dict[str, object], too_late: tuple[str, ...]
+    ) -> bool:
         try:
-            await self._core.groups.within(queue, lambda group: self._core.broker.request(
-                "POST", f"{path_of('jobs', queue, id)}/{action}", present(**body, consumerGroup=group)))
+            await self._core.groups.within(
+                queue,
+                lambda group: self._core.broker.request(
+                    "POST",
+                    f"{path_of('jobs', queue, id)}/{action}",
+                    present(**body, consumerGroup=group),
+                ),
+            )
             return True
         except QueenError as error:
             if is_not_found(error) or error.answer.get("state") in too_late:

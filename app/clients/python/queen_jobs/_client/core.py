@@ -1,4 +1,5 @@
 """The state that a client shares with its tasks and workers."""
+
 import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -37,10 +38,16 @@ class Core:
             if result["status"] == "failed":
                 raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
             if "flow" in item and not result.get("flow"):
-                raise RuntimeError("Queen stored the job without its flow; upgrade every host to 0.8.0 or later")
-        return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]
+                raise RuntimeError(
+                    "Queen stored the job without its flow; upgrade every host to 0.8.0 or later"
+                )
+        return [
+            Added(result["transaction_id"], result["status"] == "duplicate") for result in results
+        ]
 
-    async def execute(self, target: object, query: str, values: tuple[object, ...], async_form: str) -> None:
+    async def execute(
+        self, target: object, query: str, values: tuple[object, ...], async_form: str
+    ) -> None:
         result = execute(target, query, values)
         if not inspect.isawaitable(result):
             return

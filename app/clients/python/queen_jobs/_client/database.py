@@ -1,4 +1,5 @@
 """Runs a statement in the application's own transaction."""
+
 import inspect
 import sys
 from collections.abc import Mapping
@@ -12,7 +13,9 @@ def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
     if _is_from("sqlalchemy", target) and not _is_dbapi(target):
         named = {f"p{i}": value for i, value in enumerate(values)}
         if hasattr(target, "execute"):
-            return target.execute(sys.modules["sqlalchemy"].text(query % tuple(f"(:{name})" for name in named)), named)
+            return target.execute(
+                sys.modules["sqlalchemy"].text(query % tuple(f"(:{name})" for name in named)), named
+            )
     if _is_named_cursor(target):
         target = target.connection  # A named cursor would only declare the statement.
     if hasattr(target, "execute"):
@@ -20,7 +23,9 @@ def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
     if hasattr(target, "cursor"):
         with target.cursor() as cursor:
             return cursor.execute(query, values)
-    raise TypeError(f"tx or add_in_transaction needs a connection, a cursor or a session, not {type(target).__name__}")
+    raise TypeError(
+        f"tx or add_in_transaction needs a connection, a cursor or a session, not {type(target).__name__}"
+    )
 
 
 def first_value(target: Any, query: str, values: tuple[object, ...]) -> Any:
@@ -38,12 +43,22 @@ def first_value(target: Any, query: str, values: tuple[object, ...]) -> Any:
             row = row.fetchone()
         return _only_value(await row if inspect.isawaitable(row) else row)
 
-    return fetch() if inspect.isawaitable(result) else _only_value((target if result is None else result).fetchone())
+    return (
+        fetch()
+        if inspect.isawaitable(result)
+        else _only_value((target if result is None else result).fetchone())
+    )
 
 
 def _only_value(row: Any) -> object:
     """The application may have chosen dicts or bare values as rows."""
-    return next(iter(row.values())) if isinstance(row, Mapping) else row[0] if hasattr(row, "__getitem__") else row
+    return (
+        next(iter(row.values()))
+        if isinstance(row, Mapping)
+        else row[0]
+        if hasattr(row, "__getitem__")
+        else row
+    )
 
 
 def _is_from(package: str, target: object) -> bool:

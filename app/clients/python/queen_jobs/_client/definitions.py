@@ -1,4 +1,5 @@
 """Sends the definitions of tasks to the broker, which merges them with what operators have set."""
+
 import asyncio
 import time
 from collections.abc import Mapping
@@ -9,12 +10,16 @@ from .._http.broker import REQUEST_SECONDS, Broker
 from .queues import KEEP_SECONDS, LOOKUP_SECONDS
 
 
-async def send_definitions(broker: Broker, route: str, queues: Mapping[str, object], seconds: float = REQUEST_SECONDS) -> None:
+async def send_definitions(
+    broker: Broker, route: str, queues: Mapping[str, object], seconds: float = REQUEST_SECONDS
+) -> None:
     try:
         answer = await broker.request("POST", route, {"queues": queues}, seconds)
     except QueenError as error:
         if error.answer.get("code") == "no_such_route":
-            raise RuntimeError("this broker has no tasks; check its URL, and upgrade every host to 0.9.0 or later") from error
+            raise RuntimeError(
+                "this broker has no tasks; check its URL, and upgrade every host to 0.9.0 or later"
+            ) from error
         raise
     for warning in answer["warnings"]:
         log.warning("Queen warns of the task %s: %s", warning["queue"], warning["text"])
@@ -36,7 +41,9 @@ class FirstUses:
     async def create(self, queue: str, options: Mapping[str, object]) -> None:
         """Creates the queue unless it exists."""
         if queue not in self._known_until:
-            await (self._send(queue, options) if self._broker.blocks else self._share(queue, options))
+            await (
+                self._send(queue, options) if self._broker.blocks else self._share(queue, options)
+            )
         else:
             self._known_until[queue] = time.monotonic() + KEEP_SECONDS
             with suppress(Exception):
@@ -53,6 +60,10 @@ class FirstUses:
             self._requests[key].add_done_callback(lambda _: self._requests.pop(key))
         await asyncio.shield(self._requests[key])
 
-    async def _send(self, queue: str, options: Mapping[str, object], seconds: float = REQUEST_SECONDS) -> None:
-        await send_definitions(self._broker, "definitions/create", {queue: {"options": options}}, seconds)
+    async def _send(
+        self, queue: str, options: Mapping[str, object], seconds: float = REQUEST_SECONDS
+    ) -> None:
+        await send_definitions(
+            self._broker, "definitions/create", {queue: {"options": options}}, seconds
+        )
         self._known_until[queue] = time.monotonic() + KEEP_SECONDS

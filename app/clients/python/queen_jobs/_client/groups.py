@@ -1,4 +1,5 @@
 """Chooses a queue's consumer group: the caller's, or else the oldest, so that a stray later one changes nothing."""
+
 from collections.abc import Awaitable, Callable
 from typing import Any
 from urllib.parse import urlencode
@@ -19,10 +20,18 @@ class Groups:
         if self.given:
             return self.given
         groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
-        oldest: str = min(groups, key=lambda group: group["subscriptionCreatedAt"] or "never")["name"] if groups else DEFAULT_GROUP
+        oldest: str = (
+            min(groups, key=lambda group: group["subscriptionCreatedAt"] or "never")["name"]
+            if groups
+            else DEFAULT_GROUP
+        )
         if len(groups) > 1:
-            log.warning("Queen warns: the queue %s has %d consumer groups; the oldest, %s, is used unless you set the option group",
-                        queue, len(groups), "the default group" if oldest == DEFAULT_GROUP else oldest)
+            log.warning(
+                "Queen warns: the queue %s has %d consumer groups; the oldest, %s, is used unless you set the option group",
+                queue,
+                len(groups),
+                "the default group" if oldest == DEFAULT_GROUP else oldest,
+            )
         return oldest
 
     async def within(self, queue: str, call: Callable[[str | None], Awaitable[Any]]) -> Any:

@@ -1,4 +1,5 @@
 """Checks the caller's arguments, and gives them the broker's names."""
+
 import math
 import re
 import uuid
@@ -17,11 +18,17 @@ def camel_case(options: Mapping[str, object]) -> dict[str, object]:
     for name, value in options.items():
         if isinstance(value, timedelta):
             raise TypeError(f"{name} must be a number, not a timedelta")
-    return {re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value) if isinstance(value, Mapping) else value
-            for name, value in options.items()}
+    return {
+        re.sub("_([a-z])", lambda match: match[1].upper(), name): camel_case(value)
+        if isinstance(value, Mapping)
+        else value
+        for name, value in options.items()
+    }
 
 
-def time_of(delay_seconds: float | None, run_at: datetime | None, *, required: bool = False) -> dict[str, Any]:
+def time_of(
+    delay_seconds: float | None, run_at: datetime | None, *, required: bool = False
+) -> dict[str, Any]:
     if isinstance(delay_seconds, float) and not math.isfinite(delay_seconds):
         raise ValueError("delay_seconds must be a finite number")
     if run_at is None:
@@ -50,18 +57,44 @@ def _flow_of(flow: Flow) -> dict[str, object]:
     return camel_case(present(**flow))
 
 
-def item_of(queue: str, payload: object, id: str | None = None, delay_seconds: float | None = None,
-            run_at: datetime | None = None, unique_key: str | None = None, flow: Flow | None = None) -> dict[str, Any]:
+def item_of(
+    queue: str,
+    payload: object,
+    id: str | None = None,
+    delay_seconds: float | None = None,
+    run_at: datetime | None = None,
+    unique_key: str | None = None,
+    flow: Flow | None = None,
+) -> dict[str, Any]:
     queue, id = name_of(queue), str(uuid.uuid4()) if id is None else name_of(id)
     if flow is not None and unique_key is not None:
         raise TypeError("give flow or unique_key, not both")
     keys = present(uniqueKey=unique_key, flow=None if flow is None else _flow_of(flow))
-    return {"queue": queue, "payload": payload, "transactionId": id, **keys, **time_of(delay_seconds, run_at)}
+    return {
+        "queue": queue,
+        "payload": payload,
+        "transactionId": id,
+        **keys,
+        **time_of(delay_seconds, run_at),
+    }
 
 
-def timer_of(queue: str, key: str, payload: object, delay_seconds: float | None = None, run_at: datetime | None = None) -> dict[str, Any]:
+def timer_of(
+    queue: str,
+    key: str,
+    payload: object,
+    delay_seconds: float | None = None,
+    run_at: datetime | None = None,
+) -> dict[str, Any]:
     queue, key = name_of(queue), name_of(key)
-    return {"op": "schedule", "queue": queue, "timerKey": key, "txn": key, "data": payload, **time_of(delay_seconds, run_at, required=True)}
+    return {
+        "op": "schedule",
+        "queue": queue,
+        "timerKey": key,
+        "txn": key,
+        "data": payload,
+        **time_of(delay_seconds, run_at, required=True),
+    }
 
 
 def headers_of(*sources: Mapping[str, str] | None) -> dict[str, Any]:
@@ -69,11 +102,21 @@ def headers_of(*sources: Mapping[str, str] | None) -> dict[str, Any]:
     headers = {}
     for source in sources:
         for name, value in dict(source or {}).items():
-            if not isinstance(name, str) or not re.fullmatch(r"(?!queen-)[a-z0-9._-]{1,64}", name.lower()):
-                raise ValueError(f"the header name {name!r:.100} must have 1 to 64 of a-z0-9._- and not begin with queen-")
+            if not isinstance(name, str) or not re.fullmatch(
+                r"(?!queen-)[a-z0-9._-]{1,64}", name.lower()
+            ):
+                raise ValueError(
+                    f"the header name {name!r:.100} must have 1 to 64 of a-z0-9._- and not begin with queen-"
+                )
             if not isinstance(value, str):
                 raise TypeError(f"the header {name} must be a string")
             headers[name.lower()] = value
-    if len(headers) > MAX_HEADERS or sum(len(name) + len(value.encode()) for name, value in headers.items()) > MAX_HEADER_BYTES:
-        raise ValueError(f"a job can have {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in all")
+    if (
+        len(headers) > MAX_HEADERS
+        or sum(len(name) + len(value.encode()) for name, value in headers.items())
+        > MAX_HEADER_BYTES
+    ):
+        raise ValueError(
+            f"a job can have {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in all"
+        )
     return {"headers": headers} if headers else {}

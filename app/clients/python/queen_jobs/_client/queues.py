@@ -1,4 +1,5 @@
 """Creates queues, and remembers their options."""
+
 import math
 import threading
 import time
@@ -28,8 +29,18 @@ def _holds_jobs(options: dict[str, Any]) -> bool:
 
 
 async def read_job(broker: Broker, delivery: Delivery) -> Any:
-    query = urlencode({"consumerGroup": delivery["consumerGroup"], "partition": delivery["partition"], "offset": delivery["offset"]})
-    return await broker.request("GET", f"{path_of('jobs', delivery['queue'], delivery['transactionId'])}?{query}", seconds=LOOKUP_SECONDS)
+    query = urlencode(
+        {
+            "consumerGroup": delivery["consumerGroup"],
+            "partition": delivery["partition"],
+            "offset": delivery["offset"],
+        }
+    )
+    return await broker.request(
+        "GET",
+        f"{path_of('jobs', delivery['queue'], delivery['transactionId'])}?{query}",
+        seconds=LOOKUP_SECONDS,
+    )
 
 
 class Queues:
@@ -40,14 +51,20 @@ class Queues:
         self._checking: set[str] = set()
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Queues, (self._broker,)  # Threads and readings of the clock mean nothing in another process.
+        return Queues, (
+            self._broker,
+        )  # Threads and readings of the clock mean nothing in another process.
 
     async def create(self, queue: str, wanted: dict[str, object]) -> None:
         queue = name_of(queue)
         options = {"profile": "jobs", "postponeByPush": False, **wanted}
-        answer = await self._broker.request("POST", "configure", {"queue": queue, "options": options})
+        answer = await self._broker.request(
+            "POST", "configure", {"queue": queue, "options": options}
+        )
         if not _holds_jobs(answer["options"]):
-            raise RuntimeError(f"{queue} did not become a job queue; check its options protected, leaseScope and spread")
+            raise RuntimeError(
+                f"{queue} did not become a job queue; check its options protected, leaseScope and spread"
+            )
         self._known[queue] = Knowledge(answer["options"])
 
     async def prepare(self, queue: str) -> None:
@@ -58,7 +75,9 @@ class Queues:
             if not is_not_found(error):
                 raise
             await self.create(queue, {})
-            log.warning("Queen warns: the queue %s did not exist, so the worker has created it", queue)
+            log.warning(
+                "Queen warns: the queue %s did not exist, so the worker has created it", queue
+            )
         await self.check(queue)
 
     async def check(self, queue: str) -> None:
@@ -77,11 +96,15 @@ class Queues:
     def check_in_background(self, queue: str) -> None:
         """Uses a thread, which outlasts the caller's event loop."""
         known, running = self._known.get(queue), self._checks.get(queue)
-        if (known and not known.problem and time.monotonic() < known.until) or (running and running.is_alive()):
+        if (known and not known.problem and time.monotonic() < known.until) or (
+            running and running.is_alive()
+        ):
             return
         blocking = Queues(self._broker.with_mode(blocks=True))
         blocking._known = self._known
-        self._checks[queue] = thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
+        self._checks[queue] = thread = threading.Thread(
+            target=lambda: complete(blocking.check(queue)), name="queen_jobs"
+        )
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
@@ -94,7 +117,9 @@ class Queues:
         options = (await self._look_up(delivery["queue"])).options
         limit: float = options.get("retryLimit", math.inf)
         # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
-        if _holds_jobs(options) and (delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"):
+        if _holds_jobs(options) and (
+            delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"
+        ):
             with suppress(Exception):
                 return int((await read_job(self._broker, delivery))["retriesLeft"]) == 0
         return delivery["deliveryAttempt"] > limit
@@ -104,16 +129,30 @@ class Queues:
         if known := self._known.get(queue):
             if time.monotonic() < known.until:
                 return known
-            self._known[queue] = Knowledge(known.options)  # Serves other callers meanwhile, and stays if the request fails.
+            self._known[queue] = Knowledge(
+                known.options
+            )  # Serves other callers meanwhile, and stays if the request fails.
         try:
             await self._read(queue, LOOKUP_SECONDS)
         except Exception as error:
             if is_not_found(error):
-                self._known[queue] = Knowledge({}, "does not exist; check its name, or call create_queue first")
-            self._known.setdefault(queue, Knowledge({}, f"could not be checked for its kind: {error}"))
+                self._known[queue] = Knowledge(
+                    {}, "does not exist; check its name, or call create_queue first"
+                )
+            self._known.setdefault(
+                queue, Knowledge({}, f"could not be checked for its kind: {error}")
+            )
         return self._known[queue]
 
     async def _read(self, queue: str, seconds: float) -> None:
-        options = (await self._broker.request("GET", f"{path_of('resources/queues', queue)}?limit=1", seconds=seconds))["options"]
-        problem = None if _holds_jobs(options) else "is not a job queue; check its name, or call create_queue first"
+        options = (
+            await self._broker.request(
+                "GET", f"{path_of('resources/queues', queue)}?limit=1", seconds=seconds
+            )
+        )["options"]
+        problem = (
+            None
+            if _holds_jobs(options)
+            else "is not a job queue; check its name, or call create_queue first"
+        )
         self._known[queue] = Knowledge(options, problem)

@@ -1,4 +1,5 @@
 """`job.once`: stores a receipt in the handler's own transaction."""
+
 import inspect
 from collections.abc import Awaitable, Callable, Generator, Mapping
 from typing import Any
@@ -27,7 +28,12 @@ class _Pending:
 def once(tx: object, delivery: Mapping[str, Any]) -> object:
     if "partitionId" not in delivery:
         raise RuntimeError("job.once needs a job from `work`")
-    job = delivery["partitionId"], str(delivery["offset"]), delivery["consumerGroup"], delivery["transactionId"]
+    job = (
+        delivery["partitionId"],
+        str(delivery["offset"]),
+        delivery["consumerGroup"],
+        delivery["transactionId"],
+    )
 
     async def ask() -> bool:
         await marked
@@ -40,7 +46,9 @@ def once(tx: object, delivery: Mapping[str, Any]) -> object:
 
 def _checked(first: object) -> bool:
     if first is None:
-        raise RuntimeError("job.once needs an open transaction; with autocommit or a pool, the receipt would commit without your writes")
+        raise RuntimeError(
+            "job.once needs an open transaction; with autocommit or a pool, the receipt would commit without your writes"
+        )
     if not isinstance(first, bool):
         raise TypeError(f"job.once cannot read a row of the type {type(first).__name__}")
     return first

@@ -1,4 +1,5 @@
 """One call of a handler: the `job` that it gets, and the outcome of whatever it does."""
+
 import asyncio
 import inspect
 import threading
@@ -24,7 +25,6 @@ from .signature import takes_job
 LEASE_LOST = "the job was cancelled, or its lease has expired"
 
 
-
 @dataclass
 class Outcome:
     status: Literal["completed", "failed", "dlq", "retry"]
@@ -48,16 +48,27 @@ class _Reported:
 class Attempt:
     ends_when_stopped = False  # If so, the ack waits for its end, so that no retry can overlap it.
 
-    def __init__(self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False) -> None:
+    def __init__(
+        self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False
+    ) -> None:
         self._fake = fake  # In a unit test, a result that is not JSON fails the job, and the test keeps its connections.
         self._broker = broker
         self._delivery = delivery
         self._work = work
-        self._job = RunningJob(delivery["transactionId"], delivery["deliveryAttempt"], self._progress, delivery["queue"], last,
-                               payload=delivery["data"], headers=cast("dict[str, str]", delivery.get("headers") or {}),
-                               _once=None if fake else partial(once, delivery=delivery))
+        self._job = RunningJob(
+            delivery["transactionId"],
+            delivery["deliveryAttempt"],
+            self._progress,
+            delivery["queue"],
+            last,
+            payload=delivery["data"],
+            headers=cast("dict[str, str]", delivery.get("headers") or {}),
+            _once=None if fake else partial(once, delivery=delivery),
+        )
         self.stop_reason: str | None = None
-        self.started_at: float | None = None  # An async handler has to wait while its loop is blocked.
+        self.started_at: float | None = (
+            None  # An async handler has to wait while its loop is blocked.
+        )
         self.ended = False
         self._request_loop: asyncio.AbstractEventLoop | None = None  # The worker's.
         self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
@@ -81,7 +92,11 @@ class Attempt:
             self._request_loop = asyncio.get_running_loop()
             return await handler_loop.start(lambda: self._run_in_worker(begun, handler_loop))
         rest = self._run_guarded(begun)
-        return in_thread(lambda: run_in_own_loop(rest)).result() if self._broker.blocks else await asyncio.create_task(rest)
+        return (
+            in_thread(lambda: run_in_own_loop(rest)).result()
+            if self._broker.blocks
+            else await asyncio.create_task(rest)
+        )
 
     def stop(self, reason: str) -> None:
         """Tells the handler to stop. Any thread may call it."""
@@ -98,10 +113,16 @@ class Attempt:
         try:
             self._raise_if_stopped()
             self.started_at = time.monotonic()
-            result = self._work(self._delivery["data"], *([self._job] if takes_job(self._work) else []))
+            result = self._work(
+                self._delivery["data"], *([self._job] if takes_job(self._work) else [])
+            )
             return result if _is_pending(result) else self._end(self._success_of(result))
         except BaseException as error:
-            if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread() and not self._task:
+            if (
+                isinstance(error, KeyboardInterrupt)
+                and threading.current_thread() is threading.main_thread()
+                and not self._task
+            ):
                 raise  # The user's Ctrl-C.
             return self._end(_failure_of(error))
 
@@ -131,7 +152,9 @@ class Attempt:
         try:
             while _is_pending(result):
                 self._raise_if_stopped()
-                result = await (asyncio.wrap_future(result) if isinstance(result, Future) else result)
+                result = await (
+                    asyncio.wrap_future(result) if isinstance(result, Future) else result
+                )
             return self._end(self._success_of(result))
         except BaseException as error:
             return self._end(_failure_of(error))
@@ -144,12 +167,16 @@ class Attempt:
         except Exception as error:
             if self._fake:
                 raise TypeError(not_stored("result", self._delivery, error)) from error
-            log.warning(not_stored("result", self._delivery, error))  # The work is done, so it must not run again.
+            log.warning(
+                not_stored("result", self._delivery, error)
+            )  # The work is done, so it must not run again.
             return Outcome("completed")
 
     def _end(self, outcome: Outcome) -> Outcome:
         self.ended, self._task = True, None
-        return Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
+        return (
+            Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
+        )
 
     def _raise_if_stopped(self) -> None:
         if self.stop_reason:
@@ -169,19 +196,35 @@ class Attempt:
     async def _report_unsent(self) -> None:
         """Reports go one at a time, so that a handler need not await them."""
         while self._unsent and not self.ended and not self.stop_reason:
-            report, loop = self._report(self._broker.with_mode(blocks=False), self._unsent.pop()), self._request_loop
-            await (asyncio.wrap_future(asyncio.run_coroutine_threadsafe(report, loop)) if loop else report)
+            report, loop = (
+                self._report(self._broker.with_mode(blocks=False), self._unsent.pop()),
+                self._request_loop,
+            )
+            await (
+                asyncio.wrap_future(asyncio.run_coroutine_threadsafe(report, loop))
+                if loop
+                else report
+            )
 
     async def _report(self, broker: Broker, value: object) -> None:
         job = self._delivery
-        report = {"leaseId": job["leaseId"], "consumerGroup": job["consumerGroup"], "offset": job["offset"], "progress": value}
+        report = {
+            "leaseId": job["leaseId"],
+            "consumerGroup": job["consumerGroup"],
+            "offset": job["offset"],
+            "progress": value,
+        }
         try:
-            await broker.request("POST", f"{path_of('jobs', job['queue'], job['transactionId'])}/progress", report)
+            await broker.request(
+                "POST", f"{path_of('jobs', job['queue'], job['transactionId'])}/progress", report
+            )
         except Exception as error:
             if has_status(error, 409):
                 self.stop(LEASE_LOST)
             else:
-                log.warning(not_stored("progress", job, error))  # A lost report must not fail the job.
+                log.warning(
+                    not_stored("progress", job, error)
+                )  # A lost report must not fail the job.
 
 
 def _is_pending(result: object) -> bool:

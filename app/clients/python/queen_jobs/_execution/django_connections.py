@@ -1,4 +1,5 @@
 """Closes Django's old database connections around a job, as Django does around a request. It never imports Django."""
+
 import asyncio
 import sys
 from collections.abc import AsyncIterator, Callable
@@ -11,7 +12,9 @@ from .._http.threads import T
 SHARED_THREAD_SECONDS = 0.05  # Another job's query may occupy that thread. It keeps the order of calls, so a job need not wait longer.
 
 _async_jobs: set[object] = set()
-_cleanups: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}  # Those that wait for the thread, which later jobs can share.
+_cleanups: dict[
+    asyncio.AbstractEventLoop, asyncio.Task[None]
+] = {}  # Those that wait for the thread, which later jobs can share.
 
 
 def with_fresh_connections(call: Callable[[], T]) -> T:
@@ -37,7 +40,11 @@ async def fresh_shared_connections() -> AsyncIterator[None]:
 
 def _connections() -> Any:
     connections = getattr(sys.modules.get("django.db"), "connections", None)
-    return connections if connections is not None and sys.modules["django.conf"].settings.configured else None
+    return (
+        connections
+        if connections is not None and sys.modules["django.conf"].settings.configured
+        else None
+    )
 
 
 def _close_old(*, shared: bool) -> None:
@@ -47,7 +54,9 @@ def _close_old(*, shared: bool) -> None:
                 continue
             if not (shared and _async_jobs):
                 connection.close_if_unusable_or_obsolete()
-            elif not connection.is_usable():  # A running job may have a cursor in it, so its age does not count.
+            elif (
+                not connection.is_usable()
+            ):  # A running job may have a cursor in it, so its age does not count.
                 connection.close()
     except Exception as error:
         log.warning("Django's old connections were not closed: %s", error)
@@ -66,6 +75,10 @@ async def _clean_shared_thread() -> None:
         return
     loop = asyncio.get_running_loop()
     if not (cleanup := _cleanups.get(loop)):
-        cleanup = _cleanups[loop] = asyncio.Task(clean())  # The loop's factory might start it before it is listed.
-        cleanup.add_done_callback(lambda task: _cleanups.get(loop) is task and _cleanups.pop(loop, None))
+        cleanup = _cleanups[loop] = asyncio.Task(
+            clean()
+        )  # The loop's factory might start it before it is listed.
+        cleanup.add_done_callback(
+            lambda task: _cleanups.get(loop) is task and _cleanups.pop(loop, None)
+        )
     await asyncio.wait([cleanup], timeout=SHARED_THREAD_SECONDS)

@@ -1,4 +1,5 @@
 """Keeps what an async handler starts from ending the process or blocking its exit. Other code in the event loop is not affected."""
+
 import asyncio
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
@@ -9,7 +10,9 @@ from .django_connections import with_fresh_connections
 
 THREADS_PER_JOB = 32  # The most that asyncio's default executor has.
 
-_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", default=None)  # None outside a guarded handler.
+_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar(
+    "job_threads", default=None
+)  # None outside a guarded handler.
 
 
 class _TaskFactory:
@@ -20,11 +23,15 @@ class _TaskFactory:
         self.users: set[object] = set()
 
     def __call__(self, loop: asyncio.AbstractEventLoop, call: Any, **options: Any) -> Any:
-        create = self.previous or (lambda loop, call, **options: asyncio.Task(call, loop=loop, **options))
+        create = self.previous or (
+            lambda loop, call, **options: asyncio.Task(call, loop=loop, **options)
+        )
         if not (self.users and _job_threads.get() and asyncio.iscoroutine(call)):
             return create(loop, call, **options)
         task = create(loop, _contained(call), **options)
-        task.add_done_callback(lambda _: call.close())  # A task that is cancelled before its start never awaits the call.
+        task.add_done_callback(
+            lambda _: call.close()
+        )  # A task that is cancelled before its start never awaits the call.
         return task
 
 
@@ -68,7 +75,9 @@ def use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
         async with threads:
             return await asyncio.wrap_future(in_thread(lambda: with_fresh_connections(call)))
 
-    def run_in_executor(executor: Any, func: Callable[..., object], *args: object) -> asyncio.Future[object]:
+    def run_in_executor(
+        executor: Any, func: Callable[..., object], *args: object
+    ) -> asyncio.Future[object]:
         if executor is None and (threads := _job_threads.get()):
             return loop.create_task(limited(threads, lambda: func(*args)))
         return original(executor, func, *args)

@@ -1,4 +1,5 @@
 """The two event loops of a worker. Async handlers run in the caller's, and requests in one that no handler can block."""
+
 import asyncio
 import contextvars
 import socket
@@ -28,7 +29,9 @@ class HandlerLoop:
         self.seen_at = time.monotonic()  # When the loop last showed that it is not blocked.
         self._context = contextvars.copy_context()
         self._starts: list[Callable[[], Coroutine[Any, Any, None]]] = []
-        self._results: deque[tuple[asyncio.Future[Any], object]] = deque()  # On their way to the request loop.
+        self._results: deque[tuple[asyncio.Future[Any], object]] = (
+            deque()
+        )  # On their way to the request loop.
         self._is_announced = False
         self._open = self.loop.create_future()
         self._sentinel = self.loop.create_task(self._stay_open())
@@ -111,7 +114,9 @@ def start_request_loop(call: Coroutine[Any, Any, None]) -> Future[None]:
     caller, callers_loop = threading.get_native_id(), asyncio.get_running_loop()
 
     def run() -> None:
-        if threading.get_native_id() == caller:  # gevent's threads share a real one, which can run only one loop.
+        if (
+            threading.get_native_id() == caller
+        ):  # gevent's threads share a real one, which can run only one loop.
             return asyncio.run_coroutine_threadsafe(call, callers_loop).result()
         with closing(_RequestLoop()) as loop:
             try:

@@ -1,4 +1,5 @@
 """Decides how a handler is called, and whether it gets the job."""
+
 import inspect
 from collections.abc import Callable
 from functools import partial
@@ -18,7 +19,9 @@ def job_parameter(work: Callable[..., object]) -> Parameter | None:
         if not own or own.kind is not Parameter.VAR_POSITIONAL:
             return own
         if inner := getattr(work, "__wrapped__", None):
-            return job_parameter(MethodType(inner, work.__self__) if inspect.ismethod(work) else inner)
+            return job_parameter(
+                MethodType(inner, work.__self__) if inspect.ismethod(work) else inner
+            )
         return _second(inspect.signature(work))  # Looks into a partial or a callable object.
     except ValueError:  # Some built-in functions have no signature.
         return Parameter("args", Parameter.VAR_POSITIONAL)
@@ -36,9 +39,17 @@ def takes_job(work: Callable[..., object]) -> bool:
 
 def warn_of_lost_default(work: Callable[..., object], owner: str) -> None:
     second = job_parameter(work)
-    if second and second.default is not Parameter.empty and second.name.strip("_") != "job" and "RunningJob" not in str(second.annotation):
-        log.warning("Queen warns: the handler of %s gets the job as its second parameter, %s; name that parameter job, or put * before it",
-                    owner, second.name)
+    if (
+        second
+        and second.default is not Parameter.empty
+        and second.name.strip("_") != "job"
+        and "RunningJob" not in str(second.annotation)
+    ):
+        log.warning(
+            "Queen warns: the handler of %s gets the job as its second parameter, %s; name that parameter job, or put * before it",
+            owner,
+            second.name,
+        )
 
 
 def names_job(function: Callable[..., object]) -> bool:
@@ -48,19 +59,29 @@ def names_job(function: Callable[..., object]) -> bool:
     try:
         own = inspect.signature(function, follow_wrapped=False)
         passes_on = any(each.kind is Parameter.VAR_KEYWORD for each in own.parameters.values())
-        named = "job" in own.parameters or (passes_on and "job" in inspect.signature(function).parameters)
+        named = "job" in own.parameters or (
+            passes_on and "job" in inspect.signature(function).parameters
+        )
         own.bind(None, **({"job": None} if named else {}))
     except ValueError:  # Some built-in functions have no signature.
         return False
     except TypeError as error:
-        raise TypeError(f"a task's function must take the payload first, and may name a parameter job: {error}") from None
+        raise TypeError(
+            f"a task's function must take the payload first, and may name a parameter job: {error}"
+        ) from None
     return named
 
 
 def is_async(function: object) -> bool:
     """Also looks into decorators, partials and callable objects."""
-    inner = getattr(function, "__wrapped__", None) or (function.func if isinstance(function, partial) else None)
-    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__) or bool(inner and is_async(inner))
+    inner = getattr(function, "__wrapped__", None) or (
+        function.func if isinstance(function, partial) else None
+    )
+    return (
+        inspect.iscoroutinefunction(function)
+        or inspect.iscoroutinefunction(type(function).__call__)
+        or bool(inner and is_async(inner))
+    )
 
 
 def _second(signature: inspect.Signature) -> Parameter | None:

@@ -2,6 +2,7 @@
 
 Every call is written once, as a coroutine. With a blocking Broker it never suspends, so `complete` runs it without an event loop.
 """
+
 import asyncio
 import copy
 import random
@@ -42,7 +43,9 @@ class Broker:
     def __init__(self, url: str, token: Token, *, blocks: bool) -> None:
         self._url, self._basic = split_url(url.strip().rstrip("/"))
         self._token = token
-        self.token_loop: asyncio.AbstractEventLoop | None = None  # Where an async token function runs, if not in the caller's loop.
+        self.token_loop: asyncio.AbstractEventLoop | None = (
+            None  # Where an async token function runs, if not in the caller's loop.
+        )
         self.blocks = blocks
 
     def with_mode(self, *, blocks: bool) -> "Broker":
@@ -64,11 +67,21 @@ class Broker:
         return is_direct(self._url)
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
-        return self._basic or await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
+        return self._basic or await bearer(
+            self._token, seconds, blocks=self.blocks, loop=self.token_loop
+        )
 
-    async def request(self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS) -> Any:
+    async def request(
+        self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS
+    ) -> Any:
         """Returns None for an answer without content. Raises an OSError if there is no answer."""
-        request = await self.authorization(seconds), method, path, None if body is None else to_json(body), seconds
+        request = (
+            await self.authorization(seconds),
+            method,
+            path,
+            None if body is None else to_json(body),
+            seconds,
+        )
         try:
             return await self.send(*request)
         except URLError as error:
@@ -76,22 +89,40 @@ class Broker:
                 raise
         return await self.send(*request)
 
-    async def send(self, authorization: str | None, method: str, path: str, text: str | None, seconds: float = REQUEST_SECONDS) -> Any:
+    async def send(
+        self,
+        authorization: str | None,
+        method: str,
+        path: str,
+        text: str | None,
+        seconds: float = REQUEST_SECONDS,
+    ) -> Any:
         """Like `request`, for a caller that has the header and the JSON already."""
         headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
         if authorization:
             headers["Authorization"] = authorization
         try:
-            request = Request(method, self._url, f"/api/v1/{path}", headers, text.encode() if text else None, seconds)
+            request = Request(
+                method,
+                self._url,
+                f"/api/v1/{path}",
+                headers,
+                text.encode() if text else None,
+                seconds,
+            )
             response = await send(request, blocks=self.blocks)
         except httpx.InvalidURL:
             if "@" not in self._url:
                 raise
-            raise httpx.InvalidURL("Queen's URL is not valid; percent-encode its password") from None  # httpx would quote a part of it.
+            raise httpx.InvalidURL(
+                "Queen's URL is not valid; percent-encode its password"
+            ) from None  # httpx would quote a part of it.
         except httpx.ReadTimeout as error:
             raise TimeoutError(f"Queen did not answer within {seconds} seconds") from error
         except httpx.RequestError as error:
-            raise URLError(f"no answer from Queen at {httpx.URL(self._url).netloc.decode()}: {error!r}") from error
+            raise URLError(
+                f"no answer from Queen at {httpx.URL(self._url).netloc.decode()}: {error!r}"
+            ) from error
         if warning := response.headers.get("Queen-Warning"):
             log.warning("Queen warns: %s", warning)
         if not response.is_success:

@@ -1,4 +1,5 @@
 """The clients and settings that all instances share. Connections survive neither a fork nor their event loop."""
+
 import asyncio
 import functools
 import ipaddress
@@ -42,18 +43,29 @@ class _LoopClient(httpx.AsyncClient):
         self.sockets: WeakSet[socket.socket] = WeakSet()
 
     async def _note_socket(self, response: httpx.Response) -> None:
-        with suppress(KeyError, AttributeError):  # uvloop closes its sockets itself, and a mock has none.
+        with suppress(
+            KeyError, AttributeError
+        ):  # uvloop closes its sockets itself, and a mock has none.
             self.sockets.add(response.extensions["network_stream"].get_extra_info("socket")._sock)
 
 
-_async_clients: dict[tuple[asyncio.AbstractEventLoop, str, object], tuple[Any, AsyncIterator[None]]] = {}
+_async_clients: dict[
+    tuple[asyncio.AbstractEventLoop, str, object], tuple[Any, AsyncIterator[None]]
+] = {}
 
 
 def response_of(status: int, header: Callable[[str], str | None], content: bytes) -> httpx.Response:
     """httpx decompresses and decodes the content."""
     names = "Content-Encoding", "Content-Type", "Queen-Warning"
-    return httpx.Response(status, headers=[(name.encode(), value.encode(errors="replace")) for name in names if (value := header(name))],
-                          content=content)
+    return httpx.Response(
+        status,
+        headers=[
+            (name.encode(), value.encode(errors="replace"))
+            for name in names
+            if (value := header(name))
+        ],
+        content=content,
+    )
 
 
 def blocking_client(url: str) -> httpx.Client:
@@ -97,8 +109,12 @@ def _client_of_process(pid: int, url: str) -> httpx.Client:
 
 
 def _settings(url: str) -> dict[str, Any]:
-    return {"proxy": proxy_for(url), "trust_env": False, "verify": tls_context(url),
-            "limits": httpx.Limits(max_connections=None, max_keepalive_connections=MAX_IDLE)}
+    return {
+        "proxy": proxy_for(url),
+        "trust_env": False,
+        "verify": tls_context(url),
+        "limits": httpx.Limits(max_connections=None, max_keepalive_connections=MAX_IDLE),
+    }
 
 
 @functools.cache
@@ -110,13 +126,19 @@ def tls_context(url: str) -> ssl.SSLContext:
 @functools.cache
 def proxy_for(url: str) -> str | None:
     parts = urlsplit(url)
-    proxy = None if _is_this_host(parts.hostname or "") or proxy_bypass(parts.netloc) else getproxies().get(parts.scheme)
+    proxy = (
+        None
+        if _is_this_host(parts.hostname or "") or proxy_bypass(parts.netloc)
+        else getproxies().get(parts.scheme)
+    )
     return f"http://{proxy}" if proxy and "://" not in proxy else proxy
 
 
 def _is_this_host(host: str) -> bool:
     with suppress(OSError):
-        host = socket.inet_ntoa(socket.inet_aton(host.removeprefix("::ffff:")))  # Expands forms such as 127.1.
+        host = socket.inet_ntoa(
+            socket.inet_aton(host.removeprefix("::ffff:"))
+        )  # Expands forms such as 127.1.
     try:
         address = ipaddress.ip_address(host)
     except ValueError:

@@ -1,4 +1,5 @@
 """The Authorization header. No error or log may show it."""
+
 import asyncio
 import base64
 import inspect
@@ -14,11 +15,15 @@ Token = str | Callable[[], str | None | Awaitable[str | None]] | None
 def split_url(url: str) -> tuple[str, str | None]:
     """Moves a user and a password into a header, because httpx logs each URL."""
     if parts := re.fullmatch(r"(\w+://)([^:/?#]*)(?::([^/?#]*))?@([^@/]*(?:/.*)?)", url):
-        return parts[1] + parts[4], "Basic " + base64.b64encode(unquote_to_bytes(f"{parts[2]}:{parts[3] or ''}")).decode()
+        return parts[1] + parts[4], "Basic " + base64.b64encode(
+            unquote_to_bytes(f"{parts[2]}:{parts[3] or ''}")
+        ).decode()
     return url, None
 
 
-async def bearer(token: Token, seconds: float, *, blocks: bool, loop: asyncio.AbstractEventLoop | None) -> str | None:
+async def bearer(
+    token: Token, seconds: float, *, blocks: bool, loop: asyncio.AbstractEventLoop | None
+) -> str | None:
     """An async function runs in `loop`, if given, because it may use that loop's connections."""
     value: object = token
     if callable(token):
@@ -27,10 +32,16 @@ async def bearer(token: Token, seconds: float, *, blocks: bool, loop: asyncio.Ab
         rest = _within(seconds, value)
         if loop:
             future = asyncio.run_coroutine_threadsafe(rest, loop)
-            value = future.result(seconds) if blocks else await _within(seconds, asyncio.wrap_future(future))
+            value = (
+                future.result(seconds)
+                if blocks
+                else await _within(seconds, asyncio.wrap_future(future))
+            )
         else:
             value = in_thread(lambda: asyncio.run(rest)).result() if blocks else await rest
-    text = (value.decode(errors="replace") if isinstance(value, bytes) else str(value or "")).strip()
+    text = (
+        value.decode(errors="replace") if isinstance(value, bytes) else str(value or "")
+    ).strip()
     if not (text.isascii() and text.isprintable()):
         raise ValueError("the token has a character that a header cannot hold")
     return f"Bearer {text}" if text else None

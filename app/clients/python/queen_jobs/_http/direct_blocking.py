@@ -1,4 +1,5 @@
 """Blocking requests over http.client, with kept connections that all threads share."""
+
 import atexit
 import os
 import select
@@ -28,7 +29,9 @@ async def send(request: Request) -> httpx.Response:
             raise
         _close(idle)  # A server closes its idle connections together.
         kind = httpx.RemoteProtocolError if isinstance(error, HTTPException) else httpx.ReadError
-        raise (httpx.ReadTimeout if isinstance(error, TimeoutError) else kind)(str(error)) from error
+        raise (httpx.ReadTimeout if isinstance(error, TimeoutError) else kind)(
+            str(error)
+        ) from error
     if connection.sock and len(idle) < MAX_IDLE:
         idle.append((connection, time.monotonic()))
     else:
@@ -39,20 +42,30 @@ async def send(request: Request) -> httpx.Response:
 def _exchange(connection: HTTPConnection, request: Request) -> httpx.Response:
     connection.sock.settimeout(request.seconds)
     with suppress(ConnectionError):  # The server may have refused the body, with an answer.
-        connection.request(request.method, urlsplit(request.url).path + request.path, request.content, request.headers)
+        connection.request(
+            request.method,
+            urlsplit(request.url).path + request.path,
+            request.content,
+            request.headers,
+        )
     with connection.getresponse() as answer:
         return response_of(answer.status, answer.getheader, answer.read())
 
 
 def _connect(request: Request) -> HTTPConnection:
     parts = urlsplit(request.url)
-    connection = (HTTPSConnection(parts.netloc, timeout=request.seconds, context=tls_context(request.url)) if parts.scheme == "https"
-                  else HTTPConnection(parts.netloc, timeout=request.seconds))
+    connection = (
+        HTTPSConnection(parts.netloc, timeout=request.seconds, context=tls_context(request.url))
+        if parts.scheme == "https"
+        else HTTPConnection(parts.netloc, timeout=request.seconds)
+    )
     try:
         connection.connect()
     except OSError as error:
         connection.close()
-        raise (httpx.ConnectTimeout if isinstance(error, TimeoutError) else httpx.ConnectError)(str(error)) from error
+        raise (httpx.ConnectTimeout if isinstance(error, TimeoutError) else httpx.ConnectError)(
+            str(error)
+        ) from error
     return connection
 
 

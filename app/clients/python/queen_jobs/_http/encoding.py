@@ -1,4 +1,5 @@
 """How values and names are written in a request."""
+
 import json
 from typing import Any
 from urllib.parse import quote

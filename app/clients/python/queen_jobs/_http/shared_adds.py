@@ -1,4 +1,5 @@
 """Sends pushes, and lets concurrent adds share one. app/clients/README.md has the rules."""
+
 import asyncio
 import contextvars
 import os
@@ -20,7 +21,12 @@ OPEN_REQUESTS = 2  # With this many, further adds gather.
 GATHER_SECONDS = 0.1  # Then they are sent, however many requests are open.
 MAX_JOBS = 500
 MAX_BYTES = 256 * 1024
-REFUSALS = (400, 403, 413, 429)  # Nothing was stored, and one job or the number of jobs may be the cause.
+REFUSALS = (
+    400,
+    403,
+    413,
+    429,
+)  # Nothing was stored, and one job or the number of jobs may be the cause.
 SAFE_WINDOW_SECONDS = 120  # Covers a push, the look-up and the repeat.
 
 Results = list[dict[str, Any]]
@@ -32,14 +38,28 @@ async def push(broker: Broker, queue: str, items: list[dict[str, Any]]) -> Resul
     """Returns the broker's result for each item."""
     if not broker.is_direct():
         return list(await broker.request("POST", "push", {"items": items}))
-    text, kinds = to_json(items)[1:-1], {_kind_of(item) for item in items}  # Before the caller can change a payload.
+    text, kinds = (
+        to_json(items)[1:-1],
+        {_kind_of(item) for item in items},
+    )  # Before the caller can change a payload.
     authorization = await broker.authorization()
     target = _Target(broker, queue, authorization, kinds == {"plain"})
     if len(items) != 1 or len(text) >= MAX_BYTES:
         return await target.post(text)
-    key = None if broker.blocks else asyncio.get_running_loop(), broker.url, authorization, queue, *kinds
+    key = (
+        None if broker.blocks else asyncio.get_running_loop(),
+        broker.url,
+        authorization,
+        queue,
+        *kinds,
+    )
     lanes = _processes.get(os.getpid()) or _processes.setdefault(os.getpid(), _Lanes())
-    return await lanes.add(key, target, text, {str(items[0][name]) for name in ("transactionId", "uniqueKey") if name in items[0]})
+    return await lanes.add(
+        key,
+        target,
+        text,
+        {str(items[0][name]) for name in ("transactionId", "uniqueKey") if name in items[0]},
+    )
 
 
 def _kind_of(item: dict[str, Any]) -> str:
@@ -47,7 +67,11 @@ def _kind_of(item: dict[str, Any]) -> str:
     if "flow" in item:
         return "flow"
     if "deliverAt" in item:
-        return "delayed" if datetime.fromisoformat(item["deliverAt"]).timestamp() > time.time() else "due"
+        return (
+            "delayed"
+            if datetime.fromisoformat(item["deliverAt"]).timestamp() > time.time()
+            else "due"
+        )
     delay = item.get("delaySeconds", 0)
     return "plain" if isinstance(delay, (int, float)) and delay <= 0 else "delayed"
 
@@ -56,7 +80,12 @@ class _Target:
     """Where jobs go, and in whose name. Plain jobs have no time and no flow."""
 
     def __init__(self, broker: Broker, queue: str, authorization: str | None, plain: bool) -> None:
-        self.broker, self._queue, self._authorization, self._plain = broker, queue, authorization, plain
+        self.broker, self._queue, self._authorization, self._plain = (
+            broker,
+            queue,
+            authorization,
+            plain,
+        )
 
     async def post(self, text: str) -> Results:
         request = self._authorization, "POST", "push", f'{{"items":[{text}]}}'
@@ -71,8 +100,13 @@ class _Target:
         """A push creates a missing queue with a dedup window."""
         try:
             path = f"{path_of('resources/queues', self._queue)}?limit=1"
-            options = (await self.broker.send(self._authorization, "GET", path, None, 10))["options"]
-            return bool(options["dedupWindowSeconds"] >= SAFE_WINDOW_SECONDS and (self._plain or not options["postponeByPush"]))
+            options = (await self.broker.send(self._authorization, "GET", path, None, 10))[
+                "options"
+            ]
+            return bool(
+                options["dedupWindowSeconds"] >= SAFE_WINDOW_SECONDS
+                and (self._plain or not options["postponeByPush"])
+            )
         except (OSError, QueenError, KeyError) as error:
             return is_not_found(error)
 
@@ -97,7 +131,9 @@ class _Lanes:
     """The adds of one process. Those with the same key may share a request."""
 
     def __init__(self) -> None:
-        self._lock = threading.RLock()  # The garbage collector may end the add of a closed loop at any point.
+        self._lock = (
+            threading.RLock()
+        )  # The garbage collector may end the add of a closed loop at any point.
         self._open: dict[object, int] = {}
         self._gathering: dict[object, _Batch] = {}
         self._tasks: set[asyncio.Task[None]] = set()
@@ -125,7 +161,11 @@ class _Lanes:
         batch, blocks = self._gathering.get(key), target.broker.blocks
         if not batch and self._open.get(key, 0) < OPEN_REQUESTS:
             return None
-        if batch and (len(batch.adds) == MAX_JOBS or batch.bytes + len(text) >= MAX_BYTES or names & batch.names):
+        if batch and (
+            len(batch.adds) == MAX_JOBS
+            or batch.bytes + len(text) >= MAX_BYTES
+            or names & batch.names
+        ):
             self._gathering.pop(key).due.set()
             batch = None
         if not (batch := batch or self._start(key, target)):
@@ -143,7 +183,12 @@ class _Lanes:
         def ended(task: asyncio.Task[None]) -> None:
             self._tasks.discard(task)
             if task.cancelled():
-                self._settle({waiter: URLError("the task that sent the job was cancelled") for waiter in self._close(key, batch)})
+                self._settle(
+                    {
+                        waiter: URLError("the task that sent the job was cancelled")
+                        for waiter in self._close(key, batch)
+                    }
+                )
 
         if target.broker.blocks:
             with suppress(RuntimeError):  # No thread can start.
@@ -151,7 +196,11 @@ class _Lanes:
                 self._gathering[key] = batch
         else:
             self._gathering[key] = batch
-            self._tasks.add(task := contextvars.Context().run(asyncio.create_task, self._send(key, target, batch)))
+            self._tasks.add(
+                task := contextvars.Context().run(
+                    asyncio.create_task, self._send(key, target, batch)
+                )
+            )
             task.add_done_callback(ended)
         return self._gathering.get(key)
 
@@ -165,9 +214,15 @@ class _Lanes:
             results = await target.post(",".join(adds.values()))
             self._settle({waiter: [result] for waiter, result in zip(adds, results, strict=True)})
         except Exception as error:
-            self._settle(dict.fromkeys(adds, None if len(adds) > 1 and has_status(error, *REFUSALS) else error))
+            self._settle(
+                dict.fromkeys(
+                    adds, None if len(adds) > 1 and has_status(error, *REFUSALS) else error
+                )
+            )
         finally:
-            self._count(key, -1)  # After the callers are woken, so that their next adds join the next batch.
+            self._count(
+                key, -1
+            )  # After the callers are woken, so that their next adds join the next batch.
 
     def _close(self, key: object, batch: _Batch) -> dict[Waiter, str]:
         """Returns the adds whose callers still wait."""

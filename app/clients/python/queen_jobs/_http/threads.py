@@ -1,4 +1,5 @@
 """Threads for blocking handlers. Unlike those of ThreadPoolExecutor, one that hangs does not keep the process from ending."""
+
 import asyncio
 import contextvars
 import functools
@@ -48,6 +49,8 @@ def _serve(inbox: Inbox, idle: list[Inbox]) -> None:
             finish = functools.partial(future.set_result, call())
         except BaseException as error:
             finish = functools.partial(future.set_exception, error)
-        idle.append(inbox)  # Before the caller learns of the end, so that its next call finds this thread.
+        idle.append(
+            inbox
+        )  # Before the caller learns of the end, so that its next call finds this thread.
         finish()
         del call, future, finish  # An idle thread must not keep a job's data.

@@ -1,4 +1,5 @@
 """Chooses how a request is sent. Anything unusual goes through httpx, which costs several times the CPU time."""
+
 import functools
 import logging
 import re
@@ -16,11 +17,18 @@ PLAIN_URL = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?(/[\w-][\w.-]*)*
 PLAIN_PATH = re.compile(r"[\w%/?&=+.~-]{1,8000}", re.ASCII)
 OWN_PACKAGES = {"httpx", "httpx._transports", "httpcore._sync", "httpcore._async"}
 # What mocks and tracers replace.
-HOOKS = [("httpx", "Client", "send"), ("httpx", "AsyncClient", "send"),
-         ("httpx", "Client", "_send_single_request"), ("httpx", "AsyncClient", "_send_single_request"),
-         ("httpx", "Client", "_transport_for_url"), ("httpx", "AsyncClient", "_transport_for_url"),
-         ("httpx", "HTTPTransport", "handle_request"), ("httpx", "AsyncHTTPTransport", "handle_async_request"),
-         ("httpcore", "ConnectionPool", "handle_request"), ("httpcore", "AsyncConnectionPool", "handle_async_request")]
+HOOKS = [
+    ("httpx", "Client", "send"),
+    ("httpx", "AsyncClient", "send"),
+    ("httpx", "Client", "_send_single_request"),
+    ("httpx", "AsyncClient", "_send_single_request"),
+    ("httpx", "Client", "_transport_for_url"),
+    ("httpx", "AsyncClient", "_transport_for_url"),
+    ("httpx", "HTTPTransport", "handle_request"),
+    ("httpx", "AsyncHTTPTransport", "handle_async_request"),
+    ("httpcore", "ConnectionPool", "handle_request"),
+    ("httpcore", "AsyncConnectionPool", "handle_async_request"),
+]
 
 _httpx_log = logging.getLogger("httpx")
 
@@ -31,7 +39,10 @@ def is_direct(url: str) -> bool:
         return False
     for package, owner, name in HOOKS:
         method = getattr(getattr(sys.modules.get(package), owner, None), name, None)
-        if method is not None and (type(method) is not FunctionType or method.__globals__.get("__package__") not in OWN_PACKAGES):
+        if method is not None and (
+            type(method) is not FunctionType
+            or method.__globals__.get("__package__") not in OWN_PACKAGES
+        ):
             return False
     return True
 
@@ -45,12 +56,22 @@ async def send(request: Request, *, blocks: bool) -> httpx.Response:
     """Raises the exceptions of httpx, whichever way it takes."""
     method, url, path, headers, content, seconds = request
     follows = method == "GET"
-    if (len(content or b"") <= MAX_DIRECT_BYTES and PLAIN_PATH.fullmatch(path) and is_direct(url)
-            and (direct := direct_blocking.send if blocks else _async_sender())):
+    if (
+        len(content or b"") <= MAX_DIRECT_BYTES
+        and PLAIN_PATH.fullmatch(path)
+        and is_direct(url)
+        and (direct := direct_blocking.send if blocks else _async_sender())
+    ):
         response = await direct(request)
         if not (follows and response.is_redirect):
             return response
-    full = httpx.Request(method, url + path, content=content, headers=headers, extensions={"timeout": httpx.Timeout(seconds).as_dict()})
+    full = httpx.Request(
+        method,
+        url + path,
+        content=content,
+        headers=headers,
+        extensions={"timeout": httpx.Timeout(seconds).as_dict()},
+    )
     if blocks:
         return blocking_client(url).send(full, follow_redirects=follows)
     return await (await async_client(url)).send(full, follow_redirects=follows)
@@ -59,7 +80,11 @@ async def send(request: Request, *, blocks: bool) -> httpx.Response:
 @functools.cache
 def _is_plain(url: str) -> bool:
     try:
-        return bool(PLAIN_URL.fullmatch(url)) and 0 < (httpx.URL(url).port or 80) < 1 << 16 and not proxy_for(url)
+        return (
+            bool(PLAIN_URL.fullmatch(url))
+            and 0 < (httpx.URL(url).port or 80) < 1 << 16
+            and not proxy_for(url)
+        )
     except httpx.InvalidURL:
         return False
 

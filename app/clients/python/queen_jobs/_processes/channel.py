@@ -3,6 +3,7 @@
 The child sends `ready`, gets a `job`, and sends the `outcome`. After `on_error`, it sends `ready` again.
 If a `stop` or a refused progress report has ended the job, it sends only `stopped`.
 """
+
 import asyncio
 import json
 import socket

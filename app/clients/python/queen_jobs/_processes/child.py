@@ -1,4 +1,5 @@
 """What a child process does: it makes one attempt at a time, until the worker closes its channel."""
+
 import asyncio
 import socket
 from collections.abc import Mapping
@@ -13,7 +14,9 @@ from .._worker.reports import Reports
 from .channel import Channel
 
 
-async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler], on_error: OnError | None) -> None:
+async def serve(
+    descriptor: int, broker: Broker, handlers: Mapping[str, Handler], on_error: OnError | None
+) -> None:
     async def run(attempt: Attempt) -> None:
         outcome = await attempt.run(handler_loop)
         if handler_loop.is_closing():
@@ -31,14 +34,19 @@ async def serve(descriptor: int, broker: Broker, handlers: Mapping[str, Handler]
             log.error("A child process cannot run its job", exc_info=task.exception())
             channel.close()
 
-    with closing(await Channel.open(socket.socket(fileno=descriptor))) as channel, closing(HandlerLoop(contain=False)) as handler_loop:
+    with (
+        closing(await Channel.open(socket.socket(fileno=descriptor))) as channel,
+        closing(HandlerLoop(contain=False)) as handler_loop,
+    ):
         reports = Reports(on_error, handler_loop, asyncio.create_task)
         broker = broker.with_mode(blocks=False)
         broker.token_loop = handler_loop.loop
         channel.send(ready=True)
         while message := await channel.receive():
             if job := message.get("job"):
-                attempt = Attempt(broker, job, handlers.get(job["queue"], _missing), message["last"])
+                attempt = Attempt(
+                    broker, job, handlers.get(job["queue"], _missing), message["last"]
+                )
                 running = asyncio.create_task(run(attempt))
                 running.add_done_callback(leave_if_failed)
             else:

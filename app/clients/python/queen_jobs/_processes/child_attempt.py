@@ -1,4 +1,5 @@
 """The worker's side of an attempt that runs in a child process."""
+
 import asyncio
 import time
 from typing import Any
@@ -8,19 +9,25 @@ from .._execution.attempt import Attempt, Outcome
 from .._execution.loops import HandlerLoop
 from .children import Child, Children
 
-STOP_SECONDS = 1  # For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
+STOP_SECONDS = (
+    1  # For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
+)
 
 
 class ChildAttempt(Attempt):
     ends_when_stopped = True
 
-    def __init__(self, children: Children, loop: asyncio.AbstractEventLoop, *args: Any, **kwargs: Any) -> None:
+    def __init__(
+        self, children: Children, loop: asyncio.AbstractEventLoop, *args: Any, **kwargs: Any
+    ) -> None:
         super().__init__(*args, **kwargs)
         self._children, self._loop = children, loop
         self._child: Child | None = None
 
     async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
-        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop))
+        return await asyncio.wrap_future(
+            asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop)
+        )
 
     def stop(self, reason: str) -> None:
         if not (self.ended or self.stop_reason):
@@ -40,5 +47,11 @@ class ChildAttempt(Attempt):
         child.channel.send(job=self._delivery, last=self._job.last_attempt)
         if not (answer := await child.answer):
             self.stop_reason = self.stop_reason or child.stop_reason
-            return self._end(Outcome("failed", error=ChildProcessError(f"the job's process {child.fate()}")))
-        return self._end(Outcome(**{**answer["outcome"], "error": answer["error"] and FailedInChild(answer["error"])}))
+            return self._end(
+                Outcome("failed", error=ChildProcessError(f"the job's process {child.fate()}"))
+            )
+        return self._end(
+            Outcome(
+                **{**answer["outcome"], "error": answer["error"] and FailedInChild(answer["error"])}
+            )
+        )

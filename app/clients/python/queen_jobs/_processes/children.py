@@ -3,6 +3,7 @@
 A child runs the worker's own command line again. It is no fork, so it shares no connection, lock or thread with another process.
 It leads a session, so Ctrl-C does not reach it, and what its jobs have started is killed with it.
 """
+
 import asyncio
 import fcntl
 import os
@@ -21,7 +22,9 @@ from .channel import VARIABLE, Channel
 START_SECONDS = 120  # For loading the application.
 REPORT_SECONDS = 10  # For on_error.
 EXIT_SECONDS = 2  # For the last on_error and for exit handlers, such as those that send traces.
-SOUND_SECONDS = 10  # A child that ends sooner after it was ready, and has had no job, has failed to start.
+SOUND_SECONDS = (
+    10  # A child that ends sooner after it was ready, and has had no job, has failed to start.
+)
 MAX_FAILED_STARTS = 3  # In a row.
 
 _DIRECTORY = os.getcwd()  # The application may change it.
@@ -30,12 +33,16 @@ _DIRECTORY = os.getcwd()  # The application may change it.
 class Child:
     def __init__(self, process: asyncio.subprocess.Process, channel: Channel) -> None:
         self.process, self.channel = process, channel
-        self.answer: asyncio.Future[dict[str, Any] | None] | None = None  # For its latest job. None is the answer of a dead child.
+        self.answer: asyncio.Future[dict[str, Any] | None] | None = (
+            None  # For its latest job. None is the answer of a dead child.
+        )
         self.ready_at: float | None = None
         self.stop_reason: str | None = None
         self._deadlines: list[asyncio.TimerHandle] = []
         self._exit = asyncio.create_task(process.wait())
-        self._exit.add_done_callback(lambda _: channel.close())  # A job's own forks may keep the socket open.
+        self._exit.add_done_callback(
+            lambda _: channel.close()
+        )  # A job's own forks may keep the socket open.
 
     def kill_after(self, seconds: float, reason: str | None = None) -> None:
         self._deadlines.append(asyncio.get_running_loop().call_later(seconds, self.kill, reason))
@@ -51,13 +58,19 @@ class Child:
             os.killpg(self.process.pid, signal.SIGKILL)
 
     def was_sound(self) -> bool:
-        return bool(self.answer or (self.ready_at and time.monotonic() - self.ready_at > SOUND_SECONDS))
+        return bool(
+            self.answer or (self.ready_at and time.monotonic() - self.ready_at > SOUND_SECONDS)
+        )
 
     def fate(self) -> str:
         if self.stop_reason:
             return f"was ended ({self.stop_reason})"
         code = self.process.returncode or 0
-        return f"was killed by signal {-code} ({signal.strsignal(-code)})" if code < 0 else f"exited with status {code}"
+        return (
+            f"was killed by signal {-code} ({signal.strsignal(-code)})"
+            if code < 0
+            else f"exited with status {code}"
+        )
 
 
 @asynccontextmanager
@@ -69,12 +82,20 @@ async def _new_child() -> AsyncIterator[Child]:
         stack.callback(os.close, held)
         channel = stack.enter_context(closing(await Channel.open(ours)))
         process = await asyncio.create_subprocess_exec(
-            sys.executable, *sys.orig_argv[1:], env={**os.environ, VARIABLE: str(theirs.fileno())}, cwd=_DIRECTORY,
-            stdin=asyncio.subprocess.DEVNULL, pass_fds=(theirs.fileno(), lifeline), start_new_session=True)
+            sys.executable,
+            *sys.orig_argv[1:],
+            env={**os.environ, VARIABLE: str(theirs.fileno())},
+            cwd=_DIRECTORY,
+            stdin=asyncio.subprocess.DEVNULL,
+            pass_fds=(theirs.fileno(), lifeline),
+            start_new_session=True,
+        )
         theirs.close()
         child = Child(process, channel)
         try:
-            if sys.platform == "linux":  # When the worker dies, the pipe closes and the kernel kills the group. That needs no GIL.
+            if (
+                sys.platform == "linux"
+            ):  # When the worker dies, the pipe closes and the kernel kills the group. That needs no GIL.
                 fcntl.fcntl(lifeline, fcntl.F_SETOWN, -process.pid)
                 fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
                 fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
@@ -134,9 +155,13 @@ class Children:
     async def _listen(self, child: Child) -> None:
         """Returns when the child has ended."""
         self._all.add(child)
-        child.kill_after(0 if self._closed else START_SECONDS, f"it was not ready after {START_SECONDS} seconds")
+        child.kill_after(
+            0 if self._closed else START_SECONDS, f"it was not ready after {START_SECONDS} seconds"
+        )
         while (message := await child.channel.receive()) and not self._closed:
-            if "stopped" in message:  # The job may have left threads or processes behind, so its child is not used again.
+            if (
+                "stopped" in message
+            ):  # The job may have left threads or processes behind, so its child is not used again.
                 child.stop_reason = message["stopped"]
                 break
             child.spare()
@@ -145,7 +170,9 @@ class Children:
                 self._idle.append(child)
                 self.changed.set()
             elif child.answer and not child.answer.done():
-                child.kill_after(REPORT_SECONDS, f"on_error ran longer than {REPORT_SECONDS} seconds")
+                child.kill_after(
+                    REPORT_SECONDS, f"on_error ran longer than {REPORT_SECONDS} seconds"
+                )
                 child.answer.set_result(message)
         if child in self._idle:
             self._idle.remove(child)

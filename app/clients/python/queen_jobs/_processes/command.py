@@ -1,4 +1,5 @@
 """What `python -m queen_jobs work` and `manage.py queen_worker` share. The parent and its children all run this."""
+
 import importlib
 import io
 import operator
@@ -28,21 +29,53 @@ class CannotWork(Exception):
 
 def add_arguments(parser: ArgumentParser) -> None:
     add = parser.add_argument
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    add("--processes", type=int, default=cores, metavar="N", help="child processes, each with one job at a time (default: one a core)")
+    cores = (
+        len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    )
+    add(
+        "--processes",
+        type=int,
+        default=cores,
+        metavar="N",
+        help="child processes, each with one job at a time (default: one a core)",
+    )
     add("--queues", type=lambda text: text.split(","), metavar="A,B", help="run only these queues")
-    add("--timeout-seconds", type=float, default=3600, metavar="S", help="for tasks without a timeout of their own (default: 3600)")
-    add("--grace-seconds", type=float, metavar="S", help="a stop gives running jobs back after this time (default: no limit)")
-    add("--lease-seconds", type=float, default=60, metavar="S", help="a killed worker's jobs run again after this time (default: 60)")
+    add(
+        "--timeout-seconds",
+        type=float,
+        default=3600,
+        metavar="S",
+        help="for tasks without a timeout of their own (default: 3600)",
+    )
+    add(
+        "--grace-seconds",
+        type=float,
+        metavar="S",
+        help="a stop gives running jobs back after this time (default: no limit)",
+    )
+    add(
+        "--lease-seconds",
+        type=float,
+        default=60,
+        metavar="S",
+        help="a killed worker's jobs run again after this time (default: 60)",
+    )
     add("--around", metavar="MODULE:NAME", help="a function (job, run) that wraps each attempt")
     add("--on-error", metavar="MODULE:NAME", help="a function (error, job) that gets each failure")
-    add("--health", type=_address_of, metavar="HOST:PORT", help="answer HTTP probes with 200 or 503, such as on 0.0.0.0:8081")
+    add(
+        "--health",
+        type=_address_of,
+        metavar="HOST:PORT",
+        help="answer HTTP probes with 200 or 503, such as on 0.0.0.0:8081",
+    )
 
 
 def _address_of(text: str) -> tuple[str, int]:
     host, _, port = text.rpartition(":")
     if not (host and port.isdecimal() and 0 < int(port) < 65536):
-        raise ArgumentTypeError("must be HOST:PORT with a port from 1 to 65535, such as 127.0.0.1:8081")
+        raise ArgumentTypeError(
+            "must be HOST:PORT with a port from 1 to 65535, such as 127.0.0.1:8081"
+        )
     return host.strip("[]"), int(port)
 
 
@@ -70,15 +103,24 @@ def _function_of(target: str | None) -> Any:
     return function
 
 
-def work(client: Core, records_of: Callable[[Around | None], list[QueueWork]], given: Namespace, on_lost: OnError | None = None) -> None:
+def work(
+    client: Core,
+    records_of: Callable[[Around | None], list[QueueWork]],
+    given: Namespace,
+    on_lost: OnError | None = None,
+) -> None:
     """`on_lost` gets the failures that no child can report: timeouts and crashes."""
     records, on_error = records_of(_function_of(given.around)), _function_of(given.on_error)
     handlers = {record.queue: record.handler for record in records}
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # A kill must not lose what jobs have printed.
     if descriptor := os.environ.pop(VARIABLE, None):
-        with stop_requests(None):  # systemd signals every process, but only the parent decides when a job ends.
-            return run_in_own_loop(serve(int(descriptor), client.broker, handlers, on_error), contain=False)
+        with stop_requests(
+            None
+        ):  # systemd signals every process, but only the parent decides when a job ends.
+            return run_in_own_loop(
+                serve(int(descriptor), client.broker, handlers, on_error), contain=False
+            )
 
     def report(error: BaseException, job: RunningJob) -> object:
         if isinstance(error, FailedInChild):
@@ -88,15 +130,29 @@ def work(client: Core, records_of: Callable[[Around | None], list[QueueWork]], g
         return on_error and on_error(error, job)
 
     if unknown := set(given.queues or ()) - handlers.keys():
-        raise CannotWork(f"--queues names {unknown.pop()!r}, but the queues are {', '.join(handlers)}")
+        raise CannotWork(
+            f"--queues names {unknown.pop()!r}, but the queues are {', '.join(handlers)}"
+        )
     try:
         check_range("--processes", given.processes, 1, MAX_JOBS)
-        options = WorkOptions(given.processes, given.timeout_seconds, given.grace_seconds, given.lease_seconds,
-                              contain=False, hold_slots=True, on_error=report)
+        options = WorkOptions(
+            given.processes,
+            given.timeout_seconds,
+            given.grace_seconds,
+            given.lease_seconds,
+            contain=False,
+            hold_slots=True,
+            on_error=report,
+        )
     except ValueError as error:
         raise CannotWork(error) from None
     with stop_requests(None) as signals:
-        supervisor = Supervisor(client, [record for record in records if record.queue in (given.queues or handlers)], options, signals)
+        supervisor = Supervisor(
+            client,
+            [record for record in records if record.queue in (given.queues or handlers)],
+            options,
+            signals,
+        )
         try:
             if given.health:
                 start_probe(given.health, supervisor.healthy)

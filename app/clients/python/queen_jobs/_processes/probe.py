@@ -1,4 +1,5 @@
 """The health probe of the command `work`."""
+
 import socket
 import threading
 from collections.abc import Callable
@@ -8,6 +9,7 @@ from socketserver import ThreadingTCPServer
 
 def start_probe(address: tuple[str, int], is_healthy: Callable[[], bool]) -> None:
     """Answers any path with 200 or 503, until the process ends."""
+
     class Request(BaseHTTPRequestHandler):
         timeout = 5
 
@@ -25,4 +27,6 @@ def start_probe(address: tuple[str, int], is_healthy: Callable[[], bool]) -> Non
         address_family = socket.AF_INET6 if ":" in address[0] else socket.AF_INET
         allow_reuse_address = daemon_threads = True
 
-    threading.Thread(target=Server(address, Request).serve_forever, name="queen_jobs probe", daemon=True).start()
+    threading.Thread(
+        target=Server(address, Request).serve_forever, name="queen_jobs probe", daemon=True
+    ).start()

@@ -1,4 +1,5 @@
 """The parent process of the command `work`. It runs the worker, and decides when that must give up."""
+
 import asyncio
 import functools
 import sys
@@ -17,8 +18,19 @@ TOKEN_CHECKS_PER_LEASE = 6
 
 
 class Supervisor:
-    def __init__(self, client: Core, records: list[QueueWork], options: WorkOptions, signals: Callable[[], int]) -> None:
-        self._client, self._records, self._options, self._signals = client, records, options, signals
+    def __init__(
+        self,
+        client: Core,
+        records: list[QueueWork],
+        options: WorkOptions,
+        signals: Callable[[], int],
+    ) -> None:
+        self._client, self._records, self._options, self._signals = (
+            client,
+            records,
+            options,
+            signals,
+        )
         self._worker: Worker | None = None
         self._refusal: str | None = None
 
@@ -27,8 +39,11 @@ class Supervisor:
 
     async def run(self) -> str | None:
         """Returns why it has given up, or None after a signal."""
+
         def stop_requests() -> int:
-            return 2 if self._refusal else self._signals() or bool(children.failure)  # Without a token, no job can be acked.
+            return (
+                2 if self._refusal else self._signals() or bool(children.failure)
+            )  # Without a token, no job can be acked.
 
         children: Children = Children(self._options.concurrency, stop_requests)
         token_watch = asyncio.create_task(self._watch_token())
@@ -37,9 +52,18 @@ class Supervisor:
                 await asyncio.sleep(CHECK_SECONDS)
             if not stop_requests():
                 queues = ", ".join(record.queue for record in self._records)
-                print(f"Running the jobs of {queues}, {self._options.concurrency} at a time", file=sys.stderr)
-                self._worker = Worker(self._client.broker, self._client.groups.given, self._records, self._options, stop_requests,
-                                      functools.partial(ChildAttempt, children, asyncio.get_running_loop()))
+                print(
+                    f"Running the jobs of {queues}, {self._options.concurrency} at a time",
+                    file=sys.stderr,
+                )
+                self._worker = Worker(
+                    self._client.broker,
+                    self._client.groups.given,
+                    self._records,
+                    self._options,
+                    stop_requests,
+                    functools.partial(ChildAttempt, children, asyncio.get_running_loop()),
+                )
                 work = asyncio.create_task(self._worker.work())
                 while not work.done():
                     await asyncio.wait([work], timeout=CHECK_SECONDS)
@@ -62,6 +86,8 @@ class Supervisor:
             except Exception as error:
                 if has_status(error, 401):
                     if time.monotonic() - since >= seconds:
-                        self._refusal = f"the token has been refused for {seconds:g} seconds: {error}"
+                        self._refusal = (
+                            f"the token has been refused for {seconds:g} seconds: {error}"
+                        )
                     continue
             since = time.monotonic()

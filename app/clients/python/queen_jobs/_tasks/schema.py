@@ -1,4 +1,5 @@
 """Converts between a pydantic model and a job's JSON. It never imports pydantic."""
+
 import inspect
 import json
 from typing import Any
@@ -11,7 +12,11 @@ class Schema:
         if not hasattr(model, "model_validate_json"):
             raise TypeError(f"schema must be a model of pydantic 2, not {model!r:.100}")
         self._model = model
-        self._names = {"by_name": True} if "by_name" in inspect.signature(model.model_validate_json).parameters else {}  # From 2.11.
+        self._names = (
+            {"by_name": True}
+            if "by_name" in inspect.signature(model.model_validate_json).parameters
+            else {}
+        )  # From 2.11.
 
     def load(self, data: object) -> Any:
         """A strict model takes a date as a string only from JSON text."""
@@ -29,6 +34,8 @@ class Schema:
                 continue
             if not (changed := [name for name, value in given if loaded.get(name) != value]):
                 return json.loads(text)
-            refusal = ValueError(f"{self._model.__name__}.{changed[0]} changes on its way through JSON, so the job would get another value")
+            refusal = ValueError(
+                f"{self._model.__name__}.{changed[0]} changes on its way through JSON, so the job would get another value"
+            )
         assert refusal
         raise refusal

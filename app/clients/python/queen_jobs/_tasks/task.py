@@ -1,4 +1,5 @@
 """A task: a queue's name, payload type, options and function. AsyncTask has each call, and Task runs it without an event loop."""
+
 from __future__ import annotations
 
 import builtins
@@ -44,30 +45,45 @@ T = TypeVar("T")  # The payload.
 P = ParamSpec("P")  # The function's other parameters.
 R = TypeVar("R")
 
-RANGES = {"timeout_seconds": (0.001, 2_000_000), "concurrency": (1, 1000), "priority": (-1_000_000, 1_000_000)}
+RANGES = {
+    "timeout_seconds": (0.001, 2_000_000),
+    "concurrency": (1, 1000),
+    "priority": (-1_000_000, 1_000_000),
+}
 ADD_ALL = "select count(queen.add(%s::text, job->>0, job->1)) from jsonb_array_elements(%s::text::jsonb) as job"
 
 
 class BaseTask(Generic[T, P, R]):
-    def __init__(self, core: Core, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions) -> None:
+    def __init__(
+        self, core: Core, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions
+    ) -> None:
         check_names(options, TaskOptions, "a task")
         given = present(**options)
         for option in RANGES.keys() & given:
             check_range(option, given[option], *RANGES[option])
         check_names(given.get("rate_limit", {}), RateLimit, "rate_limit")
         if not isinstance(given.get("schedules", {}), Mapping):
-            raise TypeError('schedules must be a dict by key, such as {"nightly": {"cron": "0 2 * * *"}}')
+            raise TypeError(
+                'schedules must be a dict by key, such as {"nightly": {"cron": "0 2 * * *"}}'
+            )
         functools.update_wrapper(self, function, updated=())
         self.name, self.options = name_of(name), options
         self.function: Callable[..., R] = function
         self._core, self._calls, self._takes_job = core, Calls(core), names_job(function)
         self._schema = Schema(given["schema"]) if "schema" in given else None
-        self._queue_options = camel_case({option: given[option] for option in QueueOptions.__annotations__ if option in given})
-        self._schedules = {name_of(key): self._schedule_of(schedule) for key, schedule in given.get("schedules", {}).items()}
+        self._queue_options = camel_case(
+            {option: given[option] for option in QueueOptions.__annotations__ if option in given}
+        )
+        self._schedules = {
+            name_of(key): self._schedule_of(schedule)
+            for key, schedule in given.get("schedules", {}).items()
+        }
 
     if TYPE_CHECKING:
+
         def __call__(self, payload: T, /, *args: P.args, **kwargs: P.kwargs) -> R: ...
     else:
+
         def __call__(self, /, *args, **kwargs):
             return self.function(*args, **kwargs)
 
@@ -75,13 +91,17 @@ class BaseTask(Generic[T, P, R]):
         return f"<task {self.name}>"
 
     def __reduce__(self) -> str:
-        return self.function.__qualname__  # Like a function, a task is pickled by name and is never copied.
+        return (
+            self.function.__qualname__
+        )  # Like a function, a task is pickled by name and is never copied.
 
     def _dump(self, payload: object) -> object:
         if self._schema:
             return self._schema.dump(payload)
         if hasattr(payload, "model_dump"):
-            raise TypeError(f"to take a model, the task {self.name} needs the option schema={type(payload).__name__}")
+            raise TypeError(
+                f"to take a model, the task {self.name} needs the option schema={type(payload).__name__}"
+            )
         return payload
 
     def _schedule_of(self, schedule: Mapping[str, Any]) -> dict[str, object]:
@@ -89,7 +109,10 @@ class BaseTask(Generic[T, P, R]):
         times = present(**schedule)
         if ("cron" in times) == ("every_seconds" in times):
             raise TypeError("a schedule needs either cron or every_seconds")
-        payload, headers = self._dump(times.pop("payload", None)), headers_of(times.pop("headers", None))
+        payload, headers = (
+            self._dump(times.pop("payload", None)),
+            headers_of(times.pop("headers", None)),
+        )
         to_json(payload)
         return {"payload": payload, **camel_case(times), **headers}
 
@@ -98,14 +121,18 @@ AnyTask = BaseTask[Any, Any, Any]
 SomeTask = TypeVar("SomeTask", bound=AnyTask)
 
 
-def decorator_of(kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: str, options: TaskOptions) -> Callable[[Any], SomeTask]:
+def decorator_of(
+    kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: str, options: TaskOptions
+) -> Callable[[Any], SomeTask]:
     """A function may be defined again, as when its module is reloaded."""
     if not isinstance(name, str):
         raise TypeError('a task needs the name of its queue, as in @jobs.task("mail")')
 
     def define(function: Any) -> SomeTask:
         if name in tasks and _origin_of(tasks[name].function) != _origin_of(function):
-            raise ValueError(f"the task {name} is defined twice; the first has {tasks[name].function!r}")
+            raise ValueError(
+                f"the task {name} is defined twice; the first has {tasks[name].function!r}"
+            )
         tasks[name] = task = kind(core, name, function, options)
         return task
 
@@ -114,7 +141,11 @@ def decorator_of(kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: 
 
 def _origin_of(function: Any) -> object:
     function = inspect.unwrap(function)
-    return (function.__code__.co_filename, function.__qualname__) if hasattr(function, "__code__") else type(function)
+    return (
+        (function.__code__.co_filename, function.__qualname__)
+        if hasattr(function, "__code__")
+        else type(function)
+    )
 
 
 class AsyncTask(BaseTask[T, P, R]):
@@ -128,9 +159,15 @@ class AsyncTask(BaseTask[T, P, R]):
         tx = _take_tx(options)
         return (await self._add([self._item_of(trace_headers(), payload, **options)], tx))[0]
 
-    async def add_many(self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]) -> builtins.list[Added]:
+    async def add_many(
+        self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]
+    ) -> builtins.list[Added]:
         check_names(options, BatchOptions, "add_many")
-        tx, shared, items = _take_tx(options), {**trace_headers(), **(options.get("headers") or {})}, []
+        tx, shared, items = (
+            _take_tx(options),
+            {**trace_headers(), **(options.get("headers") or {})},
+            [],
+        )
         for job in jobs:
             if not isinstance(job, Mapping) or "payload" not in job:
                 raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
@@ -138,9 +175,18 @@ class AsyncTask(BaseTask[T, P, R]):
             items.append(self._item_of(shared, **job))
         return await self._add(items, tx) if items else []
 
-    async def debounce(self, key: str, payload: T, *, headers: Mapping[str, str] | None = None, **time: Unpack[Time]) -> str:
+    async def debounce(
+        self,
+        key: str,
+        payload: T,
+        *,
+        headers: Mapping[str, str] | None = None,
+        **time: Unpack[Time],
+    ) -> str:
         check_names(time, Time, "debounce")
-        timer = timer_of(self.name, key, self._dump(payload), **time) | headers_of(trace_headers(), headers)
+        timer = timer_of(self.name, key, self._dump(payload), **time) | headers_of(
+            trace_headers(), headers
+        )
         await self._request("POST", "timers", [timer])
         return name_of(key)
 
@@ -148,17 +194,29 @@ class AsyncTask(BaseTask[T, P, R]):
         return self._job_of(job) if (job := await self._calls.get(self.name, id)) else None
 
     async def wait(self, id: str, seconds: float = 30) -> TaskJob[T] | None:
-        return self._job_of(job) if (job := await self._calls.wait(self.name, id, seconds)) else None
+        return (
+            self._job_of(job) if (job := await self._calls.wait(self.name, id, seconds)) else None
+        )
 
-    async def list(self, *, state: State | None = None, limit: int | None = None, after: str | None = None) -> TaskPage[T]:
+    async def list(
+        self, *, state: State | None = None, limit: int | None = None, after: str | None = None
+    ) -> TaskPage[T]:
         try:
-            page = await self._core.groups.within(self.name, lambda group: self._core.broker.request(
-                "GET", f"{path_of('jobs', self.name)}?{urlencode(present(state=state, limit=limit, after=after, consumerGroup=group))}"))
+            page = await self._core.groups.within(
+                self.name,
+                lambda group: self._core.broker.request(
+                    "GET",
+                    f"{path_of('jobs', self.name)}?{urlencode(present(state=state, limit=limit, after=after, consumerGroup=group))}",
+                ),
+            )
         except QueenError as error:
             if is_not_found(error):
                 return {"jobs": [], "next_after": None}
             raise
-        return {"jobs": [self._job_of(job) for job in page["jobs"]], "next_after": page["nextAfter"]}
+        return {
+            "jobs": [self._job_of(job) for job in page["jobs"]],
+            "next_after": page["nextAfter"],
+        }
 
     async def move(self, id: str, **time: Unpack[Time]) -> bool:
         return await self._calls.move(self.name, id, **time)
@@ -170,7 +228,11 @@ class AsyncTask(BaseTask[T, P, R]):
         return await self._calls.retry(self.name, id)
 
     async def schedule(self, key: str, payload: T, **options: Unpack[Recurrence]) -> None:
-        await self._request("PUT", path_of("schedules", self.name, key), self._schedule_of({"payload": payload, **options}))
+        await self._request(
+            "PUT",
+            path_of("schedules", self.name, key),
+            self._schedule_of({"payload": payload, **options}),
+        )
 
     async def unschedule(self, key: str) -> bool:
         return await self._calls.unschedule(self.name, key)
@@ -182,9 +244,13 @@ class AsyncTask(BaseTask[T, P, R]):
         await self._set_paused(False)
 
     async def _set_paused(self, paused: bool) -> None:
-        answer = await self._request("POST", "configure", {"queue": self.name, "options": {"paused": paused}})
+        answer = await self._request(
+            "POST", "configure", {"queue": self.name, "options": {"paused": paused}}
+        )
         if bool(answer["options"].get("paused")) != paused:
-            raise RuntimeError(f"the queue {self.name} is protected, so only an admin can pause or resume it")
+            raise RuntimeError(
+                f"the queue {self.name} is protected, so only an admin can pause or resume it"
+            )
 
     async def _request(self, method: str, path: str, body: object) -> Any:
         return await self._core.broker.request(method, path, await self._after_first_use(body))
@@ -195,25 +261,51 @@ class AsyncTask(BaseTask[T, P, R]):
             await self._core.first_uses.create(self.name, self._queue_options)
         return body
 
-    def _item_of(self, shared: Mapping[str, str], payload: T, headers: Mapping[str, str] | None = None, **options: Any) -> dict[str, Any]:
+    def _item_of(
+        self,
+        shared: Mapping[str, str],
+        payload: T,
+        headers: Mapping[str, str] | None = None,
+        **options: Any,
+    ) -> dict[str, Any]:
         item = item_of(self.name, self._dump(payload), **options)
         if "flow" in item:
             item["flow"].setdefault("strict", True)
         return item | headers_of(shared, headers) if shared or headers else item
 
-    async def _add(self, items: builtins.list[dict[str, Any]], tx: Transaction | None) -> builtins.list[Added]:
+    async def _add(
+        self, items: builtins.list[dict[str, Any]], tx: Transaction | None
+    ) -> builtins.list[Added]:
         if tx is not None and self.options.get("encryption_enabled"):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
         if tx is None or self._core.is_fake:
             return await self._core.store(self.name, await self._after_first_use(items))
-        rows = [[to_json(item["payload"]), {**{name: item[name] for name in item.keys() - {"queue", "payload"}}, "jobQueue": True}]
-                for item in items]
+        rows = [
+            [
+                to_json(item["payload"]),
+                {
+                    **{name: item[name] for name in item.keys() - {"queue", "payload"}},
+                    "jobQueue": True,
+                },
+            ]
+            for item in items
+        ]
         await self._core.execute(tx, ADD_ALL, (self.name, to_json(rows)), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
 
     def _job_of(self, answer: Mapping[str, Any]) -> TaskJob[T]:
-        job = {"queue": self.name, "run_at": None, "progress": None, "result": None, **_snake_case(answer)}
-        job.update(id=job.pop("transaction_id"), payload=job.pop("data", None), headers=job.get("headers") or {})
+        job = {
+            "queue": self.name,
+            "run_at": None,
+            "progress": None,
+            "result": None,
+            **_snake_case(answer),
+        }
+        job.update(
+            id=job.pop("transaction_id"),
+            payload=job.pop("data", None),
+            headers=job.get("headers") or {},
+        )
         if self._schema:
             with suppress(ValueError):  # A job that has died of its payload must still be readable.
                 job["payload"] = self._schema.load(job["payload"])
@@ -235,11 +327,20 @@ class Task(BaseTask[T, P, R]):
         """Like `add`, but also tells whether the job was a duplicate. With `tx`, that is not known yet, and is False."""
         return complete(self._async.add_or_find(payload, **options))
 
-    def add_many(self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]) -> builtins.list[Added]:
+    def add_many(
+        self, jobs: Iterable[NewTaskJob[T]], **options: Unpack[BatchOptions]
+    ) -> builtins.list[Added]:
         """Adds the jobs in one request or statement. If it raises, some may be stored, so give them ids before you repeat it."""
         return complete(self._async.add_many(jobs, **options))
 
-    def debounce(self, key: str, payload: T, *, headers: Mapping[str, str] | None = None, **time: Unpack[Time]) -> str:
+    def debounce(
+        self,
+        key: str,
+        payload: T,
+        *,
+        headers: Mapping[str, str] | None = None,
+        **time: Unpack[Time],
+    ) -> str:
         """Runs one job after the last call with this key, which is its id."""
         return complete(self._async.debounce(key, payload, headers=headers, **time))
 
@@ -250,7 +351,9 @@ class Task(BaseTask[T, P, R]):
         """Returns the job when it has ended, or as it is after the seconds."""
         return complete(self._async.wait(id, seconds))
 
-    def list(self, *, state: State | None = None, limit: int | None = None, after: str | None = None) -> TaskPage[T]:
+    def list(
+        self, *, state: State | None = None, limit: int | None = None, after: str | None = None
+    ) -> TaskPage[T]:
         return complete(self._async.list(state=state, limit=limit, after=after))
 
     def move(self, id: str, **time: Unpack[Time]) -> bool:
@@ -283,7 +386,9 @@ class Task(BaseTask[T, P, R]):
 def _take_tx(options: BatchOptions) -> Transaction | None:
     """Django's `with transaction.atomic() as tx` gives None. Such a job would outlast a rollback."""
     if options.get("tx", ...) is None:
-        raise TypeError("tx is None; pass a session or a connection, such as django.db.connection, or leave tx out")
+        raise TypeError(
+            "tx is None; pass a session or a connection, such as django.db.connection, or leave tx out"
+        )
     return options.pop("tx", None)
 
 
@@ -293,5 +398,9 @@ def _snake_case(value: Any) -> Any:
         return [_snake_case(each) for each in value]
     if not isinstance(value, Mapping):
         return value
-    return {re.sub("[A-Z]", r"_\g<0>", name).lower(): each if name in ("data", "result", "progress", "headers") else _snake_case(each)
-            for name, each in value.items()}
+    return {
+        re.sub("[A-Z]", r"_\g<0>", name).lower(): each
+        if name in ("data", "result", "progress", "headers")
+        else _snake_case(each)
+        for name, each in value.items()
+    }

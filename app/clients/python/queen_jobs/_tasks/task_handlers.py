@@ -1,4 +1,5 @@
 """Turns tasks into records for the worker and the fake. A span wraps `around`, which wraps the schema's check and the function."""
+
 import asyncio
 import contextvars
 import inspect
@@ -22,20 +23,33 @@ Work = Handlers | Iterable[AnyTask]
 def work_of(given: Work, around: Around | None) -> list[QueueWork]:
     if isinstance(given, Mapping):
         if around is not None or any(isinstance(each, BaseTask) for each in given.values()):
-            raise TypeError("tasks and the option around need a list, such as [send, report], not a dict")
+            raise TypeError(
+                "tasks and the option around need a list, such as [send, report], not a dict"
+            )
         return records_of(given)
     tasks = list(given) if isinstance(given, Iterable) else []
     if not tasks or not all(isinstance(task, BaseTask) for task in tasks):
-        raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}, or a list of tasks')
+        raise TypeError(
+            'the handlers must be a dict with a function for each queue, such as {"mail": send}, or a list of tasks'
+        )
     if around is not None and not callable(around):
         raise TypeError("around must be a function that takes job and run")
     return records_of([record_of(task, around) for task in tasks])
 
 
 def record_of(task: AnyTask, around: Around | None) -> QueueWork:
-    options, queues = task.options, {task.name: {"options": task._queue_options, "schedules": task._schedules}}
-    return QueueWork(task.name, handler_of(task, around), options.get("timeout_seconds"), options.get("concurrency"),
-                     options.get("priority") or 0, prepare=lambda broker: send_definitions(broker, "definitions", queues))
+    options, queues = (
+        task.options,
+        {task.name: {"options": task._queue_options, "schedules": task._schedules}},
+    )
+    return QueueWork(
+        task.name,
+        handler_of(task, around),
+        options.get("timeout_seconds"),
+        options.get("concurrency"),
+        options.get("priority") or 0,
+        prepare=lambda broker: send_definitions(broker, "definitions", queues),
+    )
 
 
 def as_handler(work: Handler) -> Handler:
@@ -51,7 +65,9 @@ def handler_of(task: AnyTask, around: Around | None) -> Handler:
         try:
             payload = schema.load(job.payload) if schema else job.payload
         except ValueError as error:
-            raise PermanentError(f"the payload does not fit the schema of {task.name}: {error}") from error
+            raise PermanentError(
+                f"the payload does not fit the schema of {task.name}: {error}"
+            ) from error
         return function(payload, job=job) if takes_job else function(payload)
 
     def plain_handler(payload: object, job: RunningJob) -> object:
@@ -66,7 +82,9 @@ def handler_of(task: AnyTask, around: Around | None) -> Handler:
             if not around:
                 return _json_of(await run(job))
             if not around_is_async:
-                return _json_of(await _with_thread(lambda finish: around(job, lambda: finish(call(job)))))
+                return _json_of(
+                    await _with_thread(lambda finish: around(job, lambda: finish(call(job))))
+                )
             result = await around(job, lambda: run(job))
             return _json_of(await result if inspect.isawaitable(result) else result)
 
@@ -74,13 +92,19 @@ def handler_of(task: AnyTask, around: Around | None) -> Handler:
 
 
 def _json_of(result: Any) -> object:
-    return result.model_dump(mode="json", by_alias=True) if hasattr(type(result), "model_dump") else result
+    return (
+        result.model_dump(mode="json", by_alias=True)
+        if hasattr(type(result), "model_dump")
+        else result
+    )
 
 
 async def _with_thread(body: Callable[[Callable[[object], object]], object]) -> object:
     """Runs `body(finish)` in a thread. `finish` blocks while the caller's asyncio task awaits a result, with the thread's context."""
     loop = asyncio.get_running_loop()
-    calls: asyncio.Queue[tuple[Awaitable[object], contextvars.Context, Future[object]] | None] = asyncio.Queue()
+    calls: asyncio.Queue[tuple[Awaitable[object], contextvars.Context, Future[object]] | None] = (
+        asyncio.Queue()
+    )
 
     def finish(result: object) -> object:
         if not inspect.isawaitable(result):
@@ -90,7 +114,9 @@ async def _with_thread(body: Callable[[Callable[[object], object]], object]) -> 
         return answer.result()
 
     thread = in_thread(lambda: with_fresh_connections(lambda: body(finish)))
-    thread.add_done_callback(lambda _: loop.is_closed() or loop.call_soon_threadsafe(calls.put_nowait, None))
+    thread.add_done_callback(
+        lambda _: loop.is_closed() or loop.call_soon_threadsafe(calls.put_nowait, None)
+    )
     cancel = None
     while True:
         try:

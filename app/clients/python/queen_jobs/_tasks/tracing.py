@@ -1,4 +1,5 @@
 """Continues a trace in a job. An application that traces has imported OpenTelemetry, so this package never loads it."""
+
 import sys
 from collections import UserDict
 from collections.abc import Iterator
@@ -28,18 +29,28 @@ def trace_headers() -> dict[str, str]:
 
 
 def span_of(job: RunningJob) -> AbstractContextManager[None]:
-    return _span(import_module("opentelemetry.trace"), job) if "opentelemetry.trace" in sys.modules else _NO_SPAN
+    return (
+        _span(import_module("opentelemetry.trace"), job)
+        if "opentelemetry.trace" in sys.modules
+        else _NO_SPAN
+    )
 
 
 @contextmanager
 def _span(trace: Any, job: RunningJob) -> Iterator[None]:
     context = import_module("opentelemetry.context")
     token = context.attach(import_module("opentelemetry.propagate").extract(_AnyCase(job.headers)))
-    attributes = {"messaging.system": "queen", "messaging.operation.type": "process",
-                  "messaging.destination.name": job.queue, "messaging.message.id": job.id}
+    attributes = {
+        "messaging.system": "queen",
+        "messaging.operation.type": "process",
+        "messaging.destination.name": job.queue,
+        "messaging.message.id": job.id,
+    }
     try:
         tracer = trace.get_tracer("queen_jobs")
-        with tracer.start_as_current_span(f"process {job.queue}", None, trace.SpanKind.CONSUMER, attributes) as span:
+        with tracer.start_as_current_span(
+            f"process {job.queue}", None, trace.SpanKind.CONSUMER, attributes
+        ) as span:
             try:
                 yield
             finally:

@@ -1,4 +1,5 @@
 """Answers the requests of FakeJobs from memory. It has no clock and no limits."""
+
 import json
 from collections import defaultdict
 from dataclasses import dataclass, field
@@ -11,7 +12,12 @@ from .._http.broker import Broker
 from .._http.encoding import to_json
 
 WAITING = ("scheduled", "ready", "retrying")
-STATES_IN_FLOW = {"scheduled": ("scheduled",), "held": ("held",), "open": ("ready", "running", "retrying"), "failed": ("dead", "cancelled")}
+STATES_IN_FLOW = {
+    "scheduled": ("scheduled",),
+    "held": ("held",),
+    "open": ("ready", "running", "retrying"),
+    "failed": ("dead", "cancelled"),
+}
 
 
 @dataclass
@@ -33,9 +39,20 @@ class AddedJob:
 
 
 def _shown(job: AddedJob) -> object:
-    return {"queue": job.queue, "transactionId": job.id, "state": job.state, "data": job.payload, "consumerGroup": None,
-            "lastError": job.last_error, "attempts": job.attempts, "runAt": job.run_at, "progress": job.progress, "result": job.result,
-            **({"flow": camel_case(job.flow)} if job.flow else {}), **({"headers": job.headers} if job.headers else {})}
+    return {
+        "queue": job.queue,
+        "transactionId": job.id,
+        "state": job.state,
+        "data": job.payload,
+        "consumerGroup": None,
+        "lastError": job.last_error,
+        "attempts": job.attempts,
+        "runAt": job.run_at,
+        "progress": job.progress,
+        "result": job.result,
+        **({"flow": camel_case(job.flow)} if job.flow else {}),
+        **({"headers": job.headers} if job.headers else {}),
+    }
 
 
 class FakeBroker(Broker):
@@ -43,7 +60,9 @@ class FakeBroker(Broker):
         super().__init__("", None, blocks=blocks)
         self.jobs: list[AddedJob] = []
         self.schedules: dict[tuple[str, str], dict[str, Any]] = {}
-        self.options: dict[str, dict[str, Any]] = defaultdict(lambda: {"leaseScope": "message", "retryLimit": 3})
+        self.options: dict[str, dict[str, Any]] = defaultdict(
+            lambda: {"leaseScope": "message", "retryLimit": 3}
+        )
 
     async def request(self, method: str, path: str, body: object = None, seconds: float = 0) -> Any:
         answer = self._answer(method, path, json.loads(to_json(body)))
@@ -56,9 +75,17 @@ class FakeBroker(Broker):
     def release(self) -> None:
         """Releases each held job whose `after` is met. Later `after` jobs do not count."""
         for place, job in enumerate(self.jobs):
-            ends = ("completed", "dead", "cancelled") if job.flow.get("after") == "ended" else ("completed",)
-            if job.state == "held" and all(other.state in ends for i, other in enumerate(self.jobs)
-                                           if other.flow.get("key") == job.flow["key"] and (i < place or "after" not in other.flow)):
+            ends = (
+                ("completed", "dead", "cancelled")
+                if job.flow.get("after") == "ended"
+                else ("completed",)
+            )
+            if job.state == "held" and all(
+                other.state in ends
+                for i, other in enumerate(self.jobs)
+                if other.flow.get("key") == job.flow["key"]
+                and (i < place or "after" not in other.flow)
+            ):
                 job.state = "ready"
 
     def _answer(self, method: str, path: str, sent: Any) -> Any:
@@ -73,7 +100,12 @@ class FakeBroker(Broker):
                         self.schedules[queue, key] = {"queue": queue, "key": key, **schedule}
                 return {"warnings": []}
             case ["GET", "jobs", queue]:
-                return self._page(queue, query.get("state"), int(query.get("limit", 50)), int(query.get("after", -1)))
+                return self._page(
+                    queue,
+                    query.get("state"),
+                    int(query.get("limit", 50)),
+                    int(query.get("after", -1)),
+                )
             case [_, "jobs", queue, id, *action]:
                 return self._act(self._find(queue, id), "".join(action), sent)
             case ["GET", "flows", key]:
@@ -91,28 +123,71 @@ class FakeBroker(Broker):
                 return {"options": self.options[queue]}
 
     def _page(self, queue: str, state: str | None, limit: int, after: int) -> object:
-        places = [i for i, job in enumerate(self.jobs) if i > after and job.queue == queue and state in (None, job.state)]
-        return {"jobs": [_shown(self.jobs[i]) for i in places[:limit]], "nextAfter": str(places[limit - 1]) if places[limit:] else None}
+        places = [
+            i
+            for i, job in enumerate(self.jobs)
+            if i > after and job.queue == queue and state in (None, job.state)
+        ]
+        return {
+            "jobs": [_shown(self.jobs[i]) for i in places[:limit]],
+            "nextAfter": str(places[limit - 1]) if places[limit:] else None,
+        }
 
     def _flow(self, key: str, state: str | None) -> object:
         jobs = [job for job in self.jobs if job.flow.get("key") == key and job.state != "completed"]
-        counts = {name: sum(job.state in states for job in jobs) for name, states in STATES_IN_FLOW.items()}
-        return {"key": key, **{name: count for name, count in counts.items() if count or name != "scheduled"},
-                "jobs": [_shown(job) for job in jobs if not state or job.state in STATES_IN_FLOW[state]], "nextAfter": None}
+        counts = {
+            name: sum(job.state in states for job in jobs)
+            for name, states in STATES_IN_FLOW.items()
+        }
+        return {
+            "key": key,
+            **{name: count for name, count in counts.items() if count or name != "scheduled"},
+            "jobs": [
+                _shown(job) for job in jobs if not state or job.state in STATES_IN_FLOW[state]
+            ],
+            "nextAfter": None,
+        }
 
     def _find(self, queue: str, id: str) -> AddedJob | None:
-        return next((job for job in reversed(self.jobs) if (job.queue, job.id) == (queue, id)), None)
+        return next(
+            (job for job in reversed(self.jobs) if (job.queue, job.id) == (queue, id)), None
+        )
 
     def _store(self, item: dict[str, Any], id: str, payload: object) -> None:
-        flow = {name.replace("Seconds", "_seconds"): value for name, value in item.get("flow", {}).items()}
-        state = "scheduled" if item.get("delaySeconds", 0) > 0 or "deliverAt" in item else "held" if "after" in flow else "ready"
-        self.jobs.append(AddedJob(item["queue"], id, payload, state,
-                                  item.get("delaySeconds"), item.get("deliverAt"), item.get("uniqueKey"), flow,
-                                  headers=item.get("headers", {})))
+        flow = {
+            name.replace("Seconds", "_seconds"): value
+            for name, value in item.get("flow", {}).items()
+        }
+        state = (
+            "scheduled"
+            if item.get("delaySeconds", 0) > 0 or "deliverAt" in item
+            else "held"
+            if "after" in flow
+            else "ready"
+        )
+        self.jobs.append(
+            AddedJob(
+                item["queue"],
+                id,
+                payload,
+                state,
+                item.get("delaySeconds"),
+                item.get("deliverAt"),
+                item.get("uniqueKey"),
+                flow,
+                headers=item.get("headers", {}),
+            )
+        )
 
     def _push(self, item: dict[str, Any]) -> dict[str, str]:
-        keyed = (job for job in self.jobs if job.unique_key and (job.queue, job.unique_key) == (item["queue"], item.get("uniqueKey"))
-                 and job.attempts == 0 and job.state in WAITING)
+        keyed = (
+            job
+            for job in self.jobs
+            if job.unique_key
+            and (job.queue, job.unique_key) == (item["queue"], item.get("uniqueKey"))
+            and job.attempts == 0
+            and job.state in WAITING
+        )
         if twin := self._find(item["queue"], item["transactionId"]) or next(keyed, None):
             return {"status": "duplicate", "transaction_id": twin.id}
         self._store(item, item["transactionId"], item["payload"])
@@ -120,7 +195,11 @@ class FakeBroker(Broker):
 
     def _set_timer(self, timer: dict[str, Any]) -> None:
         if (job := self._find(timer["queue"], timer["timerKey"])) and job.state == "scheduled":
-            job.payload, job.delay_seconds, job.run_at = timer["data"], timer.get("delaySeconds"), timer.get("deliverAt")
+            job.payload, job.delay_seconds, job.run_at = (
+                timer["data"],
+                timer.get("delaySeconds"),
+                timer.get("deliverAt"),
+            )
             job.headers = timer.get("headers", {})
         else:
             self._store(timer, timer["txn"], timer["data"])

@@ -1,4 +1,5 @@
 """Runs the jobs of a fake."""
+
 import copy
 import json
 from typing import Any
@@ -15,8 +16,11 @@ async def run_waiting(broker: FakeBroker, handlers: Work, around: Around | None)
     for record in records:
         if record.prepare:
             await record.prepare(broker)
-    handlers = {record.queue: record.handler for record in records
-                if not (record.prepare and broker.options[record.queue].get("paused"))}
+    handlers = {
+        record.queue: record.handler
+        for record in records
+        if not (record.prepare and broker.options[record.queue].get("paused"))
+    }
     untried = [job for queue in handlers for job in broker.added(queue)]
     for added in untried:
         if added.state == "scheduled" and "after" in added.flow:
@@ -26,8 +30,17 @@ async def run_waiting(broker: FakeBroker, handlers: Work, around: Around | None)
         untried.remove(job)
         job.state, job.attempts = "running", job.attempts + 1
         last = job.failures >= broker.options[job.queue]["retryLimit"]
-        delivery: Any = dict(queue=job.queue, transactionId=job.id, deliveryAttempt=job.attempts, leaseId="", consumerGroup="",
-                             offset=0, partition="Default", data=copy.deepcopy(job.payload), headers=dict(job.headers))
+        delivery: Any = dict(
+            queue=job.queue,
+            transactionId=job.id,
+            deliveryAttempt=job.attempts,
+            leaseId="",
+            consumerGroup="",
+            offset=0,
+            partition="Default",
+            data=copy.deepcopy(job.payload),
+            headers=dict(job.headers),
+        )
         outcome = await Attempt(broker, delivery, handlers[job.queue], last, fake=True).run()
         if job.state == "cancelled":
             continue

@@ -1,4 +1,5 @@
 """Keeps a worker in the broker's list. The work goes on if that fails."""
+
 import asyncio
 import os
 import socket
@@ -16,9 +17,20 @@ QUICK_REPEATS = 5
 
 
 class Heartbeat:
-    def __init__(self, broker: Broker, queues: list[dict[str, str]], concurrency: int, leases: Callable[[], list[str]]) -> None:
+    def __init__(
+        self,
+        broker: Broker,
+        queues: list[dict[str, str]],
+        concurrency: int,
+        leases: Callable[[], list[str]],
+    ) -> None:
         """`queues` grows as they are prepared. `leases` gives one for each job."""
-        self._broker, self._queues, self._concurrency, self._leases = broker, queues, concurrency, leases
+        self._broker, self._queues, self._concurrency, self._leases = (
+            broker,
+            queues,
+            concurrency,
+            leases,
+        )
         self._path = f"workers/{uuid.uuid4()}"
         self._started = False
         # The latest heartbeat got a server error or no answer. Polls wait through an outage of the database, and so hide it.
@@ -41,9 +53,16 @@ class Heartbeat:
 
     def _body(self, state: str) -> dict[str, object]:
         leases = self._leases()
-        return {"kind": "python", "host": socket.gethostname() or "unknown", "pid": os.getpid(), "state": state,
-                "queues": list(self._queues), "concurrency": self._concurrency, "running": min(len(leases), self._concurrency),
-                "leases": sorted(set(leases))}
+        return {
+            "kind": "python",
+            "host": socket.gethostname() or "unknown",
+            "pid": os.getpid(),
+            "state": state,
+            "queues": list(self._queues),
+            "concurrency": self._concurrency,
+            "running": min(len(leases), self._concurrency),
+            "leases": sorted(set(leases)),
+        }
 
     async def _send(self, body: object, seconds: float) -> bool:
         try:

@@ -1,4 +1,5 @@
 """Renews a worker's leases, and stops the jobs that have lost theirs."""
+
 import asyncio
 import time
 from collections.abc import Callable, Coroutine
@@ -16,7 +17,13 @@ RENEWALS_PER_LEASE = 6  # A renewal also finds cancelled jobs.
 
 
 class Leases:
-    def __init__(self, broker: Broker, seconds: int, slots: set[Slot], spawn: Callable[[Coroutine[Any, Any, None]], object]) -> None:
+    def __init__(
+        self,
+        broker: Broker,
+        seconds: int,
+        slots: set[Slot],
+        spawn: Callable[[Coroutine[Any, Any, None]], object],
+    ) -> None:
         self._broker, self._seconds, self._slots, self._spawn = broker, seconds, slots, spawn
         self.unlogged_losses = 0
 
@@ -43,10 +50,14 @@ class Leases:
     async def _renew(self, lease: Lease) -> None:
         sent_at = time.monotonic()
         try:
-            answer = await self._broker.request("POST", f"{path_of('lease', lease.id)}/extend", {"seconds": self._seconds})
+            answer = await self._broker.request(
+                "POST", f"{path_of('lease', lease.id)}/extend", {"seconds": self._seconds}
+            )
             renewed = answer["success"]
         except Exception as error:
-            lease.failing |= lease.deadline <= sent_at + self._seconds  # A later renewal may have overtaken it.
+            lease.failing |= (
+                lease.deadline <= sent_at + self._seconds
+            )  # A later renewal may have overtaken it.
             return log.warning("The worker cannot renew a lease, and will try again: %s", error)
         lease.failing = False
         if renewed:
@@ -70,8 +81,13 @@ class Leases:
         """The broker also refuses the lease of a cancelled job, which is no trouble."""
         cancelled = False
         with suppress(Exception):
-            cancelled = refused and (await read_job(self._broker, slot.message))["state"] == "cancelled"
+            cancelled = (
+                refused and (await read_job(self._broker, slot.message))["state"] == "cancelled"
+            )
         self.unlogged_losses -= 1
         if not cancelled:
-            log.warning("The job %s of %s has lost its lease, and may run again elsewhere",
-                        slot.message["transactionId"], slot.message["queue"])
+            log.warning(
+                "The job %s of %s has lost its lease, and may run again elsewhere",
+                slot.message["transactionId"],
+                slot.message["queue"],
+            )

@@ -1,4 +1,5 @@
 """Tells the application of failed jobs. Nothing that its on_error does can harm the worker."""
+
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Coroutine
@@ -15,20 +16,34 @@ MAX_PENDING = 10_000
 
 
 class Reports:
-    def __init__(self, on_error: Callable[[BaseException, RunningJob], object] | None, handler_loop: HandlerLoop,
-                 spawn: Callable[[Coroutine[Any, Any, None]], Awaitable[None]]) -> None:
+    def __init__(
+        self,
+        on_error: Callable[[BaseException, RunningJob], object] | None,
+        handler_loop: HandlerLoop,
+        spawn: Callable[[Coroutine[Any, Any, None]], Awaitable[None]],
+    ) -> None:
         self._on_error, self._handler_loop, self._spawn = on_error, handler_loop, spawn
         self._threads = asyncio.Semaphore(MAX_THREADS)
         self.pending = 0  # Calls of on_error.
 
     def failure(self, job: RunningJob, error: BaseException) -> None:
-        log.error("The job %s of %s failed in attempt %d", job.id, job.queue, job.attempt,
-                  exc_info=(type(error), error, error.__traceback__))
+        log.error(
+            "The job %s of %s failed in attempt %d",
+            job.id,
+            job.queue,
+            job.attempt,
+            exc_info=(type(error), error, error.__traceback__),
+        )
         self.call_on_error(job, error)
 
     def call_on_error(self, job: RunningJob, error: BaseException) -> Awaitable[None] | None:
         if self.pending >= MAX_PENDING:
-            log.warning("on_error misses the job %s of %s, because %d of its calls have not ended", job.id, job.queue, self.pending)
+            log.warning(
+                "on_error misses the job %s of %s, because %d of its calls have not ended",
+                job.id,
+                job.queue,
+                self.pending,
+            )
         elif on_error := self._on_error:
             self.pending += 1
             return self._spawn(self._call(lambda: on_error(error, job), job))

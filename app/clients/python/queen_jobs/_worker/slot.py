@@ -1,4 +1,5 @@
 """A job in the worker, from its arrival until its ack is answered."""
+
 import asyncio
 import time
 from dataclasses import dataclass, field
@@ -12,7 +13,9 @@ from .source import Source
 class Lease:
     id: str
     deadline: float  # On this process's monotonic clock.
-    failing: bool = False  # Whether its last renewal ended in an error, or its deadline has passed since.
+    failing: bool = (
+        False  # Whether its last renewal ended in an error, or its deadline has passed since.
+    )
 
 
 @dataclass(eq=False)
@@ -45,7 +48,11 @@ class Slot:
 
     @property
     def is_between_threads(self) -> bool:
-        return self.attempt is not None and not self.outcome.done() and (self.attempt.ended or self.started_at is None)
+        return (
+            self.attempt is not None
+            and not self.outcome.done()
+            and (self.attempt.ended or self.started_at is None)
+        )
 
     def let_go(self) -> None:
         self.holds -= 1

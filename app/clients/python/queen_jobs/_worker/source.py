@@ -1,4 +1,5 @@
 """One queue of a worker: how many of its jobs are here, and what is known of their length and size."""
+
 import marshal
 import math
 import sys
@@ -24,7 +25,11 @@ class Source:
         self.running = self.waiting = 0
         self.streak = 0  # Quick jobs in a row.
         self.mean_seconds, self.job_bytes = 0.0, 1.0
-        self.served_at, self.served_jobs, self.served_lone_repeat = -math.inf, 0, False  # Of the latest answer.
+        self.served_at, self.served_jobs, self.served_lone_repeat = (
+            -math.inf,
+            0,
+            False,
+        )  # Of the latest answer.
 
     @property
     def slots(self) -> int:
@@ -42,8 +47,15 @@ class Source:
     def is_quick(self) -> bool:
         """Whether its jobs may be fetched ahead. Under a limit, a job that waits here would use up a place, or risk its only delivery."""
         option, queue = self._queues.known_option, self.work.queue
-        return self.work.fetch_ahead and self.streak >= MIN_STREAK and not (
-            option(queue, "maxConcurrency") or option(queue, "rateLimit") or option(queue, "maxDeliveries") == 1)
+        return (
+            self.work.fetch_ahead
+            and self.streak >= MIN_STREAK
+            and not (
+                option(queue, "maxConcurrency")
+                or option(queue, "rateLimit")
+                or option(queue, "maxDeliveries") == 1
+            )
+        )
 
     def note_answer(self, messages: list[Message]) -> int:
         """Returns the mean size of its jobs. marshal gives about that of JSON, in much less time."""

@@ -1,4 +1,5 @@
 """Counts the requests to stop a worker."""
+
 import os
 import signal
 import threading
@@ -23,7 +24,9 @@ def stop_requests(event: Event | None) -> Iterator[Callable[[], int]]:
     previous = {int(number): signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
 
     def receive(number: int, frame: FrameType | None) -> None:
-        if os.getpid() != pid:  # A handler has forked, as multiprocessing does, and must be able to end its child.
+        if (
+            os.getpid() != pid
+        ):  # A handler has forked, as multiprocessing does, and must be able to end its child.
             signal.signal(number, previous[number] or signal.SIG_DFL)
             return signal.raise_signal(number)
         received.append(number)

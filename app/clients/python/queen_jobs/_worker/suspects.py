@@ -1,4 +1,5 @@
 """Keeps a job that may kill its process apart from other jobs whose lease has expired. app/clients/README.md has the rules."""
+
 import math
 import threading
 import time
@@ -24,16 +25,30 @@ class Suspects:
                 self._admit_expired(slot, max_deliveries)
 
     def _admit_expired(self, slot: Slot, max_deliveries: object) -> None:
-        now, is_suspect = time.monotonic(), slot.expiries >= SUSPECT_EXPIRIES or slot.expiries + 1 == max_deliveries
-        blocker = next((other for other in self._expired if other is self.current or (is_suspect and not other.outcome.done())), None)
+        now, is_suspect = (
+            time.monotonic(),
+            slot.expiries >= SUSPECT_EXPIRIES or slot.expiries + 1 == max_deliveries,
+        )
+        blocker = next(
+            (
+                other
+                for other in self._expired
+                if other is self.current or (is_suspect and not other.outcome.done())
+            ),
+            None,
+        )
         self._expired.add(slot)
         if blocker:
-            slot.give_back(min(max(math.ceil((now - blocker.arrived_at) / 2), 1), MAX_DELAY_SECONDS))
+            slot.give_back(
+                min(max(math.ceil((now - blocker.arrived_at) / 2), 1), MAX_DELAY_SECONDS)
+            )
         elif is_suspect:
             if (rest := self._pause_end + PAUSE_SECONDS - now) <= 0:
                 self._pauses_start = now
             elif self._pause_end - self._pauses_start >= PAUSE_SECONDS:
-                return slot.give_back(math.ceil(rest))  # The other jobs get as much time as the pauses took.
+                return slot.give_back(
+                    math.ceil(rest)
+                )  # The other jobs get as much time as the pauses took.
             self.current = slot
 
     def remove(self, slot: Slot) -> None:

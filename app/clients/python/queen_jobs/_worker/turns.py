@@ -1,4 +1,5 @@
 """Lets a fixed number of jobs run, and chooses the next among those that were fetched ahead."""
+
 import time
 from collections import deque
 from collections.abc import Callable
@@ -10,25 +11,33 @@ MAX_WAIT_SECONDS = 1
 
 
 class Turns:
-    def __init__(self, sources: list[Source], concurrency: int, begin: Callable[[Slot], None]) -> None:
+    def __init__(
+        self, sources: list[Source], concurrency: int, begin: Callable[[Slot], None]
+    ) -> None:
         """end() must follow each call of `begin`."""
         self._sources, self._concurrency, self._begin = sources, concurrency, begin
         self.running: dict[Slot, float] = {}  # With the start of the turn.
-        self._lines: dict[Source, deque[Slot]] = {}  # None is empty. The one that was served last comes last.
+        self._lines: dict[
+            Source, deque[Slot]
+        ] = {}  # None is empty. The one that was served last comes last.
 
     def take(self, slot: Slot) -> None:
         source = slot.source
         if len(self.running) < self._concurrency and source.running < source.limit:
             return self._grant(slot)
         line = self._lines.get(source) or self._lines.setdefault(source, deque())
-        overtakes = slot.alone and (slot.message["deliveryAttempt"] > 1 or min(self._concurrency, source.limit) > 1)
+        overtakes = slot.alone and (
+            slot.message["deliveryAttempt"] > 1 or min(self._concurrency, source.limit) > 1
+        )
         (line.appendleft if overtakes else line.append)(slot)
         source.waiting = len(line)
 
     def end(self, ended: Slot) -> None:
         ended.source.running -= 1
         ended.source.note_end(time.perf_counter() - self.running.pop(ended))
-        while len(self.running) < self._concurrency and (ready := [source for source in self._lines if source.running < source.limit]):
+        while len(self.running) < self._concurrency and (
+            ready := [source for source in self._lines if source.running < source.limit]
+        ):
             source = max(ready, key=self._rank) if ready[1:] else ready[0]
             slot = self._lines[source].popleft()
             self._keep(source, self._lines[source])
@@ -38,8 +47,12 @@ class Turns:
         """A job is late if the running ones have turned out to be long."""
         now = time.monotonic()
         for source, line in list(self._lines.items()):
-            if late := {slot for slot in line
-                        if not only_late or now - slot.arrived_at > (QUICK_SECONDS if slot.alone else MAX_WAIT_SECONDS)}:
+            if late := {
+                slot
+                for slot in line
+                if not only_late
+                or now - slot.arrived_at > (QUICK_SECONDS if slot.alone else MAX_WAIT_SECONDS)
+            }:
                 for slow in self._sources if source.running < source.limit else [source]:
                     slow.streak = 0
                 for slot in line:

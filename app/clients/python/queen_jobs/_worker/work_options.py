@@ -1,4 +1,5 @@
 """What a worker is told to do: its options, and a record for each queue."""
+
 import logging
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping
@@ -49,7 +50,9 @@ class QueueWork:
     timeout_seconds: float | None = None  # The worker's by default.
     concurrency: int | None = None  # In this worker.
     priority: float = 0  # A higher one goes first, and equal ones take turns.
-    prepare: Callable[[Broker], Awaitable[object]] | None = None  # Repeated until it succeeds. Only then is the queue polled.
+    prepare: Callable[[Broker], Awaitable[object]] | None = (
+        None  # Repeated until it succeeds. Only then is the queue polled.
+    )
     fetch_ahead: bool = True
 
 
@@ -57,7 +60,10 @@ def records_of(work: Handlers | list[QueueWork]) -> list[QueueWork]:
     """Handlers by queue get falling priorities."""
     if not (isinstance(work, list) and work and isinstance(work[0], QueueWork)):
         check_handlers(handlers := cast(Handlers, work))
-        return [QueueWork(queue, handler, priority=-i, fetch_ahead=False) for i, (queue, handler) in enumerate(handlers.items())]
+        return [
+            QueueWork(queue, handler, priority=-i, fetch_ahead=False)
+            for i, (queue, handler) in enumerate(handlers.items())
+        ]
     check_range("the number of tasks", len(work), 1, MAX_QUEUES)
     [(queue, count)] = Counter(record.queue for record in work).most_common(1)
     if count > 1:
@@ -66,8 +72,14 @@ def records_of(work: Handlers | list[QueueWork]) -> list[QueueWork]:
 
 
 def check_handlers(handlers: Mapping[str, Any]) -> None:
-    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)):
-        raise TypeError('the handlers must be a dict with a function for each queue, such as {"mail": send}')
+    if not (
+        isinstance(handlers, Mapping)
+        and handlers
+        and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)
+    ):
+        raise TypeError(
+            'the handlers must be a dict with a function for each queue, such as {"mail": send}'
+        )
     for queue, work in handlers.items():
         name_of(queue)
         warn_of_lost_default(work, queue)

@@ -2,6 +2,7 @@
 
 Only `work` and `healthy` run in the caller's threads. All else runs in the request loop.
 """
+
 import asyncio
 import contextvars
 import math
@@ -34,8 +35,12 @@ PREPARATIONS = 4  # Of queues, at a time.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
 GATHER_ROUNDS = 20  # While jobs are on their way to or from another thread.
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
-PARTIAL_POLL_SECONDS = 0.25  # The wait of a poll that leaves a queue out. Ending one early could lose its answer.
-EMPTY_POLL_SECONDS = 0.5  # The least time for an empty poll, which a broker in maintenance answers at once.
+PARTIAL_POLL_SECONDS = (
+    0.25  # The wait of a poll that leaves a queue out. Ending one early could lose its answer.
+)
+EMPTY_POLL_SECONDS = (
+    0.5  # The least time for an empty poll, which a broker in maintenance answers at once.
+)
 IDLE_POLL_SECONDS = 1  # A long poll that breaks later than this may have met a balancer's limit.
 CLEANUP_SECONDS = 2  # After the grace, for the last acks and for handlers that were told to stop.
 CHECK_SECONDS = 0.1
@@ -44,25 +49,44 @@ CHECK_SECONDS = 0.1
 class Worker:
     """Must be made in the event loop for its async handlers."""
 
-    def __init__(self, broker: Broker, group: str | None, handlers: Handlers | list[QueueWork], options: WorkOptions,
-                 stop_requests: Callable[[], int], new_attempt: Callable[..., Attempt] = Attempt) -> None:
+    def __init__(
+        self,
+        broker: Broker,
+        group: str | None,
+        handlers: Handlers | list[QueueWork],
+        options: WorkOptions,
+        stop_requests: Callable[[], int],
+        new_attempt: Callable[..., Attempt] = Attempt,
+    ) -> None:
         self._new_attempt = new_attempt
         records = records_of(handlers)
         self._options, self._stop_requests = options, stop_requests
-        self._concurrency, self._lease_seconds = int(options.concurrency), math.ceil(options.lease_seconds)
+        self._concurrency, self._lease_seconds = (
+            int(options.concurrency),
+            math.ceil(options.lease_seconds),
+        )
         self._context = contextvars.copy_context()
         self._context.run(worker_logger.set, options.logger)
         self._handler_loop = self._context.run(HandlerLoop, contain=options.contain)
         self._broker = broker.with_mode(blocks=False)
         self._broker.token_loop = self._handler_loop.loop
-        self._queues, self._groups, self._acks = Queues(self._broker), Groups(self._broker, group), Acks(self._broker)
+        self._queues, self._groups, self._acks = (
+            Queues(self._broker),
+            Groups(self._broker, group),
+            Acks(self._broker),
+        )
         sources = [Source(record, self._queues) for record in records]
         self._sources = {source.work.queue: source for source in sources}
         self._prepared: list[dict[str, str]] = []
-        self._demand, self._turns = Demand(sources, self._concurrency), Turns(sources, self._concurrency, self._begin)
+        self._demand, self._turns = (
+            Demand(sources, self._concurrency),
+            Turns(sources, self._concurrency, self._begin),
+        )
         self._reports = Reports(options.on_error, self._handler_loop, self._spawn)
         self._slots: set[Slot] = set()  # Until the ack is answered.
-        self._interrupted: set[Slot] = set()  # Jobs that have an outcome, although their handler has not ended.
+        self._interrupted: set[Slot] = (
+            set()
+        )  # Jobs that have an outcome, although their handler has not ended.
         self._finished: dict[str, list[tuple[Slot, Ack]]] = {}  # By group.
         self._leases = Leases(self._broker, self._lease_seconds, self._slots, self._spawn)
         self._suspects = suspects_of(os.getpid())
@@ -70,7 +94,12 @@ class Worker:
         self._changed = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         self._started = self._can_poll = self._stopping = self._grace_is_over = False
-        self._heartbeat = Heartbeat(self._broker, self._prepared, self._concurrency, lambda: [slot.lease.id for slot in self._slots])
+        self._heartbeat = Heartbeat(
+            self._broker,
+            self._prepared,
+            self._concurrency,
+            lambda: [slot.lease.id for slot in self._slots],
+        )
 
     async def work(self) -> None:
         """The first request to stop drains the worker, as a cancel of its task does. The second gives running jobs back."""
@@ -83,9 +112,16 @@ class Worker:
                 await self._handler_loop.wait_for(requests)
 
     def healthy(self) -> bool:
-        return (self._can_poll and not self._is_stopping() and not self._acks.repeating and self._leases.are_sound()
-                and len(self._prepared) == len(self._sources)
-                and len(self._hung()) < self._concurrency and not self._loop_is_stuck() and not self._heartbeat.sees_outage)
+        return (
+            self._can_poll
+            and not self._is_stopping()
+            and not self._acks.repeating
+            and self._leases.are_sound()
+            and len(self._prepared) == len(self._sources)
+            and len(self._hung()) < self._concurrency
+            and not self._loop_is_stuck()
+            and not self._heartbeat.sees_outage
+        )
 
     def _is_stopping(self) -> bool:
         return self._stopping or self._stop_requests() > 0 or self._handler_loop.is_closing()
@@ -94,7 +130,9 @@ class Worker:
         return time.monotonic() - self._handler_loop.seen_at > self._lease_seconds
 
     def _may_fetch(self) -> bool:
-        return not (self._is_stopping() or self._suspects.pauses_fetching() or self._loop_is_stuck())
+        return not (
+            self._is_stopping() or self._suspects.pauses_fetching() or self._loop_is_stuck()
+        )
 
     def _hung(self) -> set[Slot]:
         return self._interrupted if self._options.hold_slots else set()
@@ -123,12 +161,26 @@ class Worker:
             deadline = math.inf if grace is None else time.monotonic() + grace
             await asyncio.wait([polls], timeout=LAST_POLL_SECONDS)
             polls.cancel()
-            await self._until(lambda: not self._slots or self._stop_requests() > 1 or self._handler_loop.is_closing(), deadline)
+            await self._until(
+                lambda: (
+                    not self._slots or self._stop_requests() > 1 or self._handler_loop.is_closing()
+                ),
+                deadline,
+            )
             self._grace_is_over = True
             for slot in self._slots:
                 slot.give_back()
-            await self._until(lambda: not (self._slots or self._interrupted or self._leases.unlogged_losses or self._reports.pending),
-                              time.monotonic() + CLEANUP_SECONDS)
+            await self._until(
+                lambda: (
+                    not (
+                        self._slots
+                        or self._interrupted
+                        or self._leases.unlogged_losses
+                        or self._reports.pending
+                    )
+                ),
+                time.monotonic() + CLEANUP_SECONDS,
+            )
             for slot in self._slots:
                 _warn_of_ack(slot, "the worker has stopped without an answer")
         finally:
@@ -156,11 +208,23 @@ class Worker:
             problems: dict[str, list[str]] = {}
             rest = iter(unprepared)
             await asyncio.gather(*(self._prepare(rest, problems) for _ in range(PREPARATIONS)))
-            self._prepared[:] = [{"queue": queue, "consumerGroup": each.group} for queue, each in self._sources.items() if each.group]
+            self._prepared[:] = [
+                {"queue": queue, "consumerGroup": each.group}
+                for queue, each in self._sources.items()
+                if each.group
+            ]
             for problem, queues in problems.items():
-                log.warning("The worker cannot poll, and will try again: %s (for %s)", problem, ", ".join(queues))
+                log.warning(
+                    "The worker cannot poll, and will try again: %s (for %s)",
+                    problem,
+                    ", ".join(queues),
+                )
             unprepared = [source for source in unprepared if source.group is None]
-            if not self._started and self._prepared and all(source.work.prepare for source in unprepared):
+            if (
+                not self._started
+                and self._prepared
+                and all(source.work.prepare for source in unprepared)
+            ):
                 self._started = True
                 self._spawn(self._heartbeat.run(self._is_stopping))
             self._changed.set()
@@ -183,7 +247,12 @@ class Worker:
         while not self._stopping:
             waits = False
             try:
-                await self._until(lambda: self._stopping or (self._started and self._may_fetch() and self._demand.has_room()))
+                await self._until(
+                    lambda: (
+                        self._stopping
+                        or (self._started and self._may_fetch() and self._demand.has_room())
+                    )
+                )
                 if self._stopping:
                     return
                 start, waits = time.monotonic(), not (probes or self._suspects.current)
@@ -197,7 +266,11 @@ class Worker:
                 probes = False
             except Exception as error:
                 probes = True
-                if waits and time.monotonic() - start >= IDLE_POLL_SECONDS and not isinstance(error, TimeoutError):
+                if (
+                    waits
+                    and time.monotonic() - start >= IDLE_POLL_SECONDS
+                    and not isinstance(error, TimeoutError)
+                ):
                     failures = 0
                     continue
                 self._can_poll = False
@@ -207,13 +280,26 @@ class Worker:
 
     async def _fetch(self, ask: Ask, timeout_ms: int) -> bool:
         with self._demand.reserving(ask):
-            answer = await self._broker.request("POST", f"pop/queues?wait=true&timeout={timeout_ms}", self._list_for(ask))
+            answer = await self._broker.request(
+                "POST", f"pop/queues?wait=true&timeout={timeout_ms}", self._list_for(ask)
+            )
         self._receive(messages := answer["messages"] if answer else [])
         return bool(messages)
 
     def _list_for(self, ask: Ask) -> object:
-        return {"queues": [{"queue": source.work.queue, "consumerGroup": source.group, "batch": jobs, "partitions": jobs,
-                            "leaseSeconds": self._lease_seconds, "batchRetries": True} for source, jobs in ask.items()]}
+        return {
+            "queues": [
+                {
+                    "queue": source.work.queue,
+                    "consumerGroup": source.group,
+                    "batch": jobs,
+                    "partitions": jobs,
+                    "leaseSeconds": self._lease_seconds,
+                    "batchRetries": True,
+                }
+                for source, jobs in ask.items()
+            ]
+        }
 
     def _receive(self, messages: list[Message]) -> None:
         """Each job has a partitionId of its own. Messages that share one run in order."""
@@ -222,21 +308,30 @@ class Worker:
             return
         source = self._sources[messages[0]["queue"]]
         size = source.note_answer(messages)
-        leases = {id: Lease(id, time.monotonic() + self._lease_seconds) for id in {message["leaseId"] for message in messages}}
+        leases = {
+            id: Lease(id, time.monotonic() + self._lease_seconds)
+            for id in {message["leaseId"] for message in messages}
+        }
         partitions: dict[str, list[Message]] = {}
         for message in messages:
             partitions.setdefault(message["partitionId"], []).append(message)
         for first, *later in partitions.values():
-            self._start(Slot(source, first, later, leases[first["leaseId"]], len(messages) == 1, size))
+            self._start(
+                Slot(source, first, later, leases[first["leaseId"]], len(messages) == 1, size)
+            )
 
     def _start(self, slot: Slot) -> None:
         self._slots.add(slot)
         slot.source.held += 1
         slot.source.held_bytes += slot.size
         slot.outcome.add_done_callback(lambda _: self._finish(slot))
-        if self._stopping:  # A job that arrives at the very end must not stay in the list of the process.
+        if (
+            self._stopping
+        ):  # A job that arrives at the very end must not stay in the list of the process.
             return slot.give_back()
-        self._suspects.admit(slot, self._queues.known_option(slot.message["queue"], "maxDeliveries"))
+        self._suspects.admit(
+            slot, self._queues.known_option(slot.message["queue"], "maxDeliveries")
+        )
         self._turns.take(slot)
 
     def _remove(self, slot: Slot) -> None:
@@ -249,6 +344,7 @@ class Worker:
 
     def _end_turn_after(self, task: asyncio.Task[None], slot: Slot) -> None:
         """For a handler that has outlasted its outcome."""
+
         def on_end(_: object) -> None:
             self._interrupted.remove(slot)
             if self._options.hold_slots:
@@ -275,7 +371,9 @@ class Worker:
         elif slot.task:
             self._turns.end(slot)
         if self._handler_loop.is_closing() and slot.started_at and outcome == Outcome("retry"):
-            return self._remove(slot)  # The job may have ended the loop. As after a crash, its lease must expire to count that.
+            return self._remove(
+                slot
+            )  # The job may have ended the loop. As after a crash, its lease must expire to count that.
         finished = self._finished.setdefault(message["consumerGroup"], [])
         finished.append((slot, ack_of(message, outcome)))
         if len(finished) == 1:
@@ -286,7 +384,9 @@ class Worker:
     def _time(self, slot: Slot) -> None:
         """The timeout counts from the handler's start, which a blocked loop can delay."""
         limit = slot.source.work.timeout_seconds or self._options.timeout_seconds
-        if (left := limit if slot.started_at is None else slot.started_at + limit - time.monotonic()) > 0:
+        if (
+            left := limit if slot.started_at is None else slot.started_at + limit - time.monotonic()
+        ) > 0:
             slot.timer = asyncio.get_running_loop().call_later(left, self._time, slot)
         else:
             late = f"the job ran longer than timeout_seconds, {limit}"
@@ -294,7 +394,12 @@ class Worker:
 
     async def _attempt(self, slot: Slot) -> None:
         if slot is self._suspects.current:
-            await self._until(lambda: self._stopping or not (self._demand.is_fetching() or self._suspects.endangers_others()))
+            await self._until(
+                lambda: (
+                    self._stopping
+                    or not (self._demand.is_fetching() or self._suspects.endangers_others())
+                )
+            )
         last = not slot.outcome.done() and await self._queues.is_last_attempt(slot.message)
         self._leases.check(slot)
         if self._is_stopping() or slot.outcome.done():
@@ -303,7 +408,12 @@ class Worker:
         try:
             outcome = await slot.attempt.run(self._handler_loop)
         except RuntimeError as error:  # The process has no thread left.
-            log.warning("The job %s of %s cannot start, and is given back: %s", slot.message["transactionId"], slot.message["queue"], error)
+            log.warning(
+                "The job %s of %s cannot start, and is given back: %s",
+                slot.message["transactionId"],
+                slot.message["queue"],
+                error,
+            )
             return slot.give_back(delay_seconds=1)
         self._leases.check(slot)
         # A handler that was told to stop may have returned with its work half done.
@@ -330,9 +440,13 @@ class Worker:
             ask = self._demand.ask(ahead=not self._suspects.current) if self._may_fetch() else {}
             deadline = time.monotonic() + self._lease_seconds
             with self._demand.reserving(ask):
-                results, messages = await self._acks.send(group, [ack for _, ack in finished], [slot.message for slot, _ in finished],
-                                                          self._list_for(ask) if ask else None,
-                                                          lambda: not self._grace_is_over and time.monotonic() < deadline)
+                results, messages = await self._acks.send(
+                    group,
+                    [ack for _, ack in finished],
+                    [slot.message for slot, _ in finished],
+                    self._list_for(ask) if ask else None,
+                    lambda: not self._grace_is_over and time.monotonic() < deadline,
+                )
         for (slot, _), result in zip(finished, results):
             self._remove(slot)
             if slot.later:
@@ -340,7 +454,11 @@ class Worker:
             if not result["success"]:
                 _warn_of_ack(slot, result["error"])
             elif slot.later and not result["leaseReleased"]:
-                self._start(successor := Slot(slot.source, slot.later[0], slot.later[1:], slot.lease, size=slot.size))
+                self._start(
+                    successor := Slot(
+                        slot.source, slot.later[0], slot.later[1:], slot.lease, size=slot.size
+                    )
+                )
                 if slot in self._hung():
                     successor.give_back()
         if messages:
@@ -351,4 +469,9 @@ class Worker:
 
 def _warn_of_ack(slot: Slot, reason: str) -> None:
     if not (slot.lost or (slot.attempt and slot.attempt.stop_reason)):
-        log.warning("The ack of the job %s of %s failed: %s", slot.message["transactionId"], slot.message["queue"], reason)
+        log.warning(
+            "The ack of the job %s of %s failed: %s",
+            slot.message["transactionId"],
+            slot.message["queue"],
+            reason,
+        )

@@ -1,4 +1,5 @@
 """Enqueues Django's tasks and reads their results."""
+
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 import sys
 import uuid
@@ -23,8 +24,12 @@ from ._registry import declared, find_task
 from ._results import new_result, result_of_job, split_id, update
 from ._settings import jobs_of
 
-_clients: dict[tuple[str, bool], Jobs] = {}  # By alias and `_is_testing`. Django makes a backend for each thread or async request.
-setting_changed.connect(lambda setting, **kwargs: _clients.clear() if setting == "TASKS" else None, weak=False)
+_clients: dict[
+    tuple[str, bool], Jobs
+] = {}  # By alias and `_is_testing`. Django makes a backend for each thread or async request.
+setting_changed.connect(
+    lambda setting, **kwargs: _clients.clear() if setting == "TASKS" else None, weak=False
+)
 
 
 def _is_testing() -> bool:
@@ -42,7 +47,9 @@ class Backend(BaseTaskBackend):
     @property
     def _jobs(self) -> Jobs:
         key = self.alias, _is_testing()
-        return _clients.get(key) or _clients.setdefault(key, jobs_of(self.alias, self.queues, self.options, fake=key[1]))
+        return _clients.get(key) or _clients.setdefault(
+            key, jobs_of(self.alias, self.queues, self.options, fake=key[1])
+        )
 
     def validate_task(self, task: Task) -> None:
         super().validate_task(task)
@@ -52,13 +59,17 @@ class Backend(BaseTaskBackend):
         self.validate_task(task)
         id, run_at = uuid.uuid4().hex, task.run_after
         result = update(new_result(task, id, args, kwargs), enqueued_at=timezone.now())
-        to_json(payload := {"task": task.module_path, "args": result.args, "kwargs": result.kwargs})  # It must fail before the commit.
+        to_json(
+            payload := {"task": task.module_path, "args": result.args, "kwargs": result.kwargs}
+        )  # It must fail before the commit.
         if run_at and timezone.is_naive(run_at):
             run_at = timezone.make_aware(run_at, timezone.get_default_timezone())
         add = partial(self._jobs.tasks[task.queue_name].add, payload, id=id, run_at=run_at)
         if database := self.options.get("DATABASE"):
             add(tx=connections[database])
-        elif connections[DEFAULT_DB_ALIAS].in_atomic_block and not _is_testing():  # A TestCase never commits.
+        elif (
+            connections[DEFAULT_DB_ALIAS].in_atomic_block and not _is_testing()
+        ):  # A TestCase never commits.
             connections[DEFAULT_DB_ALIAS].on_commit(add)
         else:
             add()
@@ -68,10 +79,18 @@ class Backend(BaseTaskBackend):
     def get_result(self, result_id: str) -> TaskResult:
         queue, id = split_id(str(result_id))
         try:
-            if queue in self.queues and id.strip(".") and id.isprintable() and (job := self._jobs.tasks[queue].get(id)):
+            if (
+                queue in self.queues
+                and id.strip(".")
+                and id.isprintable()
+                and (job := self._jobs.tasks[queue].get(id))
+            ):
                 return result_of_job(self.alias, job)
         except (LookupError, PermanentError, QueenError) as error:
-            if isinstance(error, QueenError) and error.status not in (400, 414):  # The id may come from a visitor.
+            if isinstance(error, QueenError) and error.status not in (
+                400,
+                414,
+            ):  # The id may come from a visitor.
                 raise
             raise TaskResultDoesNotExist(result_id) from error
         raise TaskResultDoesNotExist(result_id)
@@ -88,7 +107,11 @@ class Backend(BaseTaskBackend):
     def results(self) -> list[TaskResult]:
         """In tests: those of all enqueued tasks, oldest first."""
         fake = self._fake()
-        return [result_of_job(self.alias, job) for added in fake.added() if (job := fake.tasks[added.queue].get(added.id))]
+        return [
+            result_of_job(self.alias, job)
+            for added in fake.added()
+            if (job := fake.tasks[added.queue].get(added.id))
+        ]
 
     def run(self) -> None:
         """In tests: tries each waiting task once, whatever its delay, and raises what a task raises."""
@@ -101,5 +124,7 @@ class Backend(BaseTaskBackend):
 
     def _fake(self) -> FakeJobs:
         if not isinstance(jobs := self._jobs, FakeJobs):
-            raise RuntimeError("results, run and clear work only under Django's test runner or pytest-django")
+            raise RuntimeError(
+                "results, run and clear work only under Django's test runner or pytest-django"
+            )
         return jobs

@@ -1,4 +1,5 @@
 """Runs Django's tasks and sends their signals. A receiver's error is only logged, so that finished work does not run again."""
+
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 import inspect
 from contextlib import suppress
@@ -32,12 +33,21 @@ class Context(TaskContext):
 class _Run:
     def __init__(self, alias: str, job: RunningJob) -> None:
         self._job, now = job, timezone.now()
-        self.result: TaskResult = update(result_of_payload(alias, job.queue, job.id, job.payload), status=TaskResultStatus.RUNNING,
-                                         started_at=now, last_attempted_at=now, worker_ids=[WORKER_ID] * job.attempt)
-        self.args = ([Context(task_result=self.result, job=job)] if self.result.task.takes_context else []) + self.result.args
+        self.result: TaskResult = update(
+            result_of_payload(alias, job.queue, job.id, job.payload),
+            status=TaskResultStatus.RUNNING,
+            started_at=now,
+            last_attempted_at=now,
+            worker_ids=[WORKER_ID] * job.attempt,
+        )
+        self.args = (
+            [Context(task_result=self.result, job=job)] if self.result.task.takes_context else []
+        ) + self.result.args
 
     def start(self) -> None:
-        if self._job._once:  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
+        if (
+            self._job._once
+        ):  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
             reset_queries()
         self._send(task_started)
 
@@ -47,19 +57,33 @@ class _Run:
         except (TypeError, ValueError) as error:
             raise PermanentError(f"the task's return value is not JSON: {error}") from error
         if self._decides():
-            self._send(task_finished, status=TaskResultStatus.SUCCESSFUL, finished_at=timezone.now(), _return_value=value)
+            self._send(
+                task_finished,
+                status=TaskResultStatus.SUCCESSFUL,
+                finished_at=timezone.now(),
+                _return_value=value,
+            )
         return value
 
     def fail(self, error: BaseException, *, lost: bool = False) -> None:
-        if (lost or self._decides()) and (self._job.last_attempt or isinstance(error, PermanentError)):
-            self._send(task_finished, status=TaskResultStatus.FAILED, finished_at=timezone.now(), errors=[error_of(error_text(error))])
+        if (lost or self._decides()) and (
+            self._job.last_attempt or isinstance(error, PermanentError)
+        ):
+            self._send(
+                task_finished,
+                status=TaskResultStatus.FAILED,
+                finished_at=timezone.now(),
+                errors=[error_of(error_text(error))],
+            )
 
     def _decides(self) -> bool:
         """What a stopped or postponed task does is no outcome."""
         return not (self._job.signal.is_set() or self._job._delays)
 
     def _send(self, signal: Any, **fields: object) -> None:
-        signal.send_robust(type(self.result.task.get_backend()), task_result=update(self.result, **fields))
+        signal.send_robust(
+            type(self.result.task.get_backend()), task_result=update(self.result, **fields)
+        )
 
 
 def run_plain(alias: str, payload: object, job: RunningJob) -> object:
@@ -74,7 +98,9 @@ def run_plain(alias: str, payload: object, job: RunningJob) -> object:
 async def _run_async(alias: str, payload: object, job: RunningJob) -> object:
     await sync_to_async((run := _Run(alias, job)).start)()
     try:
-        return await sync_to_async(run.succeed)(await run.result.task.func(*run.args, **run.result.kwargs))
+        return await sync_to_async(run.succeed)(
+            await run.result.task.func(*run.args, **run.result.kwargs)
+        )
     except BaseException as error:
         await sync_to_async(run.fail)(error)
         raise
@@ -87,6 +113,7 @@ def report_lost(alias: str, error: BaseException, job: RunningJob) -> None:
 
 def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]:
     """A queue has both kinds of task. Async ones share the process's event loop, so that they can share clients."""
+
     def handle(plain: Handler, payload: Any, job: RunningJob) -> object:
         is_async = False
         with suppress(LookupError, TypeError, AttributeError):  # `plain` reports a bad payload.
@@ -94,4 +121,7 @@ def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]
         return (in_loop if is_async else plain)(payload, job)
 
     in_loop = handler_of(Task(core_of(jobs), alias, partial(_run_async, alias), {}), around)
-    return [replace(record, handler=partial(handle, record.handler)) for record in work_of(jobs.tasks.values(), around)]
+    return [
+        replace(record, handler=partial(handle, record.handler))
+        for record in work_of(jobs.tasks.values(), around)
+    ]

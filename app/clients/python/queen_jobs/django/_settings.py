@@ -1,4 +1,5 @@
 """Makes a client from a backend's settings. Each of Django's queues is one of its tasks."""
+
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 from collections.abc import Collection, Mapping
 from functools import partial
@@ -37,14 +38,28 @@ def jobs_of(alias: str, queues: Collection[str], options: Options, *, fake: bool
                 raise ValueError(f"the queue {queue} cannot have a schema")
             if database and given.get("encryption_enabled"):
                 raise ValueError(f"the encrypted queue {queue} needs a backend without DATABASE")
-            given["schedules"] = {key: _schedule_of(key, **schedule) for key, schedule in dict(given.get("schedules", {})).items()}
+            given["schedules"] = {
+                key: _schedule_of(key, **schedule)
+                for key, schedule in dict(given.get("schedules", {})).items()
+            }
             jobs.task(queue, **given)(partial(run_plain, alias))
         return jobs
     except (TypeError, ValueError) as error:
         raise ImproperlyConfigured(f"TASKS[{alias!r}]: {error}") from None
 
 
-def _schedule_of(key: str, /, task: object = None, args: object = (), kwargs: object = None, **times: object) -> dict[str, object]:
-    if not (isinstance(task, str) and isinstance(args, (list, tuple)) and isinstance(kwargs, (dict, type(None)))) or "payload" in times:
-        raise TypeError(f"the schedule {key} needs the path of a task, and takes a list args and a dict kwargs instead of a payload")
+def _schedule_of(
+    key: str, /, task: object = None, args: object = (), kwargs: object = None, **times: object
+) -> dict[str, object]:
+    if (
+        not (
+            isinstance(task, str)
+            and isinstance(args, (list, tuple))
+            and isinstance(kwargs, (dict, type(None)))
+        )
+        or "payload" in times
+    ):
+        raise TypeError(
+            f"the schedule {key} needs the path of a task, and takes a list args and a dict kwargs instead of a payload"
+        )
     return {"payload": {"task": task, "args": args, "kwargs": kwargs or {}}, **times}

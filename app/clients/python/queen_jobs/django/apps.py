@@ -1,4 +1,5 @@
 """Gives the app another label than "django"."""
+
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 from django.apps import AppConfig
 
