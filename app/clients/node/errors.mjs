@@ -3,19 +3,24 @@ import { inspect, types } from 'node:util';
 
 const MAX_CAUSES = 5;
 const MAX_CAUSE_DEPTH = 3;
+const STACK_FRAMES = /\n\s+at [^]*/;
 
 /** The broker has refused a request. */
 export class QueenError extends Error {
     name = 'QueenError';
 
     /**
-     * @param {number} status
-     * @param {string} text
+     * @param {number} status The HTTP status.
+     * @param {string} text The body of the answer.
      */
     constructor(status, text) {
         super(`Queen answered ${status}: ${text}`);
+        /** The HTTP status, such as 429 for a full queue. */
         this.status = status;
-        /** @type {{ code?: string, state?: string, error?: string }} */
+        /**
+         * The fields of the answer. It has none if the answer is not JSON.
+         * @type {{ code?: string, state?: string, error?: string }}
+         */
         this.answer = {};
         try {
             this.answer = JSON.parse(text) ?? {};
@@ -25,69 +30,119 @@ export class QueenError extends Error {
     }
 }
 
-/** Thrown by a handler when a retry cannot help. The job becomes a dead letter; under `queenctl work`, that needs --dead-on 422. */
+/**
+ * Throw it from a handler when a retry cannot help. The job is then dead at once.
+ * Under `queenctl work`, that needs `--dead-on 422`.
+ * @example
+ * if (!user) throw new PermanentError('the account was deleted');
+ */
 export class PermanentError extends Error {
     name = 'PermanentError';
-}
-
-// A process may load this package by both import and require, so each copy recognises the other's errors.
-for (const [name, type] of Object.entries({ QueenError, PermanentError })) {
-    const brand = Symbol.for(`queen-jobs.${name}`);
-    Object.defineProperty(type.prototype, brand, { value: true });
-    Object.defineProperty(type, Symbol.hasInstance, {
-        value(/** @type {unknown} */ error) {
-            return this === type
-                ? brand in Object(error)
-                : Object.prototype.isPrototypeOf.call(this.prototype, Object(error));
-        },
-    });
 }
 
 /** What job.postpone() throws. */
 export class Postponed extends Error {}
 
-/** @type {(error: unknown, ...statuses: number[]) => error is QueenError} */
-export const hasStatus = (error, ...statuses) =>
-    error instanceof QueenError && statuses.includes(error.status);
+/**
+ * Makes `instanceof` recognise the errors of another copy of this package. A process has two
+ * copies if it loads the package with both `import` and `require`.
+ * @param {Function} errorClass
+ * @param {string} name A minifier may change the class's own name.
+ */
+function shareBetweenCopies(errorClass, name) {
+    const brand = Symbol.for(`queen-jobs.${name}`);
+    Object.defineProperty(errorClass.prototype, brand, { value: true });
+    Object.defineProperty(errorClass, Symbol.hasInstance, {
+        /** @param {unknown} error */
+        value(error) {
+            if (this === errorClass) return brand in Object(error);
+            // A subclass inherits this method, and keeps the usual rule.
+            return Object.prototype.isPrototypeOf.call(this.prototype, Object(error));
+        },
+    });
+}
 
-/** A wrong URL or group gives 404 too. @type {(error: unknown) => boolean} */
-export const isNotFound = (error) =>
-    hasStatus(error, 404) &&
-    Boolean(error.answer.error) &&
-    !['no_such_route', 'no_such_group'].includes(error.answer.code ?? '');
-
-/** One line for a failed request. fetch has the reason in the cause. @type {(error: any) => string} */
-export const requestFailure = (error) =>
-    `${error?.message ?? error}${error?.cause ? ` (${error.cause.message || error.cause.code})` : ''}`;
+shareBetweenCopies(QueenError, 'QueenError');
+shareBetweenCopies(PermanentError, 'PermanentError');
 
 /**
- * Never throws. It leaves out an error's other properties, where HTTP and database clients keep credentials.
+ * @param {unknown} error
+ * @param {...number} statuses
+ * @returns {error is QueenError}
+ */
+export function hasStatus(error, ...statuses) {
+    return error instanceof QueenError && statuses.includes(error.status);
+}
+
+/**
+ * Whether the broker has no such job or queue. A wrong URL or group also gives 404.
+ * @param {unknown} error
+ */
+export function isNotFound(error) {
+    if (!hasStatus(error, 404)) return false;
+    const isFromBroker = Boolean(error.answer.error);
+    const isWrongAddress = ['no_such_route', 'no_such_group'].includes(error.answer.code ?? '');
+    return isFromBroker && !isWrongAddress;
+}
+
+/**
+ * Describes a failed request in one line. fetch puts the reason into the error's cause.
  * @param {any} error
+ */
+export function requestFailure(error) {
+    const message = `${error?.message ?? error}`;
+    if (!error?.cause) return message;
+    return `${message} (${error.cause.message || error.cause.code})`;
+}
+
+/**
+ * Describes a thrown value with its stack and causes, and never throws. It leaves out an error's
+ * other properties, where HTTP and database clients keep credentials.
+ * @param {any} error
+ * @param {number} [depth] 1 for a cause, 2 for the cause of a cause, and so on.
  * @returns {string}
  */
 export function errorText(error, depth = 0) {
     try {
-        if (!(error instanceof Error || types.isNativeError(error))) return valueText(error);
-        const { name, message, stack, cause, errors } = /** @type {AggregateError} */ (error);
-        const causes = [cause, ...(Array.isArray(errors) ? errors : [])]
-            .filter((each) => each != null && depth < MAX_CAUSE_DEPTH)
-            .slice(0, MAX_CAUSES)
-            .map((each) => errorText(each.stack ? each : (each.message ?? each), depth + 1));
-        // The stack may lack the message: Sequelize takes it from another error.
-        const frames = /\n\s+at [^]*/.exec(String(stack).replace(`: ${message}`, ''))?.[0] ?? '';
-        return [
-            `${name}: ${message || causes.map((text) => text.split('\n')[0]).join('; ')}${frames}`,
-            ...causes,
-        ].join('\nCaused by: ');
+        const isError = error instanceof Error || types.isNativeError(error);
+        if (!isError) return valueText(error);
+
+        const causes = depth < MAX_CAUSE_DEPTH ? causesOf(error) : [];
+        const causeTexts = causes.map((cause) => errorText(cause, depth + 1));
+        const summary = error.message || causeTexts.map((text) => text.split('\n')[0]).join('; ');
+        return [`${error.name}: ${summary}${framesOf(error)}`, ...causeTexts].join('\nCaused by: ');
     } catch {
         return 'the handler threw a value that cannot be read';
     }
 }
 
-/** @type {(value: unknown) => string} */
+/**
+ * Returns an error's cause, and the parts of an AggregateError.
+ * @param {{ cause?: any, errors?: unknown }} error
+ * @returns {unknown[]}
+ */
+function causesOf({ cause, errors }) {
+    const parts = Array.isArray(errors) ? errors : [];
+    return [cause, ...parts]
+        .filter((each) => each != null)
+        .slice(0, MAX_CAUSES)
+        .map((each) => (each.stack ? each : (each.message ?? each)));
+}
+
+/**
+ * Returns the stack without its heading, which can be wrong: Sequelize copies another error's.
+ * @param {Error} error
+ */
+function framesOf({ stack, message }) {
+    const withoutMessage = String(stack).replace(`: ${message}`, '');
+    return STACK_FRAMES.exec(withoutMessage)?.[0] ?? '';
+}
+
+/** @param {unknown} value */
 function valueText(value) {
+    if (typeof value === 'string') return value;
     try {
-        return typeof value === 'string' ? value : (JSON.stringify(value) ?? inspect(value));
+        return JSON.stringify(value) ?? inspect(value);
     } catch {
         return inspect(value, { depth: 1, breakLength: Infinity });
     }

@@ -1,15 +1,14 @@
 // The calls that an application makes.
-import { setTimeout as sleep } from 'node:timers/promises';
-import { execute, warnOfPool } from './client/database.mjs';
+import { addJobs, changeJob, readFlow, readJob, waitForJob } from './client/calls.mjs';
+import { warnOfPool } from './client/database.mjs';
 import { Groups } from './client/groups.mjs';
-import { checkId, checkOptions, itemOf, requiredTimeOf, timerOf } from './client/input.mjs';
+import { checkId, checkOptions } from './client/input.mjs';
+import { itemOf, requiredTimeOf, splitJob, timerOf } from './client/items.mjs';
 import { Queues } from './client/queues.mjs';
-import { hasStatus, isNotFound } from './errors.mjs';
+import { pushInTransaction } from './client/transactions.mjs';
 import { endpoint } from './execution/endpoint.mjs';
-import { Broker, POLL_SECONDS } from './http/broker.mjs';
-import { toJson } from './http/json.mjs';
-import { pathOf, queryOf } from './http/paths.mjs';
-import { push } from './http/shared_adds.mjs';
+import { Broker } from './http/broker.mjs';
+import { pathOf } from './http/paths.mjs';
 import { FirstUses } from './tasks/definitions.mjs';
 import { Task } from './tasks/task.mjs';
 import { workOf } from './tasks/task_handlers.mjs';
@@ -17,18 +16,35 @@ import { FakeBroker } from './testing/fake_broker.mjs';
 import { Fake } from './testing/fake_run.mjs';
 import { Worker } from './worker/worker.mjs';
 
-/** @import { Added, AddOptions, FlowStatus, Job, When } from './types.mjs' */
+/**
+ * @import { QueueOptions } from './client/queues.mjs'
+ * @import { Token } from './http/broker.mjs'
+ * @import { Work, Worker as RunningWorker, WorkOptions } from './tasks/task_handlers.mjs'
+ * @import { TaskOptions } from './tasks/task_options.mjs'
+ * @import { Added, AddOptions, FlowStatus, Job, PageOptions } from './types.mjs'
+ * @import { RunningJob, Transaction, When } from './types.mjs'
+ */
 
-const MISSING_QUEUE_MS = 250; // The pause between the polls of a wait, which the broker answers at once if there is no such queue.
+const DEFAULT_URL = 'http://127.0.0.1:6632';
+
+/**
+ * @typedef {object} JobsOptions
+ * @property {string | undefined} [url] The broker's address. The default is `QUEEN_URL`, or else
+ *     `http://127.0.0.1:6632`.
+ * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is called for
+ *     each request, and may be async.
+ * @property {string | undefined} [group] The consumer group. The default is each queue's oldest.
+ * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, if it is given.
+ */
 
 /** @typedef {ReturnType<typeof partsOf>} Parts */
 
 /**
+ * Returns all that a Jobs keeps for one broker, so that a fake can replace it as a whole.
  * @param {Broker} broker
- * @param {string} [group]
- * @param {Fake} [fake]
+ * @param {{ group?: string, fake?: Fake }} options
  */
-function partsOf(broker, group, fake) {
+function partsOf(broker, { group, fake }) {
     return {
         broker,
         queues: new Queues(broker),
@@ -38,76 +54,98 @@ function partsOf(broker, group, fake) {
     };
 }
 
+/**
+ * A client of the Queen broker. Create one for the application, and define its tasks with it.
+ * @example
+ * const jobs = new Jobs();
+ * const mail = jobs.define('mail', { retryLimit: 5 });
+ * await mail.add({ to: 'ada@example.com' });
+ * const worker = jobs.work([mail.handle(send)]);
+ */
 export class Jobs {
     /** @type {Parts} */
     #parts;
     #realParts;
 
     /**
-     * @param {object} [options]
-     * @param {string} [options.url] by default QUEEN_URL, or else this host
-     * @param {import('./http/broker.mjs').Token} [options.token] by default QUEEN_TOKEN; a function is called for each request
-     * @param {string} [options.group] the consumer group; by default each queue's oldest
-     * @param {typeof globalThis.fetch} [options.fetch] replaces the global one
+     * Creates a client. It makes no request.
+     * @param {JobsOptions} [options] The broker's address, the token and the consumer group.
      */
     constructor(options = {}) {
         const {
-            url = process.env.QUEEN_URL || 'http://127.0.0.1:6632',
+            url = process.env.QUEEN_URL || DEFAULT_URL,
             token = process.env.QUEEN_TOKEN,
             group,
             fetch,
             ...others
         } = options;
-        if (Object.keys(others).length > 0)
+        if (Object.keys(others).length > 0) {
             console.warn(
-                'Queen warns: new Jobs() ignores all but an object with url, token, group and fetch',
+                'Queen warns: new Jobs() ignores all but an object with ' +
+                    'url, token, group and fetch',
             );
-        this.#realParts = partsOf(new Broker(url, token, fetch), group);
+        }
+        this.#realParts = partsOf(new Broker(url, token, fetch), { group });
         this.#parts = this.#realParts;
     }
 
     /**
-     * Declares a task. It makes no request.
-     * @template [Input=unknown]
-     * @template [Output=Input]
-     * @param {string} name of its queue
-     * @param {import('./tasks/task_options.mjs').TaskOptions<Input, Output>} [options]
+     * Declares a task. It makes no request, so you can call it when a module loads.
+     * @template [Input=unknown] What `add` takes. Omit it if the task has a schema.
+     * @template [Output=Input] What the handler gets.
+     * @param {string} name The name of the task's queue.
+     * @param {TaskOptions<Input, Output>} [options] Its schema, retries, limits and schedules.
      * @returns {Task<Input, Output>}
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @example
+     * const mail = jobs.define('mail', { schema: z.object({ to: z.string() }), retryLimit: 5 });
      */
     define(name, options = {}) {
-        return new Task(
-            { jobs: this, parts: () => this.#parts, push: (...batch) => this.#push(...batch) },
-            name,
-            options,
-        );
+        return new Task({ jobs: this, parts: () => this.#parts }, name, options);
     }
 
-    /** For unit tests: this object and its tasks use a new, empty store in memory, until its restore(). @returns {Fake} */
+    /**
+     * For unit tests: this client and its tasks use a new, empty store in memory.
+     * @returns {Fake} Shows and runs the jobs. Its `restore` connects to the broker again.
+     * @example
+     * const fake = jobs.fake();
+     * await signUp('ada@example.com');
+     * assert.equal(fake.added(mail).length, 1);
+     * fake.restore();
+     */
     fake() {
-        const memory = new FakeBroker(),
-            broker = new Broker('http://queen.invalid', '', memory.fetch);
-        const fake = new Fake(memory, broker, () => {
+        const memory = new FakeBroker();
+        const broker = new Broker('http://queen.invalid', '', memory.fetch);
+        const restore = () => {
             this.#parts = this.#realParts;
-        });
-        this.#parts = partsOf(broker, undefined, fake);
+        };
+        const fake = new Fake(memory, broker, restore);
+        this.#parts = partsOf(broker, { fake });
         return fake;
     }
 
     /**
      * Creates a job queue, or changes the given options of one. It is safe at every start.
-     * @param {string} queue
-     * @param {import('./client/queues.mjs').QueueOptions} [options]
+     * A task creates its own queue.
+     * @param {string} queue The queue's name.
+     * @param {QueueOptions} [options] Its retries and limits.
+     * @throws `QueenError` if the broker refuses the request.
+     * @throws `Error` if the queue cannot become a job queue, as when it is protected.
      */
     createQueue(queue, options) {
         return this.#parts.queues.create(queue, options);
     }
 
     /**
-     * Runs jobs in this process until the worker's stop(). Tasks take turns; of handlers by queue name, earlier ones go first.
-     * What a function returns is the job's result, and what it throws is the job's error.
-     * @param {import('./tasks/task_handlers.mjs').Work} handlers
-     * @param {import('./tasks/task_handlers.mjs').WorkOptions} [options]
-     * @returns {import('./tasks/task_handlers.mjs').Worker}
+     * Runs jobs in this process until the worker's `stop`.
+     * @param {Work} handlers A list of `task.handle(fn)`, which take turns. Or an object with a
+     *     function for each queue name, in which earlier queues go first.
+     * @param {WorkOptions} [options] The worker's concurrency, time limits and hooks.
+     * @returns {RunningWorker}
+     * @throws `TypeError` or `RangeError` for a bad argument. Failed requests are only logged.
+     * @example
+     * const worker = jobs.work([mail.handle(send)], { concurrency: 20 });
+     * process.once('SIGTERM', () => worker.stop());
      */
     work(handlers, options = {}) {
         if (this.#parts.fake) return this.#parts.fake.work(handlers, options);
@@ -115,278 +153,208 @@ export class Jobs {
     }
 
     /**
-     * @param {string} queue
-     * @param {unknown} payload
-     * @param {AddOptions} [options]
-     * @returns {Promise<string>} the id of the new job, or of the one that has this id or key already
+     * Adds a job to a queue. Call `createQueue` first, or use a task.
+     * @param {string} queue The queue's name.
+     * @param {unknown} payload Any JSON value.
+     * @param {AddOptions} [options] The job's id, time, key and flow.
+     * @returns {Promise<string>} The id of the new job, or of the job that has this id or key.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
+     * @throws `TypeError` with a `cause`, or an error named `TimeoutError`, if no answer arrives.
+     *     The job may then be stored.
+     * @example
+     * const id = await jobs.add('mail', { to: 'ada@example.com' }, { delaySeconds: 60 });
      */
     async add(queue, payload, options) {
-        return (await this.addOrFind(queue, payload, options)).id;
+        const { id } = await this.addOrFind(queue, payload, options);
+        return id;
     }
 
     /**
-     * Like add(), but also tells whether the job was a duplicate.
-     * @param {string} queue
-     * @param {unknown} payload
-     * @param {AddOptions} [options]
+     * Like `add`, but also tells whether the job was a duplicate.
+     * @param {string} queue The queue's name.
+     * @param {unknown} payload Any JSON value.
+     * @param {AddOptions} [options] The options of `add`.
+     * @returns {Promise<Added>}
+     * @throws The errors of `add`.
      */
     async addOrFind(queue, payload, options = {}) {
-        return (await this.#push(queue, [itemOf(queue, payload, options)]))[0];
+        const item = itemOf(queue, payload, options);
+        const [added] = await addJobs(this.#parts, queue, [item]);
+        return added;
     }
 
     /**
-     * Adds the jobs in one request. If it throws, some may be stored, so give them ids before you repeat it.
-     * @param {string} queue
-     * @param {Iterable<{ payload: unknown } & AddOptions>} jobs
+     * Adds several jobs with one request.
+     * @param {string} queue The queue's name.
+     * @param {Iterable<{ payload: unknown } & AddOptions>} jobs Each payload, beside its options.
+     * @returns {Promise<Added[]>} A result for each job, in the same order.
+     * @throws The errors of `add`. Some jobs may then be stored, so give them ids if you retry.
      */
     async addMany(queue, jobs) {
-        const items = [...jobs].map((job) => {
-            if (job?.payload === undefined)
-                throw new TypeError(
-                    'each job must be an object with a payload, such as { payload: 7 }',
-                );
-            const { payload, ...options } = job;
-            return itemOf(queue, payload, options);
-        });
-        return items.length === 0 ? [] : this.#push(queue, items);
+        const items = [...jobs].map(splitJob).map((job) => itemOf(queue, job.payload, job.options));
+        if (items.length === 0) return [];
+        return addJobs(this.#parts, queue, items);
     }
 
     /**
-     * Adds the job when the client's open transaction commits. The client must be connected to Queen's database.
-     * @param {import('./types.mjs').Transaction} client
-     * @param {string} queue
-     * @param {unknown} payload
-     * @param {AddOptions} [options]
-     * @returns {Promise<string>} the id, which finds no job if another one with the key was waiting
+     * Adds a job when your transaction commits.
+     * @param {Transaction} client An open transaction in Queen's database.
+     * @param {string} queue The name of an existing queue.
+     * @param {unknown} payload Any JSON value.
+     * @param {AddOptions} [options] The options of `add`.
+     * @returns {Promise<string>} The id. It finds no job if another with the `uniqueKey` waited.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws The database library's error if the statement fails.
      */
     async addInTransaction(client, queue, payload, options = {}) {
         if (this.#parts.fake) return this.add(queue, payload, options);
-        const { transactionId, uniqueKey, flow, delaySeconds, deliverAt } = itemOf(
-            queue,
-            payload,
-            options,
-        );
+        const item = itemOf(queue, payload, options);
         warnOfPool('addInTransaction', client);
-        // The second argument of push is the partition.
-        const [call, ...values] = flow
-            ? ['push_flow($1::text, $2::text, $3::text::jsonb', toJson(payload), toJson(flow)]
-            : [
-                  `${uniqueKey == null ? 'push' : 'push_unique'}($1::text, $2::text, $3::text`,
-                  uniqueKey ?? null,
-                  toJson(payload),
-              ];
-        await execute(
-            client,
-            `select queen.${call}, $4::text, $5::float8, $6::timestamptz)::text`,
-            [queue, ...values, transactionId, delaySeconds ?? null, deliverAt ?? null],
-        );
-        void this.#parts.queues.check(queue); // The caller's transaction must not wait for the broker.
-        return transactionId;
+        await pushInTransaction(client, item);
+        // The caller's transaction must not wait for the broker.
+        void this.#parts.queues.check(queue);
+        return item.transactionId;
     }
 
     /**
      * Runs one job after the last call with this key. Each call replaces the payload and the time.
-     * @param {string} queue
-     * @param {string} key
-     * @param {unknown} payload
-     * @param {When} when
-     * @returns {Promise<string>} the job's id, which is the key
+     * @param {string} queue The queue's name.
+     * @param {string} key Shared by the calls that become one job.
+     * @param {unknown} payload Any JSON value.
+     * @param {When} when Must have `delaySeconds` or `runAt`.
+     * @returns {Promise<string>} The job's id, which is the key.
+     * @throws The errors of `add`.
      */
     async debounce(queue, key, payload, when) {
-        await this.#parts.broker.request('POST', 'timers', [timerOf(queue, key, payload, when)]);
-        await this.#parts.queues.check(queue);
+        const { broker, queues } = this.#parts;
+        await broker.request('POST', 'timers', [timerOf(queue, key, payload, when)]);
+        await queues.check(queue);
         return key;
     }
 
     /**
      * Gives a scheduled, held or retrying job another time.
-     * @param {string} queue
-     * @param {string} id
-     * @param {When} when
-     * @returns {Promise<boolean>} false if it is in another state, or unknown
+     * @param {string} queue The queue's name.
+     * @param {string} id What `add` returned.
+     * @param {When} when Must have `delaySeconds` or `runAt`.
+     * @returns {Promise<boolean>} False if the job is in another state, or unknown.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
      */
     async move(queue, id, when) {
         checkId(id, 'throw');
-        return this.#change(queue, id, 'move', requiredTimeOf(when), [
-            'ready',
-            'running',
-            'completed',
-            'dead',
-            'cancelled',
-        ]);
+        return changeJob(this.#parts, queue, id, 'move', requiredTimeOf(when));
     }
 
     /**
-     * Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start.
-     * @param {string} queue
-     * @param {string} key
-     * @param {unknown} payload
-     * @param {({ cron: string, timezone?: string } | { everySeconds: number }) & { overlap?: 'allow' | 'skip' }} options
+     * Adds a job at recurring times, until `unschedule`. It is safe at every start.
+     * @param {string} queue The queue's name.
+     * @param {string} key Names the schedule. An existing schedule with this key is replaced.
+     * @param {unknown} payload Any JSON value.
+     * @param {({ cron: string, timezone?: string } | { everySeconds: number })
+     *     & { overlap?: 'allow' | 'skip' }} options Must have `cron` or `everySeconds`.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request, as for a bad cron expression.
      */
     async schedule(queue, key, payload, options) {
         checkOptions(options, 'cron', 'timezone', 'everySeconds', 'overlap');
-        await this.#parts.broker.request('PUT', pathOf('schedules', queue, key), {
-            payload,
-            ...options,
-        });
-        await this.#parts.queues.check(queue);
+        const { broker, queues } = this.#parts;
+        await broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
+        await queues.check(queue);
     }
 
     /**
-     * @param {string} queue
-     * @param {string} key
-     * @returns {Promise<boolean>} false if there was no such schedule
+     * Deletes a schedule.
+     * @param {string} queue The queue's name.
+     * @param {string} key The key that `schedule` was given.
+     * @returns {Promise<boolean>} False if there was no such schedule.
+     * @throws `QueenError` if the broker refuses the request.
      */
     async unschedule(queue, key) {
-        return (await this.#parts.broker.request('DELETE', pathOf('schedules', queue, key)))
-            .deleted;
+        const answer = await this.#parts.broker.request('DELETE', pathOf('schedules', queue, key));
+        return answer.deleted;
     }
 
-    /** @type {(queue: string, id: string) => Promise<Job | null>} */
+    // A field rather than a method, because programs may call it without its object.
+    /**
+     * Reads a job's state, progress and result.
+     * @param {string} queue The queue's name.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<Job | null>} Null if there is no such job.
+     * @throws `QueenError` if the broker refuses the request.
+     */
     get = (queue, id) => {
         checkId(id, 'warn');
-        return this.#read(queue, id, {});
+        return readJob(this.#parts, queue, id);
     };
 
     /**
      * Counts and lists the unfinished and failed jobs of a flow.
-     * @param {string} key
-     * @param {{ state?: 'scheduled' | 'held' | 'open' | 'failed', limit?: number, after?: string | null }} [options] choose the page of jobs
+     * @param {string} key The `flow.key` of its jobs.
+     * @param {PageOptions<'scheduled' | 'held' | 'open' | 'failed'>} [options] Chooses the page.
      * @returns {Promise<FlowStatus>}
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
      */
     async flow(key, options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const status = await this.#parts.broker.request(
-            'GET',
-            `${pathOf('flows', key)}?${queryOf(options)}`,
-        );
-        return {
-            ...status,
-            jobs: status.jobs.map((/** @type {Job} */ job) => ({
-                ...job,
-                id: job.transactionId,
-                payload: job.data,
-            })),
-        };
+        return readFlow(this.#parts, key, options);
     }
 
     /**
-     * Waits until the job is completed, dead or cancelled.
-     * @param {string} queue
-     * @param {string} id
-     * @param {number} [seconds] after this time, the job is returned in its current state
-     * @returns {Promise<Job | null>} null if the job has not appeared
+     * Waits until a job is completed, dead or cancelled.
+     * @param {string} queue The queue's name.
+     * @param {string} id What `add` returned.
+     * @param {number} [seconds] When to return the job in whatever state it has; 30 by default.
+     * @returns {Promise<Job | null>} Null if the job has not appeared.
+     * @throws `QueenError` if the broker refuses the request. A job's own error is not thrown.
      */
     async wait(queue, id, seconds = 30) {
         if (this.#parts.fake) return this.get(queue, id);
         checkId(id, 'warn');
-        const deadline = performance.now() + seconds * 1000;
-        if (Number.isNaN(deadline)) throw new RangeError('seconds must be a number');
-        for (let group = {}; ;) {
-            const timeout = Math.ceil(
-                Math.max(1, Math.min(deadline - performance.now(), POLL_SECONDS * 1000)),
-            );
-            const job = await this.#read(queue, id, {
-                wait: 'true',
-                timeout: String(timeout),
-                ...group,
-            });
-            if (
-                performance.now() >= deadline ||
-                (job && ['completed', 'dead', 'cancelled'].includes(job.state))
-            )
-                return job;
-            if (job?.consumerGroup) group = { consumerGroup: job.consumerGroup }; // The queue may get a second group.
-            if (!job) await sleep(Math.min(timeout, MISSING_QUEUE_MS));
-        }
+        return waitForJob(this.#parts, queue, id, seconds);
     }
 
     /**
-     * Cancels the job, even if it is running.
-     * @param {string} queue
-     * @param {string} id
-     * @returns {Promise<boolean>} false if it is completed, dead or unknown
+     * Cancels a job. If it is running, its handler's `job.signal` aborts.
+     * @param {string} queue The queue's name.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<boolean>} False if the job is completed, dead or unknown.
+     * @throws `QueenError` if the broker refuses the request.
      */
     cancel(queue, id) {
         checkId(id, 'warn');
-        return this.#change(queue, id, 'cancel', { running: true }, ['completed', 'dead']);
+        return changeJob(this.#parts, queue, id, 'cancel', { running: true });
     }
 
     /**
-     * Runs a dead job again, with all its retries. A job that waits for a delay, a retry or its flow runs now.
-     * @param {string} queue
-     * @param {string} id
-     * @returns {Promise<boolean>} false if it is running, completed, cancelled or unknown
+     * Runs a dead job again with all its retries. A job that waits for a delay, a retry or its
+     * flow runs now.
+     * @param {string} queue The queue's name.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<boolean>} False if the job is running, completed, cancelled or unknown.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
      */
     async retry(queue, id) {
         checkId(id, 'throw');
-        return this.#change(queue, id, 'run', {}, ['running', 'completed', 'cancelled']);
+        return changeJob(this.#parts, queue, id, 'run');
     }
 
     /**
-     * Turns a function into a request listener for `queenctl work --post`, in Express or node:http. Mount it before any body parser.
+     * Turns a function into a request listener for `queenctl work --post`, in Express or
+     * node:http. Mount it before any body parser.
      * @template Payload
-     * @param {(payload: Payload, job: import('./types.mjs').RunningJob) => unknown} work
-     * @param {string} [secret] the runner's, which keeps others from calling the function
+     * @param {(payload: Payload, job: RunningJob) => unknown} work Runs one job.
+     * @param {string} [secret] The runner's secret, which keeps others from calling the function.
+     *     The default is `QUEENCTL_WORK_SECRET`.
      * @returns {ReturnType<typeof endpoint>}
+     * @throws `Error` if there is no secret.
+     * @example
+     * app.post('/jobs/mail', jobs.handler(send));
      */
     handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
         return endpoint(this.#parts.broker, this.#parts.queues, work, secret);
-    }
-
-    /** @type {(queue: string, items: { transactionId: string, flow?: object }[], parts?: Parts) => Promise<Added[]>} */
-    async #push(queue, items, parts = this.#parts) {
-        if (
-            items.some(({ transactionId: id }) => typeof (Object(id).toJSON?.() ?? id) !== 'string')
-        )
-            throw new TypeError('id must be a string');
-        const results = await push(parts.broker, queue, items);
-        const failure = results.find(({ status }) => status === 'failed');
-        if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
-        if (items.some(({ flow }, i) => flow && !results[i].flow))
-            throw new Error(
-                'Queen stored the job without its flow; upgrade every host to 0.8.0 or later',
-            );
-        await parts.queues.check(queue);
-        return results.map((result) => ({
-            id: result.transaction_id,
-            duplicate: result.status === 'duplicate',
-        }));
-    }
-
-    /** @type {(queue: string, id: string, query: Record<string, string>) => Promise<Job | null>} */
-    async #read(queue, id, query) {
-        try {
-            return await this.#parts.groups.within(queue, (consumerGroup = '') =>
-                this.#parts.broker.request(
-                    'GET',
-                    `${pathOf('jobs', queue, String(id))}?${new URLSearchParams({ consumerGroup, ...query })}`,
-                ),
-            );
-        } catch (error) {
-            if (isNotFound(error)) return null;
-            throw error;
-        }
-    }
-
-    /** @type {(queue: string, id: string, action: string, body: object, tooLate: string[]) => Promise<boolean>} */
-    async #change(queue, id, action, body, tooLate) {
-        try {
-            await this.#parts.groups.within(queue, (consumerGroup) =>
-                this.#parts.broker.request(
-                    'POST',
-                    `${pathOf('jobs', queue, String(id))}/${action}`,
-                    { ...body, consumerGroup },
-                ),
-            );
-            return true;
-        } catch (error) {
-            if (
-                isNotFound(error) ||
-                (hasStatus(error, 409) && tooLate.includes(error.answer.state ?? ''))
-            )
-                return false;
-            throw error;
-        }
     }
 }

@@ -1,75 +1,147 @@
 // The types that several folders share. This file has no code.
 
 /**
+ * When a job is due.
  * @typedef {object} When
- * @property {number} [delaySeconds]
- * @property {Date} [runAt] in place of delaySeconds
- *
- * @typedef {object} Identity
- * @property {string} [id] makes the call safe to repeat within the queue's dedup window
- * @property {string} [uniqueKey] adds nothing while a job with this key waits
- *
- * @typedef {object} Flow
- * @property {string} key shared by the jobs of one customer or batch, in any queue
- * @property {number} [concurrency] the job waits until fewer jobs of its key are open
- * @property {number} [cooldownSeconds] its place stays taken this long after its end
- * @property {'completed' | 'ended'} [after] it waits for the other jobs of its key; dead and cancelled ones count as ended
- * @property {boolean} [strict] a replay waits for its key again, and a delay does not change the turn of an `after` job
- *
- * @typedef {When & Identity & { flow?: Flow }} AddOptions
+ * @property {number} [delaySeconds] Counts from now.
+ * @property {Date} [runAt] Takes the place of `delaySeconds`.
  */
 
 /**
+ * What makes a job a duplicate of another.
+ * @typedef {object} Identity
+ * @property {string} [id] Makes the call safe to repeat within the queue's dedup window.
+ * @property {string} [uniqueKey] Adds nothing while a job with this key waits.
+ */
+
+/**
+ * Limits or orders the jobs that share a key.
+ * @typedef {object} Flow
+ * @property {string} key Shared by the jobs of one customer or batch, in any queue.
+ * @property {number} [concurrency] The job waits until fewer jobs of its key are open.
+ * @property {number} [cooldownSeconds] The job keeps its place for this long after it has ended.
+ * @property {'completed' | 'ended'} [after] The job waits for the other jobs of its key.
+ *     Dead and cancelled jobs count as ended.
+ * @property {boolean} [strict] A replayed job waits for its key again, and a delay does not change
+ *     the turn of an `after` job.
+ */
+
+/** @typedef {When & Identity & { flow?: Flow }} AddOptions */
+
+/**
+ * The result of adding a job.
  * @typedef {object} Added
- * @property {string} id of the new job, or of the one that has this id or key already
- * @property {boolean} duplicate whether nothing was added
- *
- * @typedef {object} Job The main fields; openapi.yaml has all.
- * @property {'scheduled' | 'held' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead' | 'cancelled'} state
+ * @property {string} id The id of the new job, or of the job that already has this id or key.
+ * @property {boolean} duplicate True if nothing was added.
+ */
+
+/**
+ * @typedef {'scheduled' | 'held' | 'ready' | 'running' | 'retrying' | 'completed' | 'dead'
+ *     | 'cancelled'} JobState
+ */
+
+/**
+ * The main fields of a stored job. The broker's openapi.yaml describes the others.
+ * @typedef {object} Job
+ * @property {JobState} state
  * @property {string} queue
- * @property {string} transactionId the job's id, which add returned. The `id` from get and wait is that of its message.
+ * @property {string} transactionId The job's id, which `add` returned.
+ *     The field `id` from `get` and `wait` is the id of the job's message.
  * @property {string | null} consumerGroup
- * @property {unknown} data the payload; null once retention has deleted it
- * @property {string | null} lastError
+ * @property {unknown} data The payload, or null once retention has deleted it.
+ * @property {string | null} lastError The latest failure, with its stack.
  * @property {number | null} [attempts]
- * @property {string | null} [runAt] when a scheduled job or a retry is due
- * @property {unknown} [progress]
- * @property {unknown} [result]
- * @property {Flow & { waitsFor?: 'place' | 'jobs' | 'failure' }} [flow] until the job has completed
- *
+ * @property {string | null} [runAt] When a scheduled job or a retry is due.
+ * @property {unknown} [progress] What the handler last passed to `job.progress`.
+ * @property {unknown} [result] What the handler returned.
+ * @property {Flow & { waitsFor?: 'place' | 'jobs' | 'failure' }} [flow] Absent after completion.
+ */
+
+/**
+ * Chooses a page of jobs.
+ * @template State
+ * @typedef {object} PageOptions
+ * @property {State} [state] Lists only the jobs in this state.
+ * @property {number} [limit] The largest number of jobs on the page.
+ * @property {string | null} [after] The `nextAfter` of the previous page.
+ */
+
+/**
+ * The unfinished and failed jobs of a flow.
  * @typedef {object} FlowStatus
  * @property {string} key
- * @property {number} [scheduled] jobs that wait for their own time; absent if there are none
- * @property {number} held jobs that wait for the key
- * @property {number} open jobs that are ready, running or retrying
- * @property {number} failed jobs that are dead or cancelled
- * @property {(Job & { id: string, payload: unknown })[]} jobs one page; each `id` is what add returned
- * @property {string | null} nextAfter the `after` of the next page
+ * @property {number} [scheduled] Jobs that wait for their own time. Absent if there are none.
+ * @property {number} held Jobs that wait for the key.
+ * @property {number} open Jobs that are ready, running or retrying.
+ * @property {number} failed Jobs that are dead or cancelled.
+ * @property {(Job & { id: string, payload: unknown })[]} jobs One page. Each `id` is what `add`
+ *     returned.
+ * @property {string | null} nextAfter The `after` of the next page, or null on the last page.
  */
 
 /**
  * A transaction of pg or TypeORM, Prisma, postgres.js, Kysely, Knex, or Drizzle.
- * @typedef {{ query(text: string, values: unknown[]): Promise<unknown> } | { $queryRawUnsafe: Function } | { unsafe: Function }
- *     | { executeQuery: Function } | { raw: Function } | { execute: Function, select: Function }} Transaction
+ * @typedef {{ query(text: string, values: unknown[]): Promise<unknown> }
+ *     | { $queryRawUnsafe: Function }
+ *     | { unsafe: Function }
+ *     | { executeQuery: Function }
+ *     | { raw: Function }
+ *     | { execute: Function, select: Function }} Transaction
  */
 
 /**
- * @typedef {object} RunningJob
- * @property {string} id
+ * @typedef {object} AttemptFields
+ * @property {string} id What `add` returned.
  * @property {string} queue
- * @property {unknown} payload as it was added
- * @property {Record<string, string>} headers
- * @property {(tx: Transaction) => Promise<boolean>} once false if another attempt has committed its receipt
- * @property {number} attempt 1 for the first
- * @property {boolean} lastAttempt whether a failure now makes the job dead
- * @property {AbortSignal} signal aborts when the job must stop, as after a cancel or a timeout
- * @property {(value: unknown) => Promise<void>} progress stores any JSON up to 1 KiB; rejects if the job must stop
- * @property {(seconds: number) => never} postpone ends the handler, and runs the job again later without using a retry
- *
+ * @property {number} attempt Counts from 1.
+ * @property {boolean} lastAttempt Whether a failure now makes the job dead.
+ * @property {AbortSignal} signal Aborts when the job must stop, as after a cancel or a timeout.
+ * @property {(value: unknown) => Promise<void>} progress Stores any JSON value of up to 1 KiB.
+ *     It rejects if the job must stop.
+ * @property {(seconds: number) => never} postpone Ends the handler by throwing `Postponed`.
+ *     The job runs again after this time, without using a retry.
+ */
+
+/**
+ * @typedef {object} TaskFields
+ * @property {unknown} payload The payload as it was added, before any schema.
+ * @property {Record<string, string>} headers The headers as they were added, by lower-case name.
+ * @property {(tx: Transaction) => Promise<boolean>} once Stores a receipt in your transaction.
+ *     It resolves to false if another attempt has committed one, and rejects outside a transaction.
+ */
+
+/**
+ * The second argument of a handler.
+ * @typedef {AttemptFields & TaskFields} RunningJob
+ */
+
+/**
+ * Runs a job. What it returns is the job's result, and what it throws is the job's error.
  * @typedef {(payload: any, job: RunningJob) => unknown} Handler
- * @typedef {Record<string, Handler>} Handlers by queue
- * @typedef {{ queue: string, partition?: string, transactionId: string, deliveryAttempt: number, leaseId: string, consumerGroup: string, offset: number, data: unknown, headers?: Record<string, string> }} Delivery
+ */
+
+/**
+ * A handler for each queue name.
+ * @typedef {Record<string, Handler>} Handlers
+ */
+
+/**
+ * Gets each failure of an attempt, also a timeout.
  * @typedef {(error: unknown, job: RunningJob) => unknown} OnError
+ */
+
+/**
+ * A job as the broker delivers it.
+ * @typedef {object} Delivery
+ * @property {string} queue
+ * @property {string} [partition]
+ * @property {string} transactionId The job's id.
+ * @property {number} deliveryAttempt Counts from 1.
+ * @property {string} leaseId
+ * @property {string} consumerGroup
+ * @property {number} offset
+ * @property {unknown} data The payload.
+ * @property {Record<string, string>} [headers]
  */
 
 export {};

@@ -1,8 +1,12 @@
-// Runs a statement in the application's transaction. Each library is recognised by its methods, so none is a dependency.
+// Runs a statement in the application's transaction.
+// Each library is recognised by its methods, so none is a dependency.
 
 /** @import { Transaction } from '../types.mjs' */
 
-/** The first method that an object has decides. @type {Record<string, (tx: any, sql: string, values: unknown[]) => Promise<unknown>>} */
+/**
+ * How each library sends a statement. The first of these methods that an object has decides.
+ * @type {Record<string, (tx: any, sql: string, values: unknown[]) => Promise<unknown>>}
+ */
 const SENDERS = {
     query: (pg, sql, values) => pg.query(sql, values),
     $queryRawUnsafe: (prisma, sql, values) => prisma.$queryRawUnsafe(sql, ...values),
@@ -22,35 +26,52 @@ const SENDERS = {
 /**
  * Resolves to the first value of the first row.
  * @param {Transaction} tx
- * @param {string} sql uses each parameter once, in order. JSON needs `::text::jsonb`, or postgres.js encodes it again.
+ * @param {string} sql Must use each parameter once, in order. A JSON parameter needs
+ *     `::text::jsonb`, or postgres.js encodes it again.
  * @param {unknown[]} values
  * @returns {Promise<unknown>}
  */
 export async function execute(tx, sql, values) {
     const method = Object.keys(SENDERS).find((name) => typeof Object(tx)[name] === 'function');
-    if (!method)
+    if (!method) {
         throw new TypeError(
-            'the transaction must be of pg, postgres.js, Drizzle, Prisma, Kysely or Knex, or have query(text, values)',
+            'the transaction must be of pg, postgres.js, Drizzle, Prisma, Kysely or Knex, ' +
+                'or have query(text, values)',
         );
-    const answer = Object(await SENDERS[method](tx, sql, values));
-    const [row] = [(answer.rows ?? answer)[0]].flat(); // Sequelize answers with [rows, metadata].
-    return typeof row === 'object' && row ? Object.values(row)[0] : row;
+    }
+    const answer = await SENDERS[method](tx, sql, values);
+    return firstValueOf(Object(answer));
 }
 
-/** The pools of pg, postgres.js, Prisma, Kysely and Knex, and Drizzle on one. @type {(db: any) => boolean} */
-const isPool = (db) =>
-    Boolean(
-        'idleCount' in db ||
-        (db.unsafe && db.end) ||
-        db.$connect ||
-        ((db.selectFrom || db.queryBuilder) && !db.isTransaction) ||
-        (db.$client && isPool(db.$client)),
-    );
+/**
+ * @param {any} answer The rows, an object with `rows`, or Sequelize's `[rows, metadata]`.
+ * @returns {unknown}
+ */
+function firstValueOf(answer) {
+    const first = (answer.rows ?? answer)[0];
+    const row = Array.isArray(first) ? first[0] : first;
+    const hasColumns = typeof row === 'object' && row !== null;
+    return hasColumns ? Object.values(row)[0] : row;
+}
 
-/** @type {(call: string, tx: Transaction) => void} */
+/**
+ * @param {any} db
+ * @returns {boolean}
+ */
+function isPool(db) {
+    const isPg = 'idleCount' in db;
+    const isPostgresJs = db.unsafe && db.end;
+    const isPrisma = db.$connect;
+    const isKyselyOrKnex = (db.selectFrom || db.queryBuilder) && !db.isTransaction;
+    const isDrizzle = db.$client && isPool(db.$client);
+    return Boolean(isPg || isPostgresJs || isPrisma || isKyselyOrKnex || isDrizzle);
+}
+
+/**
+ * @param {string} call The call or option that got `tx`.
+ * @param {Transaction} tx
+ */
 export function warnOfPool(call, tx) {
-    if (isPool(Object(tx)))
-        console.warn(
-            `Queen warns: ${call} got a pool, so the job is added outside your transaction`,
-        );
+    if (!isPool(Object(tx))) return;
+    console.warn(`Queen warns: ${call} got a pool, so the job is added outside your transaction`);
 }

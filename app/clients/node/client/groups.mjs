@@ -1,5 +1,10 @@
-// Chooses a queue's consumer group: the caller's, or else the oldest, so that a stray later one changes nothing.
+// Chooses a queue's consumer group: the one that the caller named, or else the oldest.
+// A group that someone creates later by mistake therefore changes nothing.
 import { hasStatus } from '../errors.mjs';
+
+/** @import { Broker } from '../http/broker.mjs' */
+
+/** @typedef {{ name: string, subscriptionCreatedAt: string | null }} Group */
 
 const DEFAULT_GROUP = '__QUEUE_MODE__';
 
@@ -10,29 +15,30 @@ export class Groups {
     #chosen = new Map();
 
     /**
-     * @param {import('../http/broker.mjs').Broker} broker
-     * @param {string} [given]
+     * @param {Broker} broker
+     * @param {string} [given] The option `group`.
      */
     constructor(broker, given) {
         this.#broker = broker;
         this.#given = given;
     }
 
-    /** @param {string} queue */
+    /**
+     * @param {string} queue
+     * @param {Broker} [broker] A worker passes its own copy.
+     * @returns {Promise<string>} The group's name.
+     */
     async choose(queue, broker = this.#broker) {
         if (this.#given) return this.#given;
-        /** @type {{ name: string, subscriptionCreatedAt: string | null }[]} */
-        const groups = await broker.request(
-            'GET',
-            `consumer-groups?queue=${encodeURIComponent(queue)}`,
-        );
-        const [oldest] = groups.sort((a, b) =>
-            (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never'),
-        );
+        const path = `consumer-groups?queue=${encodeURIComponent(queue)}`;
+        /** @type {Group[]} */
+        const groups = await broker.request('GET', path);
+        const [oldest] = groups.sort(oldestFirst);
         if (groups.length > 1) {
             const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;
             broker.warn(
-                `Queen warns: the queue ${queue} has ${groups.length} consumer groups; the oldest, ${name}, is used unless you set the option group`,
+                `Queen warns: the queue ${queue} has ${groups.length} consumer groups; ` +
+                    `the oldest, ${name}, is used unless you set the option group`,
             );
         }
         return oldest?.name ?? DEFAULT_GROUP;
@@ -44,17 +50,29 @@ export class Groups {
      * @param {(group: string | undefined) => Promise<any>} call
      */
     async within(queue, call) {
+        if (this.#given) return call(this.#given);
         try {
-            return await call(this.#given || this.#chosen.get(queue));
+            return await call(this.#chosen.get(queue));
         } catch (error) {
-            if (
-                this.#given ||
-                !hasStatus(error, 400, 404) ||
-                !['group_required', 'no_such_group'].includes(error.answer.code ?? '')
-            )
-                throw error;
-            this.#chosen.set(queue, await this.choose(queue));
-            return call(this.#chosen.get(queue));
+            if (!asksForGroup(error)) throw error;
+            const group = await this.choose(queue);
+            this.#chosen.set(queue, group);
+            return call(group);
         }
     }
+}
+
+/**
+ * A group without a time comes last, because letters sort after the digits of a date.
+ * @param {Group} a
+ * @param {Group} b
+ */
+function oldestFirst(a, b) {
+    return (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never');
+}
+
+/** @param {unknown} error */
+function asksForGroup(error) {
+    if (!hasStatus(error, 400, 404)) return false;
+    return ['group_required', 'no_such_group'].includes(error.answer.code ?? '');
 }

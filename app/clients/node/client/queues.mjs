@@ -1,44 +1,83 @@
 // Creates queues, and remembers their options.
 import { isNotFound, requestFailure } from '../errors.mjs';
 import { pathOf } from '../http/paths.mjs';
+import { checkNames } from './input.mjs';
 
+/**
+ * @import { Broker } from '../http/broker.mjs'
+ * @import { Delivery } from '../types.mjs'
+ */
+
+/** How long the client trusts what it has learned of a queue. */
 export const KEEP_MS = 60_000;
-export const LOOKUP = { seconds: 2 }; // An add or a job waits for these requests, and can do without them.
+
+/** The limit of a request that an add or a job waits for, but can do without. */
+export const LOOKUP = { seconds: 2 };
+
+const ADVICE = 'check its name, or call createQueue first';
 
 /**
  * @typedef {object} CommonQueueOptions
- * @property {number} [retryLimit] retries before a job is dead; 3 by default
- * @property {number} [retryDelay] milliseconds before the first retry
- * @property {number} [retryBackoff] the factor by which each further pause grows
- * @property {number} [maxConcurrency] running jobs, over all workers
- * @property {{ messages: number, perSeconds: number } | null} [rateLimit]
- *
- * @typedef {CommonQueueOptions & Record<string, unknown>} QueueOptions The manual's page on queues has all.
- * @typedef {{ options?: QueueOptions, problem?: string, warned?: boolean }} Knowledge
- * @typedef {import('../http/broker.mjs').Broker} Broker
+ * @property {number} [retryLimit] The retries before a job is dead; 3 by default.
+ * @property {number} [retryDelay] The milliseconds before the first retry.
+ * @property {number} [retryBackoff] The factor by which each further pause grows.
+ * @property {number} [maxConcurrency] Limits the running jobs, over all workers.
+ * @property {{ messages: number, perSeconds: number } | null} [rateLimit] Limits how many jobs
+ *     start in a period, over all workers.
  */
 
-/** @type {(options: QueueOptions) => boolean} */
-const holdsJobs = (options) => options.leaseScope === 'message' && !options.spread;
+/**
+ * The options of a queue. The manual's page on queues lists them all.
+ * @typedef {CommonQueueOptions & Record<string, unknown>} QueueOptions
+ */
 
-/** Resolves to null if the broker does not tell. @type {(broker: Broker, delivery: import('../types.mjs').Delivery) => Promise<any>} */
+/**
+ * @typedef {object} Knowledge
+ * @property {QueueOptions} [options] Absent if they could not be read.
+ * @property {string} [problem] Completes the warning "the queue NAME …".
+ * @property {boolean} [warned]
+ */
+
+/** @param {QueueOptions} options */
+function holdsJobs(options) {
+    return options.leaseScope === 'message' && !options.spread;
+}
+
+/**
+ * Reads the job of a delivery.
+ * @param {Broker} broker
+ * @param {Delivery} delivery
+ * @returns {Promise<any>} Null if the request fails.
+ */
 export function lookUpJob(broker, { queue, transactionId, partition = '', consumerGroup, offset }) {
+    const path = `jobs/${encodeURIComponent(queue)}/${encodeURIComponent(transactionId)}`;
     const query = new URLSearchParams({ consumerGroup, partition, offset: String(offset) });
-    return broker
-        .request(
-            'GET',
-            `jobs/${[queue, transactionId].map(encodeURIComponent).join('/')}?${query}`,
-            undefined,
-            LOOKUP,
-        )
-        .catch(() => null);
+    return broker.request('GET', `${path}?${query}`, undefined, LOOKUP).catch(() => null);
+}
+
+/**
+ * @param {Broker} broker
+ * @param {string} queue
+ * @param {{ seconds: number }} [limits]
+ * @returns {Promise<Knowledge>}
+ */
+async function readQueue(broker, queue, limits) {
+    const path = `${pathOf('resources/queues', queue)}?limit=1`;
+    const { options } = await broker.request('GET', path, undefined, limits);
+    if (holdsJobs(options)) return { options };
+    return { options, problem: `is not a job queue; ${ADVICE}` };
 }
 
 export class Queues {
     #broker;
+
     /** @type {Map<string, { until: number, knowledge: Promise<Knowledge> }>} */
     #known = new Map();
-    /** @type {Map<string, QueueOptions | undefined>} for a caller that cannot wait */
+
+    /**
+     * Each queue's options as they were last read, for a caller that cannot wait.
+     * @type {Map<string, QueueOptions | undefined>}
+     */
     latestOptions = new Map();
 
     /** @param {Broker} broker */
@@ -46,24 +85,36 @@ export class Queues {
         this.#broker = broker;
     }
 
-    /** @type {(queue: string, options?: QueueOptions, broker?: Broker) => Promise<void>} */
+    /**
+     * Creates a job queue, or changes the given options of one.
+     * @param {string} queue
+     * @param {QueueOptions} [wanted]
+     * @param {Broker} [broker] A worker passes its own copy.
+     */
     async create(queue, wanted, broker = this.#broker) {
-        pathOf('', queue);
+        checkNames(queue);
         const { options } = await broker.request('POST', 'configure', {
             queue,
             options: { profile: 'jobs', postponeByPush: false, ...wanted },
         });
-        if (!holdsJobs(options))
+        if (!holdsJobs(options)) {
             throw new Error(
-                `${queue} did not become a job queue; check its options protected, leaseScope and spread`,
+                `${queue} did not become a job queue; ` +
+                    'check its options protected, leaseScope and spread',
             );
+        }
         this.#keep(queue, Promise.resolve({ options }));
     }
 
-    /** Comes before a poll, which would create an ordered queue. @type {(queue: string, broker: Broker) => Promise<void>} */
+    /**
+     * Creates a missing queue before a worker's first poll, which would create an ordered queue.
+     * @param {string} queue
+     * @param {Broker} broker
+     */
     async prepare(queue, broker) {
         try {
-            this.#keep(queue, Promise.resolve(await this.#read(queue, broker)));
+            const knowledge = await readQueue(broker, queue);
+            this.#keep(queue, Promise.resolve(knowledge));
         } catch (error) {
             if (!isNotFound(error)) throw error;
             await this.create(queue, {}, broker);
@@ -74,66 +125,72 @@ export class Queues {
         await this.check(queue, broker);
     }
 
-    /** Warns unless it is a job queue. @param {string} queue */
+    /**
+     * Warns unless the queue is a job queue, at most once in KEEP_MS.
+     * @param {string} queue
+     * @param {Broker} [broker] Gets the warning.
+     */
     async check(queue, broker = this.#broker) {
         const knowledge = await this.#lookUp(queue);
-        if (knowledge.problem && !knowledge.warned)
-            broker.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
+        const isNewProblem = knowledge.problem && !knowledge.warned;
+        if (isNewProblem) broker.warn(`Queen warns: the queue ${queue} ${knowledge.problem}`);
         knowledge.warned = true;
     }
 
     /**
-     * Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request.
-     * @param {import('../types.mjs').Delivery} delivery
+     * Whether a failure would make the job dead.
+     * @param {Delivery} delivery
      * @returns {Promise<boolean>}
      */
     async isLastAttempt(delivery) {
         const { queue, partition, deliveryAttempt } = delivery;
-        const { options = {} } = await this.#lookUp(queue),
-            beyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
-        // In a named partition, deliveryAttempt counts batches, so a retry can have 1.
-        if (!holdsJobs(options) || (deliveryAttempt === 1 && partition === 'Default'))
-            return beyondLimit;
+        const { options = {} } = await this.#lookUp(queue);
+        const isBeyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
+
+        // In a named partition, deliveryAttempt counts batches, so a retry can also have 1.
+        const isFirstDelivery = deliveryAttempt === 1 && partition === 'Default';
+        if (isFirstDelivery || !holdsJobs(options)) return isBeyondLimit;
+
+        // Only the broker knows which of the earlier deliveries have used a retry.
         const job = await lookUpJob(this.#broker, delivery);
-        return job?.retriesLeft == null ? beyondLimit : job.retriesLeft === 0;
+        return job?.retriesLeft == null ? isBeyondLimit : job.retriesLeft === 0;
     }
 
-    /** Never rejects. @type {(queue: string) => Promise<Knowledge>} */
+    /**
+     * @param {string} queue
+     * @returns {Promise<Knowledge>} Never rejects.
+     */
     #lookUp(queue) {
         const entry = this.#known.get(queue);
-        if (entry && performance.now() < entry.until) return entry.knowledge;
-        return this.#keep(
-            queue,
-            this.#read(queue, this.#broker, LOOKUP).catch(async (error) =>
-                isNotFound(error)
-                    ? { problem: 'does not exist; check its name, or call createQueue first' }
-                    : ((await entry?.knowledge) ?? {
-                          problem: `could not be checked for its kind: ${requestFailure(error)}`,
-                      }),
-            ),
-        );
+        const isFresh = entry && performance.now() < entry.until;
+        if (isFresh) return entry.knowledge;
+
+        const knowledge = this.#refresh(queue, entry?.knowledge);
+        this.#keep(queue, knowledge);
+        return knowledge;
     }
 
-    /** @type {(queue: string, broker: Broker, limits?: { seconds: number }) => Promise<Knowledge>} */
-    async #read(queue, broker, limits) {
-        const { options } = await broker.request(
-            'GET',
-            `${pathOf('resources/queues', queue)}?limit=1`,
-            undefined,
-            limits,
-        );
-        return {
-            options,
-            problem: holdsJobs(options)
-                ? undefined
-                : 'is not a job queue; check its name, or call createQueue first',
-        };
+    /**
+     * @param {string} queue
+     * @param {Promise<Knowledge>} [previous] Stays valid if the request fails.
+     * @returns {Promise<Knowledge>}
+     */
+    async #refresh(queue, previous) {
+        try {
+            return await readQueue(this.#broker, queue, LOOKUP);
+        } catch (error) {
+            if (isNotFound(error)) return { problem: `does not exist; ${ADVICE}` };
+            if (previous) return previous;
+            return { problem: `could not be checked for its kind: ${requestFailure(error)}` };
+        }
     }
 
-    /** @type {(queue: string, knowledge: Promise<Knowledge>) => Promise<Knowledge>} */
+    /**
+     * @param {string} queue
+     * @param {Promise<Knowledge>} knowledge
+     */
     #keep(queue, knowledge) {
         this.#known.set(queue, { until: performance.now() + KEEP_MS, knowledge });
         knowledge.then(({ options }) => this.latestOptions.set(queue, options));
-        return knowledge;
     }
 }

@@ -1,14 +1,20 @@
-// Checks payloads with a Standard Schema. A job stores the schema's input, so that a transform applies only once.
+// Checks payloads with a Standard Schema.
+// A job stores the schema's input, so that a transform applies only once.
+import { requirePayload } from '../client/input.mjs';
 import { PermanentError } from '../errors.mjs';
 
-const MAX_ISSUES = 10; // in an error's text
+const MAX_ISSUES_IN_MESSAGE = 10;
 
 /**
- * @typedef {{ message: string, path?: ReadonlyArray<PropertyKey | { key: PropertyKey }> | undefined }} Issue
- * @typedef {{ value?: unknown, issues?: ReadonlyArray<Issue> | undefined }} Verdict
+ * @typedef {object} Issue
+ * @property {string} message
+ * @property {ReadonlyArray<PropertyKey | { key: PropertyKey }> | undefined} [path]
  */
 
+/** @typedef {{ value?: unknown, issues?: ReadonlyArray<Issue> | undefined }} Verdict */
+
 /**
+ * A Standard Schema, such as one of Zod, Valibot or ArkType.
  * @template [Input=unknown]
  * @template [Output=unknown]
  * @typedef {{ '~standard': { validate(value: unknown): Verdict | Promise<Verdict>,
@@ -16,31 +22,42 @@ const MAX_ISSUES = 10; // in an error's text
  */
 
 /** @param {Issue} issue */
-const textOf = ({ path, message }) =>
-    path?.length
-        ? `${Array.from(path, (step) => String(Object(step).key ?? step)).join('.')}: ${message}`
-        : message;
+function textOf({ path, message }) {
+    if (!path?.length) return message;
+    const keys = Array.from(path, (step) => String(Object(step).key ?? step));
+    return `${keys.join('.')}: ${message}`;
+}
 
 /**
- * Returns the schema's output, or its promise if the schema is async.
- * @type {(task: string, schema: Schema, payload: unknown, Refusal?: new (text: string) => Error) => unknown}
+ * @param {string} task The task's name.
+ * @param {Schema} schema
+ * @param {unknown} payload
+ * @param {new (text: string) => Error} [Refusal] What to throw if the payload does not fit.
+ * @returns {unknown} The schema's output, or a promise of it if the schema is async.
  */
 export function parsePayload(task, schema, payload, Refusal = PermanentError) {
     /** @param {Verdict} verdict */
-    const outputOf = ({ value, issues }) => {
+    function outputOf({ value, issues }) {
         if (!issues) return value;
-        const text = Array.from(issues, textOf).slice(0, MAX_ISSUES).join('; ');
-        throw Object.assign(
-            new Refusal(`the payload does not fit the schema of ${task}: ${text}`),
-            { issues },
-        );
-    };
+        const text = Array.from(issues, textOf).slice(0, MAX_ISSUES_IN_MESSAGE).join('; ');
+        const error = new Refusal(`the payload does not fit the schema of ${task}: ${text}`);
+        throw Object.assign(error, { issues });
+    }
+
     const verdict = schema['~standard'].validate(payload);
     return 'then' in verdict ? verdict.then(outputOf) : outputOf(verdict);
 }
 
-/** Checks what the worker will get, where a Date is a string. @type {(task: string, schema: Schema | undefined, payload: unknown) => unknown} */
+/**
+ * Checks a payload in the form that the worker will get, in which a Date is a string.
+ * @param {string} task The task's name.
+ * @param {Schema | undefined} schema
+ * @param {unknown} payload
+ * @returns {unknown} A promise if the schema is async.
+ */
 export function checkPayload(task, schema, payload) {
-    if (payload === undefined) throw new TypeError('a job needs a payload, which may be null');
-    return schema && parsePayload(task, schema, JSON.parse(JSON.stringify(payload)), TypeError);
+    requirePayload(payload);
+    if (!schema) return undefined;
+    const stored = JSON.parse(JSON.stringify(payload));
+    return parsePayload(task, schema, stored, TypeError);
 }

@@ -1,50 +1,78 @@
 // A task: a queue's name, payload type and options, with the calls of that queue.
-import { execute, warnOfPool } from '../client/database.mjs';
+import { addJobs, listJobs } from '../client/calls.mjs';
+import { warnOfPool } from '../client/database.mjs';
 import { headersOf } from '../client/headers.mjs';
-import { checkHandlers, checkOptions, itemOf, JOB_OPTIONS, timerOf } from '../client/input.mjs';
-import { isNotFound } from '../errors.mjs';
+import { checkHandlers, checkOptions } from '../client/input.mjs';
+import { itemOf, JOB_OPTIONS, splitJob, timerOf } from '../client/items.mjs';
+import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
-import { pathOf, queryOf } from '../http/paths.mjs';
+import { pathOf } from '../http/paths.mjs';
 import { sendDefinitions } from './definitions.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
 import { traceHeaders } from './tracing.mjs';
 
-const ADD_ALL =
-    'select count(queen.add($1::text, job->>0, job->1)) from jsonb_array_elements($2::text::jsonb) as job';
-
 /**
- * @typedef {import('../types.mjs').Job} Job
- * @typedef {import('../types.mjs').Added} Added
- * @typedef {import('../types.mjs').When} When
- * @typedef {{ headers?: Record<string, string> }} WithHeaders
- * @typedef {{ tx?: import('../types.mjs').Transaction | undefined }} WithTransaction
- * @typedef {import('../types.mjs').AddOptions & WithHeaders & WithTransaction} TaskAddOptions
- *
- * @typedef {object} Client What a task needs of its Jobs.
- * @property {import('../jobs.mjs').Jobs} jobs
- * @property {() => import('../jobs.mjs').Parts} parts which a fake replaces
- * @property {(queue: string, items: ReturnType<typeof itemOf>[], parts: import('../jobs.mjs').Parts) => Promise<Added[]>} push
+ * @import { Connection } from '../client/calls.mjs'
+ * @import { Item } from '../client/items.mjs'
+ * @import { Added, AddOptions, Handler, Job, JobState, PageOptions } from '../types.mjs'
+ * @import { RunningJob, Transaction, When } from '../types.mjs'
+ * @import { FirstUses } from './definitions.mjs'
+ * @import { TaskHandler } from './task_handlers.mjs'
+ * @import { Recurrence, TaskOptions } from './task_options.mjs'
  */
 
 /**
- * `id` is what add returned. `payload` is what it was given, or null once retention has deleted it.
+ * @typedef {object} WithHeaders
+ * @property {Record<string, string>} [headers] Up to 64 strings with 8 KiB in all, which the
+ *     handler gets as `job.headers`. Their names become lower case.
+ */
+
+/**
+ * @typedef {object} WithTransaction
+ * @property {Transaction | undefined} [tx] An open transaction in Queen's database. The job is
+ *     added when it commits.
+ */
+
+/** @typedef {AddOptions & WithHeaders & WithTransaction} TaskAddOptions */
+
+/**
+ * A stored job of a task. Its `id` is what `add` returned. Its `payload` is what `add` was given,
+ * or null once retention has deleted it.
  * @template [Payload=unknown]
- * @typedef {Omit<Job, 'transactionId' | 'data'> & { id: string, payload: Payload, headers: Record<string, string>,
- *     createdAt?: string, startedAt?: string | null, endedAt?: string | null }} TaskJob
+ * @typedef {Omit<Job, 'transactionId' | 'data'> & {
+ *     id: string,
+ *     payload: Payload,
+ *     headers: Record<string, string>,
+ *     createdAt?: string,
+ *     startedAt?: string | null,
+ *     endedAt?: string | null,
+ * }} TaskJob
  */
 
-/** @type {(job: Job & WithHeaders) => TaskJob<any>} */
-const jobOf = ({ transactionId: id, data: payload = null, headers, ...job }) => ({
-    ...job,
-    id,
-    payload,
-    headers: headers ?? {},
-});
+/**
+ * The calls that a task passes on to its Jobs.
+ * @typedef {object} CallsByQueue
+ * @property {(queue: string, id: string) => Promise<Job | null>} get
+ * @property {(queue: string, id: string, seconds?: number) => Promise<Job | null>} wait
+ * @property {(queue: string, id: string, when: When) => Promise<boolean>} move
+ * @property {(queue: string, id: string) => Promise<boolean>} cancel
+ * @property {(queue: string, id: string) => Promise<boolean>} retry
+ * @property {(queue: string, key: string) => Promise<boolean>} unschedule
+ */
 
 /**
- * @template [Input=unknown] what add takes
- * @template [Output=Input] what the handler gets
+ * What a task needs of its Jobs.
+ * @typedef {object} Client
+ * @property {CallsByQueue} jobs
+ * @property {() => Connection & { firstUses: FirstUses, fake?: object }} parts A function, because
+ *     `jobs.fake()` replaces them.
+ */
+
+/**
+ * One kind of job, with a queue of its own. `jobs.define()` creates it.
+ * @template [Input=unknown] What `add` takes.
+ * @template [Output=Input] What the handler gets.
  */
 export class Task {
     #client;
@@ -52,92 +80,116 @@ export class Task {
     #definition;
 
     /**
+     * Applications call `jobs.define()` instead.
      * @param {Client} client
      * @param {string} name
-     * @param {import('./task_options.mjs').TaskOptions<Input, Output>} options
+     * @param {TaskOptions<Input, Output>} options
      */
     constructor(client, name, options) {
         this.#definition = definitionOf(name, options);
         this.#client = client;
         this.#options = { ...options };
-        /** @readonly */
+        /**
+         * The name of the task and of its queue.
+         * @readonly
+         */
         this.name = name;
     }
 
     /**
-     * Pairs the task with its function, for jobs.work().
-     * @param {(payload: Output, job: import('../types.mjs').RunningJob) => unknown} work
-     * @returns {import('./task_handlers.mjs').TaskHandler}
+     * Pairs the task with its function, for `jobs.work()`.
+     * @param {(payload: Output, job: RunningJob) => unknown} work Runs one job. What it
+     *     returns is the job's result, and what it throws is the job's error.
+     * @returns {TaskHandler}
+     * @throws `TypeError` if `work` is not a function.
+     * @example
+     * jobs.work([mail.handle((payload, job) => send(payload.to, { signal: job.signal }))]);
      */
     handle(work) {
-        const queue = this.name,
-            { schema, timeoutSeconds, concurrency, priority } = this.#options;
-        if (typeof work !== 'function')
+        const queue = this.name;
+        if (typeof work !== 'function') {
             throw new TypeError(`the handler of ${queue} must be a function`);
+        }
         checkHandlers({ [queue]: work });
+
+        const { timeoutSeconds, concurrency, priority } = this.#options;
         return {
             queue,
             timeoutSeconds: timeoutSeconds ?? undefined,
             concurrency: concurrency ? Math.floor(concurrency) : undefined,
             priority: priority ?? 0,
-            handler: schema
-                ? async (payload, job) =>
-                      work(/** @type {Output} */ (await parsePayload(queue, schema, payload)), job)
-                : work,
+            handler: this.#withSchema(work),
             prepare: (broker) =>
                 sendDefinitions(broker, 'definitions', { [queue]: this.#definition }),
         };
     }
 
     /**
-     * @param {Input} payload
-     * @param {TaskAddOptions} [options] with `tx`, the job is added at its commit
-     * @returns {Promise<string>} the id of the new job, or of the one that has this id or key already
+     * Adds a job.
+     * @param {Input} payload Stored as JSON.
+     * @param {TaskAddOptions} [options] The job's id, time, key, flow, headers and transaction.
+     * @returns {Promise<string>} The id of the new job, or of the job that has this id or key.
+     * @throws `TypeError` or `RangeError` for a bad argument, or a payload that fails the schema.
+     * @throws `QueenError` if the broker refuses the request.
+     * @throws `TypeError` with a `cause`, or an error named `TimeoutError`, if no answer arrives.
+     *     The job may then be stored.
+     * @example
+     * const id = await mail.add({ to: 'ada@example.com' }, { delaySeconds: 60 });
      */
     async add(payload, options) {
-        return (await this.addOrFind(payload, options)).id;
+        const { id } = await this.addOrFind(payload, options);
+        return id;
     }
 
     /**
-     * Like add(), but also tells whether the job was a duplicate. With `tx`, that is not known yet, and is false.
-     * @param {Input} payload
-     * @param {TaskAddOptions} [options]
+     * Like `add`, but also tells whether the job was a duplicate.
+     * @param {Input} payload Stored as JSON.
+     * @param {TaskAddOptions} [options] The options of `add`.
+     * @returns {Promise<Added>} With `tx`, `duplicate` is always false, as it is not known yet.
+     * @throws The errors of `add`.
      */
     async addOrFind(payload, options = {}) {
         checkOptions(options, ...JOB_OPTIONS, 'headers', 'tx');
-        const { tx, ...job } = options;
-        return (await this.#add([this.#itemOf(payload, job, traceHeaders())], tx))[0];
+        const { tx, ...jobOptions } = options;
+        const item = this.#itemOf(payload, jobOptions, traceHeaders());
+        const [added] = await this.#add([item], tx);
+        return added;
     }
 
     /**
-     * Adds the jobs in one request or statement. If it throws, some may be stored, so give them ids before you repeat it.
-     * @param {Iterable<{ payload: Input } & Omit<TaskAddOptions, 'tx'>>} jobs
-     * @param {WithHeaders & WithTransaction} [options]
+     * Adds several jobs with one request or statement.
+     * @param {Iterable<{ payload: Input } & Omit<TaskAddOptions, 'tx'>>} jobs Each job's payload,
+     *     beside its options.
+     * @param {WithHeaders & WithTransaction} [options] These apply to all the jobs.
+     * @returns {Promise<Added[]>} A result for each job, in the same order.
+     * @throws The errors of `add`. Some jobs may then be stored, so give them ids if you retry.
+     * @example
+     * await mail.addMany(users.map((user) => ({ payload: { to: user.email }, id: user.id })));
      */
     async addMany(jobs, options = {}) {
         checkOptions(options, 'headers', 'tx');
-        const shared = headersOf(traceHeaders(), options.headers);
-        const items = [...jobs].map((job) => {
-            if (job?.payload === undefined)
-                throw new TypeError(
-                    'each job must be an object with a payload, such as { payload: 7 }',
-                );
-            const { payload, ...own } = job;
-            return this.#itemOf(payload, own, shared);
-        });
-        return items.length === 0 ? [] : this.#add(items, options.tx);
+        const sharedHeaders = headersOf(traceHeaders(), options.headers);
+        const items = [...jobs]
+            .map(splitJob)
+            .map((job) => this.#itemOf(job.payload, job.options, sharedHeaders));
+        if (items.length === 0) return [];
+        return this.#add(items, options.tx);
     }
 
     /**
-     * Runs one job after the last call with this key, which is its id.
-     * @param {string} key
-     * @param {Input} payload
-     * @param {When & WithHeaders} options
+     * Runs one job after the last call with this key. Each call replaces the payload and the time.
+     * @param {string} key Shared by the calls that become one job.
+     * @param {Input} payload Stored as JSON.
+     * @param {When & WithHeaders} options Must have `delaySeconds` or `runAt`.
+     * @returns {Promise<string>} The job's id, which is the key.
+     * @throws The errors of `add`.
+     * @example
+     * await reindex.debounce(`page-${page}`, { page }, { delaySeconds: 30 });
      */
     async debounce(key, payload, options) {
         checkOptions(options, 'delaySeconds', 'runAt', 'headers');
-        const { headers, ...when } = options,
-            copy = copyOf(payload);
+        const { headers, ...when } = options;
+        const copy = copyOf(payload);
         const timer = {
             ...timerOf(this.name, key, copy, when),
             headers: headersOf(traceHeaders(), headers),
@@ -148,92 +200,121 @@ export class Task {
     }
 
     /**
-     * @param {string} id
-     * @returns {Promise<TaskJob<Input> | null>}
+     * Reads a job's state, progress and result.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<TaskJob<Input> | null>} Null if there is no such job.
+     * @throws `QueenError` if the broker refuses the request.
      */
     async get(id) {
         const job = await this.#client.jobs.get(this.name, id);
-        return job && jobOf(job);
+        return job && taskJobOf(job);
     }
 
     /**
-     * Waits until the job is completed, dead or cancelled.
-     * @param {string} id
-     * @param {number} [seconds] after this time, the job is returned in its current state; 30 by default
-     * @returns {Promise<TaskJob<Input> | null>}
+     * Waits until a job is completed, dead or cancelled.
+     * @param {string} id What `add` returned.
+     * @param {number} [seconds] When to return the job in whatever state it has; 30 by default.
+     * @returns {Promise<TaskJob<Input> | null>} Null if the job has not appeared.
+     * @throws `QueenError` if the broker refuses the request. A job's own error is not thrown.
+     * @example
+     * const job = await report.wait(id, 10);
+     * if (job?.state === 'completed') console.log(job.result);
      */
     async wait(id, seconds) {
         const job = await this.#client.jobs.wait(this.name, id, seconds);
-        return job && jobOf(job);
+        return job && taskJobOf(job);
     }
 
     /**
-     * @param {{ state?: Job['state'], limit?: number, after?: string | null }} [options]
-     * @returns {Promise<{ jobs: TaskJob<Input>[], nextAfter: string | null }>} one page, and the `after` of the next
+     * Lists one page of the task's jobs.
+     * @param {PageOptions<JobState>} [options] Chooses the page. It has up to 50 jobs by default.
+     * @returns {Promise<{ jobs: TaskJob<Input>[], nextAfter: string | null }>} The jobs, and the
+     *     `after` of the next page if there is one.
+     * @throws `TypeError` for an unknown option.
+     * @throws `QueenError` if the broker refuses the request.
+     * @example
+     * const { jobs, nextAfter } = await mail.list({ state: 'dead' });
      */
     async list(options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const queue = this.name,
-            { broker, groups } = this.#client.parts();
-        try {
-            const { jobs, nextAfter } = await groups.within(queue, (consumerGroup) =>
-                broker.request(
-                    'GET',
-                    `${pathOf('jobs', queue)}?${queryOf({ ...options, consumerGroup })}`,
-                ),
-            );
-            return {
-                jobs: jobs.map((/** @type {Job} */ job) => jobOf({ ...job, queue })),
-                nextAfter,
-            };
-        } catch (error) {
-            if (isNotFound(error)) return { jobs: [], nextAfter: null };
-            throw error;
-        }
+        const page = await listJobs(this.#client.parts(), this.name, options);
+        const jobs = page.jobs.map((job) => taskJobOf({ ...job, queue: this.name }));
+        return { jobs, nextAfter: page.nextAfter };
     }
 
     /**
-     * Gives a scheduled, held or retrying job another time. Resolves to false for any other.
-     * @param {string} id
-     * @param {When} when
+     * Gives a scheduled, held or retrying job another time.
+     * @param {string} id What `add` returned.
+     * @param {When} when Must have `delaySeconds` or `runAt`.
+     * @returns {Promise<boolean>} False if the job is in another state, or unknown.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
      */
     move(id, when) {
         return this.#client.jobs.move(this.name, id, when);
     }
 
-    /** Cancels the job, even if it is running. Resolves to false if it is completed, dead or unknown. @param {string} id */
+    /**
+     * Cancels a job. If it is running, its handler's `job.signal` aborts.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<boolean>} False if the job is completed, dead or unknown.
+     * @throws `QueenError` if the broker refuses the request.
+     */
     cancel(id) {
         return this.#client.jobs.cancel(this.name, id);
     }
 
-    /** Runs a dead job again, or a waiting one now. Resolves to false for any other. @param {string} id */
+    /**
+     * Runs a dead job again with all its retries, or runs a waiting job now.
+     * @param {string} id What `add` returned.
+     * @returns {Promise<boolean>} False if the job is running, completed, cancelled or unknown.
+     * @throws `TypeError` or `RangeError` for a bad argument.
+     * @throws `QueenError` if the broker refuses the request.
+     */
     retry(id) {
         return this.#client.jobs.retry(this.name, id);
     }
 
     /**
-     * Adds a job at recurring times, until unschedule().
-     * @param {string} key
-     * @param {Input} payload
-     * @param {import('./task_options.mjs').Recurrence} options
+     * Adds a job at recurring times, until `unschedule`.
+     * @param {string} key Names the schedule. An existing schedule with this key is replaced.
+     * @param {Input} payload Stored as JSON.
+     * @param {Recurrence} options Must have `cron` or `everySeconds`.
+     * @throws `TypeError` or `RangeError` for a bad argument, or a payload that fails the schema.
+     * @throws `QueenError` if the broker refuses the request, as for a bad cron expression.
+     * @example
+     * await digest.schedule(`user-${id}`, { id }, { cron: '0 8 * * *', timezone: 'Europe/Rome' });
      */
     async schedule(key, payload, options) {
-        const copy = copyOf(payload),
-            schedule = scheduleOf(copy, options);
+        const copy = copyOf(payload);
+        const schedule = scheduleOf(copy, options);
         await this.#check(copy);
         await this.#request('PUT', pathOf('schedules', this.name, key), schedule);
     }
 
-    /** Resolves to false if there was no such schedule. @param {string} key */
+    /**
+     * Deletes a schedule.
+     * @param {string} key The key that `schedule` was given.
+     * @returns {Promise<boolean>} False if there was no such schedule.
+     * @throws `QueenError` if the broker refuses the request.
+     */
     unschedule(key) {
         return this.#client.jobs.unschedule(this.name, key);
     }
 
-    /** No worker gets jobs of this task until resume(). */
+    /**
+     * Keeps all workers from getting this task's jobs, until `resume`. Jobs can still be added.
+     * @throws `Error` if the queue is protected, and the token is not an admin's.
+     * @throws `QueenError` if the broker refuses the request.
+     */
     pause() {
         return this.#setPaused(true);
     }
 
+    /**
+     * Lets workers get this task's jobs again after `pause`.
+     * @throws The errors of `pause`.
+     */
     resume() {
         return this.#setPaused(false);
     }
@@ -244,51 +325,97 @@ export class Task {
             queue: this.name,
             options: { paused },
         });
-        if (Boolean(options.paused) !== paused)
+        if (Boolean(options.paused) !== paused) {
             throw new Error(
                 `the queue ${this.name} is protected, so only an admin can pause or resume it`,
             );
+        }
+    }
+
+    /**
+     * Gives the function the schema's output in place of the stored payload.
+     * @param {Handler} work
+     * @returns {Handler}
+     */
+    #withSchema(work) {
+        const { schema } = this.#options;
+        if (!schema) return work;
+        return async (payload, job) => {
+            const output = await parsePayload(this.name, schema, payload);
+            return work(output, job);
+        };
     }
 
     /** @param {unknown} payload */
-    #check = (payload) => checkPayload(this.name, this.#options.schema, payload);
+    #check(payload) {
+        return checkPayload(this.name, this.#options.schema, payload);
+    }
 
-    /** @type {(method: string, path: string, body: object) => Promise<any>} */
+    /**
+     * Makes a request that needs the queue to exist.
+     * @param {string} method
+     * @param {string} path
+     * @param {object} body
+     */
     async #request(method, path, body) {
         const { broker, firstUses } = this.#client.parts();
         await firstUses.create(this.name, this.#definition.options);
         return broker.request(method, path, body);
     }
 
-    /** @type {(payload: unknown, options: TaskAddOptions, shared?: Record<string, string>) => ReturnType<typeof itemOf> & WithHeaders} */
-    #itemOf(payload, { headers, ...options }, shared) {
+    /**
+     * @param {unknown} payload
+     * @param {AddOptions & WithHeaders} options
+     * @param {Record<string, string>} [sharedHeaders] The job's own headers override them.
+     * @returns {Item}
+     */
+    #itemOf(payload, { headers, ...options }, sharedHeaders) {
         const item = itemOf(this.name, copyOf(payload), options);
         if (typeof item.transactionId !== 'string') throw new TypeError('id must be a string');
         if (item.flow) item.flow = { ...item.flow, strict: item.flow.strict ?? true };
-        return Object.assign(item, { headers: headersOf(shared, headers) });
+        item.headers = headersOf(sharedHeaders, headers);
+        return item;
     }
 
-    /** @type {(items: ReturnType<typeof itemOf>[], tx: WithTransaction['tx']) => Promise<Added[]>} */
+    /**
+     * @param {Item[]} items
+     * @param {Transaction} [tx]
+     * @returns {Promise<Added[]>}
+     */
     async #add(items, tx) {
         const parts = this.#client.parts();
-        if (tx != null && this.#options.encryptionEnabled)
+        const bypassesEncryption = tx != null && this.#options.encryptionEnabled;
+        if (bypassesEncryption) {
             throw new TypeError(`the task ${this.name} is encrypted, so it cannot take tx`);
-        if (this.#options.schema) for (const { payload } of items) await this.#check(payload);
-        if (tx == null || parts.fake) {
-            await parts.firstUses.create(this.name, this.#definition.options);
-            return this.#client.push(this.name, items, parts);
         }
-        warnOfPool('tx', tx);
-        const rows = items.map(({ payload, ...options }) => [
-            JSON.stringify(payload),
-            { ...options, queue: undefined, jobQueue: true },
-        ]);
-        await execute(tx, ADD_ALL, [this.name, JSON.stringify(rows)]);
-        return items.map(({ transactionId: id }) => ({ id, duplicate: false }));
+        if (this.#options.schema) {
+            for (const { payload } of items) await this.#check(payload);
+        }
+
+        const usesTransaction = tx != null && !parts.fake;
+        if (usesTransaction) {
+            warnOfPool('tx', tx);
+            await addAllInTransaction(tx, this.name, items);
+            return items.map((item) => ({ id: item.transactionId, duplicate: false }));
+        }
+        await parts.firstUses.create(this.name, this.#definition.options);
+        return addJobs(parts, this.name, items);
     }
 }
 
-/** The caller may change its object while a call waits for the schema or the queue. @type {(payload: unknown) => unknown} */
+/**
+ * @param {Job & WithHeaders} job
+ * @returns {TaskJob<any>}
+ */
+function taskJobOf({ transactionId, data, headers, ...fields }) {
+    return { ...fields, id: transactionId, payload: data ?? null, headers: headers ?? {} };
+}
+
+/**
+ * The caller may change its object while a call waits for the schema or the queue.
+ * @param {unknown} payload
+ * @returns {unknown}
+ */
 function copyOf(payload) {
     const json = toJson(payload);
     return json && JSON.parse(json);

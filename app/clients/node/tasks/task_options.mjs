@@ -1,9 +1,11 @@
 // The options of a task, and the part of them that the broker stores.
 import { headersOf } from '../client/headers.mjs';
-import { checkOptions, checkRange, isRecord } from '../client/input.mjs';
-import { pathOf } from '../http/paths.mjs';
+import { checkNames, checkOptions, checkRange, isRecord } from '../client/input.mjs';
 import { checkPayload } from './schema.mjs';
 
+/** @import { Schema } from './schema.mjs' */
+
+/** The options that the broker stores. It also checks their ranges. */
 const QUEUE_OPTIONS = [
     'retryLimit',
     'retryDelay',
@@ -21,21 +23,33 @@ const QUEUE_OPTIONS = [
     'jobHistory',
     'encryptionEnabled',
 ];
-/** @type {Record<string, [number, number]>} */
-const RANGES = {
+
+/**
+ * The options that apply in each worker, with their least and greatest values.
+ * @type {Record<string, [number, number]>}
+ */
+const WORKER_OPTIONS = {
     timeoutSeconds: [0.001, 2_000_000],
     concurrency: [1, 1000],
     priority: [-1_000_000, 1_000_000],
 };
 
 /**
- * @typedef {({ cron: string, timezone?: string, everySeconds?: never } | { everySeconds: number, cron?: never })
+ * When a schedule adds its jobs. With `overlap: 'skip'`, it adds none until the last has ended.
+ * @typedef {({ cron: string, timezone?: string, everySeconds?: never }
+ *     | { everySeconds: number, cron?: never })
  *     & { overlap?: 'allow' | 'skip', headers?: Record<string, string> }} Recurrence
- * @typedef {{ options: Record<string, unknown>, schedules: Record<string, object> }} Definition
  */
 
 /**
- * The index keeps TypeScript from inferring a task's type from a schedule. NoInfer would need version 5.4.
+ * What the broker stores of a task.
+ * @typedef {{ options: Record<string, unknown>, schedules: Record<string, object> }} Definition
+ */
+
+// The indexed tuple keeps TypeScript from inferring a task's type from a schedule's payload.
+// NoInfer does the same, but needs TypeScript 5.4.
+/**
+ * A schedule in a task's options. It needs a payload unless the task accepts null.
  * @template Payload
  * @typedef {Recurrence & { payload?: [Payload][Payload extends unknown ? 0 : never] }
  *     & (null extends Payload ? unknown : { payload: unknown })} Schedule
@@ -45,64 +59,100 @@ const RANGES = {
  * @template [Input=unknown]
  * @template [Output=Input]
  * @typedef {object} TaskOptions
- * @property {import('./schema.mjs').Schema<Input, Output>} [schema] checks the payload when it is added, and before it runs
- * @property {Record<string, Schedule<Input>>} [schedules] by key
- * @property {number} [timeoutSeconds] the worker's by default
- * @property {number} [concurrency] running jobs in one worker
- * @property {number} [priority] a worker serves higher ones first; 0 by default
- * @property {number} [retryLimit] retries before a job is dead; 3 by default
- * @property {number} [retryDelay] milliseconds before the first retry
- * @property {number} [retryBackoff] the whole factor by which each further pause grows
- * @property {number} [retryDelayMax] milliseconds
- * @property {number} [maxDeliveries]
- * @property {number} [maxConcurrency] running jobs, over all workers
- * @property {{ messages: number, perSeconds: number }} [rateLimit]
- * @property {number} [maxSize]
- * @property {number} [dedupWindowSeconds]
- * @property {boolean} [retentionEnabled]
- * @property {number} [retentionSeconds]
- * @property {number} [completedRetentionSeconds]
- * @property {number} [maxWaitTimeSeconds]
- * @property {boolean} [jobHistory]
- * @property {boolean} [encryptionEnabled]
+ * @property {Schema<Input, Output>} [schema] Checks the payload when the job is added, and again
+ *     before it runs. The handler gets the schema's output.
+ * @property {Record<string, Schedule<Input>>} [schedules] Recurring jobs, by key.
+ * @property {number} [timeoutSeconds] When an attempt fails; the worker's limit by default.
+ * @property {number} [concurrency] Limits the running jobs in each worker.
+ * @property {number} [priority] A worker serves higher priorities first; 0 by default.
+ * @property {number} [retryLimit] The retries before a job is dead; 3 by default.
+ * @property {number} [retryDelay] The milliseconds before the first retry.
+ * @property {number} [retryBackoff] The whole factor by which each further pause grows.
+ * @property {number} [retryDelayMax] The longest pause before a retry, in milliseconds.
+ * @property {number} [maxDeliveries] A job is dead after this many expired leases, as from crashes.
+ * @property {number} [maxConcurrency] Limits the running jobs, over all workers.
+ * @property {{ messages: number, perSeconds: number }} [rateLimit] Limits how many jobs start in a
+ *     period, over all workers.
+ * @property {number} [maxSize] The backlog at which further adds are refused.
+ * @property {number} [dedupWindowSeconds] How long a repeated `id` counts as a duplicate.
+ * @property {boolean} [retentionEnabled] Whether the two retention times apply.
+ * @property {number} [retentionSeconds] The age at which a job is deleted, even if it has not run.
+ * @property {number} [completedRetentionSeconds] How long completed jobs are kept.
+ * @property {number} [maxWaitTimeSeconds] Deletes older jobs, even without `retentionEnabled`.
+ * @property {boolean} [jobHistory] Whether a job keeps each of its attempts; true by default.
+ * @property {boolean} [encryptionEnabled] Stores payloads encrypted. The task then refuses `tx`.
  */
 
-/** @type {(payload: unknown, recurrence: Recurrence) => object} */
+/**
+ * Returns a schedule in the broker's form.
+ * @param {unknown} payload
+ * @param {Recurrence} recurrence
+ * @returns {object}
+ */
 export function scheduleOf(payload, recurrence) {
     checkOptions(recurrence, 'cron', 'timezone', 'everySeconds', 'overlap', 'headers');
-    if ((recurrence.cron == null) === (recurrence.everySeconds == null))
+    const hasCron = recurrence.cron != null;
+    const hasInterval = recurrence.everySeconds != null;
+    if (hasCron === hasInterval) {
         throw new TypeError('a schedule needs either cron or everySeconds');
+    }
     return { payload, ...recurrence, headers: headersOf(recurrence.headers) };
 }
 
-/** Checks all options but for the limits that the broker knows. @type {(name: string, options: TaskOptions<any, any>) => Definition} */
+/**
+ * Checks a task's name and options, and returns what the broker stores of them.
+ * @param {string} name
+ * @param {TaskOptions<any, any>} options
+ * @returns {Definition}
+ */
 export function definitionOf(name, options) {
-    if (typeof name !== 'string')
+    if (typeof name !== 'string') {
         throw new TypeError("a task needs the name of its queue, as in jobs.define('mail')");
-    checkOptions(options, 'schema', 'schedules', ...Object.keys(RANGES), ...QUEUE_OPTIONS);
-    const { schema, schedules = {} } = options,
-        given = Object.entries(options).filter(([, value]) => value != null);
-    if (schema != null && !schema['~standard']?.validate)
+    }
+    checkNames(name);
+    checkOptions(options, 'schema', 'schedules', ...Object.keys(WORKER_OPTIONS), ...QUEUE_OPTIONS);
+    const isOtherSchema = options.schema != null && !options.schema['~standard']?.validate;
+    if (isOtherSchema) {
         throw new TypeError('schema must be a Standard Schema, as in Zod 3.24 or later');
-    if (!isRecord(schedules) || !Object.values(schedules).every(isRecord)) {
+    }
+
+    const given = Object.entries(options).filter(([, value]) => value != null);
+    for (const [option, value] of given) checkNumber(option, value);
+    const stored = given.filter(([option]) => QUEUE_OPTIONS.includes(option));
+    return { options: Object.fromEntries(stored), schedules: schedulesOf(name, options) };
+}
+
+/**
+ * @param {string} option
+ * @param {unknown} value
+ */
+function checkNumber(option, value) {
+    const range = WORKER_OPTIONS[option];
+    if (range) checkRange(option, value, ...range);
+    const becomesNullInJson = typeof value === 'number' && !Number.isFinite(value);
+    if (becomesNullInJson) throw new RangeError(`${option} must be a finite number`);
+}
+
+/**
+ * @param {string} name
+ * @param {TaskOptions<any, any>} options
+ * @returns {Definition['schedules']}
+ */
+function schedulesOf(name, { schema, schedules = {} }) {
+    const areObjects = isRecord(schedules) && Object.values(schedules).every(isRecord);
+    if (!areObjects) {
         throw new TypeError(
-            "schedules must have an object for each key, such as { nightly: { cron: '0 3 * * *' } }",
+            'schedules must have an object for each key, ' +
+                "such as { nightly: { cron: '0 3 * * *' } }",
         );
     }
-    pathOf('', name, ...Object.keys(schedules));
-    for (const [option, value] of given) {
-        if (RANGES[option]) checkRange(option, /** @type {number} */ (value), ...RANGES[option]);
-        if (typeof value === 'number' && !Number.isFinite(value))
-            throw new RangeError(`${option} must be a finite number`);
-    }
-    return {
-        options: Object.fromEntries(given.filter(([option]) => QUEUE_OPTIONS.includes(option))),
-        schedules: Object.fromEntries(
-            Object.entries(schedules).map(([key, { payload = null, ...recurrence }]) => {
-                // An async schema answers too late for define(), so its error shows when the job runs.
-                Promise.resolve(checkPayload(name, schema, payload)).catch(() => {});
-                return [key, scheduleOf(payload, recurrence)];
-            }),
-        ),
-    };
+    checkNames(...Object.keys(schedules));
+
+    const entries = Object.entries(schedules).map(([key, { payload = null, ...recurrence }]) => {
+        const checked = checkPayload(name, schema, payload);
+        // An async schema answers too late for define(), so its error shows when the job runs.
+        Promise.resolve(checked).catch(() => {});
+        return [key, scheduleOf(payload, recurrence)];
+    });
+    return Object.fromEntries(entries);
 }
