@@ -40,8 +40,19 @@ export class PermanentError extends Error {
     name = 'PermanentError';
 }
 
-/** What job.postpone() throws. */
-export class Postponed extends Error {}
+/**
+ * What `job.postpone()` throws to end the handler. It is not a failure, so `around` should not
+ * report it as one.
+ * @example
+ * const around = (job, run) =>
+ *     run().catch((error) => {
+ *         if (!(error instanceof Postponed)) report(error);
+ *         throw error;
+ *     });
+ */
+export class Postponed extends Error {
+    name = 'Postponed';
+}
 
 /**
  * Makes `instanceof` recognise the errors of another copy of this package. A process has two
@@ -64,6 +75,7 @@ function shareBetweenCopies(errorClass, name) {
 
 shareBetweenCopies(QueenError, 'QueenError');
 shareBetweenCopies(PermanentError, 'PermanentError');
+shareBetweenCopies(Postponed, 'Postponed');
 
 /**
  * @param {unknown} error
