@@ -278,8 +278,15 @@ static bool jobs_are_named(const struct options *options)
 
 bool command_jobs_run(struct client *client, const struct options *options)
 {
+    struct options selection = *options;
+    if (options->value[OPT_CAUSE] != NULL) {
+        if (options->argument_count > 0)
+            return client_wrong_usage(client, "give either job ids or --cause");
+        if (options->value[OPT_STATE] == NULL)
+            selection.value[OPT_STATE] = "dead";
+    }
     if (!jobs_are_named(options))
-        return jobs_change_state(client, options, "run", "Jobs made ready");
+        return jobs_change_state(client, &selection, "run", "Jobs made ready");
     return jobs_check_ids(client, options) && jobs_each(client, options, job_run);
 }
 

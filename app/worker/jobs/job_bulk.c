@@ -10,8 +10,8 @@
 
 PG_STATEMENT(plan_statement, "job_plan",
              "select jobs, skipped, queen.job_cutoff_v1($1, $3)"
-             " from queen.job_plan_v1($1, $2, $3, $4)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT);
+             " from queen.job_plan_v1($1, $2, $3, $4, $5)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 enum { PLAN_JOBS, PLAN_SKIPPED, PLAN_CUTOFF };
 
 PG_STATEMENT(step_statement, "job_step",
@@ -105,6 +105,7 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
     job_call_bind(&bulk->call, params);
     pg_param_text(params, bulk->state);
     pg_param_text(params, bulk->action);
+    pg_param_text(params, bulk->call.cause);
 }
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -118,7 +119,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (admin->audit == NULL)
         admin->audit = AUDIT_BEGIN(admin, slice_is(bulk->action, "run") ? "job.run" : "job.cancel",
                                    {"queue", bulk->call.queue}, {"group", bulk_shown_group(bulk)},
-                                   {"state", bulk->state});
+                                   {"state", bulk->state}, {"cause", bulk->call.cause});
     if (slice_is(bulk->state, "dead"))
         job_replay_start(&bulk->call, NULL, 0, bulk_answer);
     else
@@ -141,6 +142,8 @@ static bool bulk_check(const struct job_bulk *bulk, struct err *err)
     const char *third = run ? "dead" : "ready";
     if (!run && !slice_is(bulk->action, "cancel"))
         return err_set(err, "action must be run or cancel");
+    if (bulk->call.cause.n > 0 && !slice_is(bulk->state, "dead"))
+        return err_set(err, "cause needs the state dead");
     if (bulk->cutoff < -1)
         return err_set(err, "cutoff must be the number that a dry run has answered");
     if (bulk->cutoff != INT64_MAX && (bulk->dry_run || slice_is(bulk->state, "dead")))
@@ -155,15 +158,19 @@ void jobs_handle_bulk(const struct route_call *c)
 {
     struct job_bulk *bulk = arena_zarray(request_arena(c->r), 1, sizeof *bulk);
     struct err err;
-    struct json_value action, state, dry_run, cutoff;
-    const struct json_field fields[] = {
-        {"action", &action}, {"state", &state}, {"dryRun", &dry_run}, {"cutoff", &cutoff}};
+    struct json_value action, state, dry_run, cutoff, cause;
+    const struct json_field fields[] = {{"action", &action},
+                                        {"state", &state},
+                                        {"dryRun", &dry_run},
+                                        {"cutoff", &cutoff},
+                                        {"cause", &cause}};
     bulk->cutoff = INT64_MAX;
     bulk->call.resolved = bulk_resolved;
     if (!job_call_init(&bulk->call, c, fields, sizeof fields / sizeof *fields) ||
         !job_call_read_text(&bulk->call, fields[0], &bulk->action) ||
         !job_call_read_text(&bulk->call, fields[1], &bulk->state) ||
-        !job_call_read_int(&bulk->call, fields[3], &bulk->cutoff))
+        !job_call_read_int(&bulk->call, fields[3], &bulk->cutoff) ||
+        !job_call_read_text(&bulk->call, fields[4], &bulk->call.cause))
         return;
     if (!change_guard_read_dry_run(dry_run, &bulk->dry_run, &err) || !bulk_check(bulk, &err))
         request_answer_error(c->r, 400, "%s", err.text);

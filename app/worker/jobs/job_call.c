@@ -72,6 +72,7 @@ bool job_call_init(struct job_call *call, const struct route_call *c,
         *all[i].out = (struct json_value){0};
     admin_call_init(&call->admin, c->w, c->r, NULL, NULL);
     call->queue = c->names[0];
+    call->cause = SLICE_LITERAL("");
     int status = scope_queue(scope_of(c->r), "queue", &call->queue, &err);
     if (status == 0 && slice_is(request_head(c->r)->method, "POST") &&
         !input_check_change(c, all, count + 1, &err))

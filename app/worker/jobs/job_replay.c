@@ -10,8 +10,8 @@
 PG_STATEMENT(letters_statement, "job_letters",
              "select " DLQ_LETTER_SQL ", partition_id, \"offset\", before,"
              " queen.dlq_is_held_v1(id, p_for_group => true)"
-             " from queen.job_letters_v1($1, $2, $3, $4, $5, $6)",
-             PG_UUID, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL, PG_INT8);
+             " from queen.job_letters_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_UUID, PG_TEXT, PG_UUID, PG_INT8, PG_BOOL, PG_INT8, PG_TEXT);
 enum { LETTERS_PARTITION = LETTER_COLUMNS, LETTERS_OFFSET, LETTERS_BEFORE, LETTERS_HELD };
 
 PG_STATEMENT(store_statement, "job_replay",
@@ -55,6 +55,7 @@ static void letters_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     else
         pg_param_int8(params, replay->before_us);
+    pg_param_text(params, replay->call->cause);
 }
 
 static void store_build(struct pg_job *job, struct pg_params *params)

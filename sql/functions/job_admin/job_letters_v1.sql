@@ -2,13 +2,14 @@
 --
 -- Parameters: p_partition_id, p_offset  where the step starts; p_one  it takes only the letters of that job
 --             p_before  only those filed up to this time, as in a job's place; NULL = now
+--             p_cause  of dlq_cause_v1; '' = all
 -- Returns:    at most 500 letters or 4 MiB, in push order. before: the time that was applied.
 --             A letter without a payload cannot be replayed, and is left out.
 -- Algorithm:  the order selects the index log_dlq_replayable.
 -- Tables:     log_dlq (read)
 -- Locks:      none
 create or replace function queen.job_letters_v1(p_queue_id uuid, p_group text, p_partition_id uuid, p_offset bigint, p_one boolean,
-                                                p_before bigint)
+                                                p_before bigint, p_cause text default '')
 returns table (id uuid, message_id uuid, transaction_id bytea, payload bytea, partition_id uuid, "offset" bigint, before bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
@@ -30,6 +31,7 @@ begin
                   and (d.partition_id, d."offset") >= (p_partition_id, p_offset)
                   and (not p_one or (d.partition_id = p_partition_id and d."offset" <= p_offset))
                   and (d.consumer_group = p_group and d.failed_at <= c_before and (p_one or d.rewound_for is null)) is true
+                  and (p_cause = '' or queen.dlq_cause_v1(d.error) = p_cause)
                 order by d.queue_id, d.partition_id, d."offset" limit 500) as l) as s
     where s.bytes_before < c_step_bytes;
 end

@@ -1,12 +1,13 @@
 -- job_plan_v1: what cancelling or running all jobs in a state would do.
 --
+-- Parameters: p_cause  of dlq_cause_v1, for dead jobs; '' = all
 -- Returns:    jobs  how many it would change
 --             skipped  the others: dead letters without a payload, ready messages that the group reads in order,
 --                      or jobs that delayedProcessing holds and that the action cannot change
 -- Tables:     those of job_counts_v1
 -- Locks:      none
 create or replace function queen.job_plan_v1(p_queue_id uuid, p_group text, p_state text, p_action text default 'run',
-                                             out jobs bigint, out skipped bigint)
+                                             p_cause text default '', out jobs bigint, out skipped bigint)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -26,6 +27,8 @@ begin
         jobs := jobs + queen.job_scheduled_v1(p_queue_id);
     elsif p_state = 'held' then
         jobs := queen.job_held_v1((select q.name from queen.queues q where q.id = p_queue_id), null);
+    elsif p_state = 'dead' and p_cause <> '' then
+        select * into jobs, skipped from queen.job_dead_by_cause_v1(c_group, p_cause);
     elsif p_state = 'dead' then
         select coalesce(sum(d.letters - d.unreadable), 0), coalesce(sum(d.unreadable), 0) into jobs, skipped from queen.job_dead_v1(c_group, c_now) as d;
     else
