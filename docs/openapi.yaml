@@ -305,6 +305,7 @@ tags:
       - A replay also pushes nothing if an earlier copy is still ahead of the group's cursor. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
 
       With `keepId`, only the group of the dead letter receives the copy, which keeps its `transactionId`. Use it for jobs, so that a look-up or a wait by that id sees the outcome.
+      A job with a receipt of `queen.once`, in any group, is always replayed in this way, unless `queue` names another queue. A `partition` is then ignored with a warning.
 
       The copy expires like any message. If one of those two options deletes it before `audit` has read it, `audit` has neither the message nor a dead letter.
 
@@ -3185,6 +3186,7 @@ paths:
                 state: {type: string, enum: [scheduled, held, ready, retrying, dead]}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 dryRun: {type: boolean}
+                cause: {type: string, description: 'Runs only the dead jobs with this cause, as `GET /api/v1/dlq/reasons?groupBy=cause` shows it. It needs the state dead.'}
                 cutoff: {type: integer, format: int64, minimum: -1, description: 'From the answer of a dry run for this state. Jobs pushed since then are left alone. It is refused in a dry run, and for dead jobs.'}
       responses:
         '200':

@@ -99,7 +99,8 @@ static bool item_write_letter_id(struct client *client, const struct options *op
         !item_names_queue(shape, options->queue))
         return false;
     client_say_once(client, "note: dead letters return to their queue with the transactionId "
-                            "dlq:ID, because their own would be a duplicate");
+                            "dlq:ID, because their own would be a duplicate; receipts of job.once "
+                            "do not cover these copies");
     BUF_PUT_LITERAL(out, "\"dlq:");
     buf_put(out, id.raw.p + 1, id.raw.n - 1);
     return true;

@@ -17,7 +17,7 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
     "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups,"
-    " queen.dlq_is_held_v1(l.id, p_for_group => $10)"
+    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id)"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
     DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
@@ -28,24 +28,29 @@ enum {
     PLAN_UNREADABLE,
     PLAN_UPTO,
     PLAN_GROUPS,
-    PLAN_HELD
+    PLAN_HELD,
+    PLAN_KEEPS_ID
 };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
-             "select queen.dlq_replay_step_v2(" STORE_FRAMES_ARGS ","
-             " p_partition_ids => $4, p_ids => $5, p_message_ids => $6)",
-             STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY);
+             "select queen.dlq_step_v1(" STORE_FRAMES_ARGS ", p_partition_ids => $4, p_ids => $5,"
+             " p_message_ids => $6, p_txns => $7, p_retries => $8)",
+             STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY,
+             PG_INT4);
 
-PG_STATEMENT(retry_statement, "dlq_retry_step",
-             "select queen.dlq_retry_step_v1(" STORE_FRAMES_ARGS ","
-             " p_txns => $4, p_ids => $5, p_message_ids => $6)",
-             STORE_FRAMES_TYPES, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY);
+/* How a copy is delivered. A step lists its copies in this order. */
+enum copy_kind {
+    COPY_RETRIED,  /* only to the group of its dead letter, at the old offset */
+    COPY_APPENDED, /* to every group; only these share segments */
+    COPY_HELD,     /* to every group, when its flow allows */
+    COPY_KINDS
+};
 
 struct bulk {
     struct admin_call admin; /* text[] holds the filters */
     int64_t limit;
     bool dry_run;
-    bool only_failed_group; /* each copy is then a segment of its own */
+    bool only_failed_group;
     bool keep_id;
     struct uuid start_at; /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
@@ -58,6 +63,7 @@ struct bulk {
     struct store_segment *segments;
     struct uuid *partition_ids; /* of the segments */
     size_t letter_count, copy_count, segment_count;
+    size_t retry_count; /* copies of the kind COPY_RETRIED */
 };
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body);
@@ -84,7 +90,9 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
     }
     BUF_PUT_LITERAL(body, ",\"note\":\"Every consumer group of the queue receives a replayed "
                           "message again, including groups that already completed it. "
-                          "One copy replaces the dead letters of all these groups.\"}");
+                          "One copy replaces the dead letters of all these groups. "
+                          "A job with a receipt keeps its id, and returns only to the group in "
+                          "which it died.\"}");
     return 200;
 }
 
@@ -101,12 +109,11 @@ static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
     store_bind_frames(push_store(bulk->admin.w), bulk->segments, bulk->segment_count, params);
-    if (bulk->only_failed_group)
-        PG_ARRAY(params, PG_BYTEA, bulk->copy_count, bulk->copies[i].transaction_id);
-    else
-        PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
+    PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->letter_count, &bulk->ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->copies[i].id);
+    PG_ARRAY(params, PG_BYTEA, bulk->copy_count, bulk->copies[i].transaction_id);
+    pg_param_int4(params, (int32_t)bulk->retry_count);
 }
 
 static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -117,32 +124,41 @@ static int step_render(struct admin_call *admin, const PGresult *r, struct buf *
         admin_call_next(admin, &plan_statement, plan_build, plan_render);
         return 0;
     }
-    WORKER_COUNT(admin->w, push_messages, bulk->only_failed_group ? 0 : bulk->copy_count);
+    WORKER_COUNT(admin->w, push_messages, bulk->copy_count - bulk->retry_count);
     wake_send(admin->w, table_hash(admin->text[DLQ_FILTER_QUEUE], (struct slice){0}), 0, 0);
     return bulk_answer(bulk, body);
 }
 
-static void bulk_add_copy(struct bulk *bulk, const PGresult *r, int row)
+static enum copy_kind bulk_copy_kind(const struct bulk *bulk, const PGresult *r, int row)
+{
+    if (bulk->only_failed_group || pg_get_bool(r, row, PLAN_KEEPS_ID))
+        return COPY_RETRIED;
+    return pg_get_bool(r, row, PLAN_HELD) ? COPY_HELD : COPY_APPENDED;
+}
+
+static void bulk_add_copy(struct bulk *bulk, const PGresult *r, int row, enum copy_kind kind)
 {
     struct admin_call *admin = &bulk->admin;
     struct arena *arena = request_arena(admin->r);
     bulk->ids[bulk->copy_count] = pg_get_uuid(r, row, LETTER_ID);
     struct store_message *copy = &bulk->copies[bulk->copy_count++];
     *copy = dlq_replay_message(admin->w, arena, admin->text[DLQ_FILTER_QUEUE], r, row);
-    if (bulk->keep_id)
+    if (kind == COPY_RETRIED)
+        bulk->retry_count++;
+    if (bulk->keep_id || pg_get_bool(r, row, PLAN_KEEPS_ID))
         dlq_replay_keep_id(copy, arena, r, row);
     struct uuid partition_id = pg_get_uuid(r, row, PLAN_PARTITION);
     size_t n = bulk->segment_count;
-    if (n == 0 || bulk->only_failed_group || pg_get_bool(r, row, PLAN_HELD) ||
-        !uuid_equal(&partition_id, &bulk->partition_ids[n - 1])) {
+    bool joins_segment = kind == COPY_APPENDED && n > bulk->retry_count &&
+                         uuid_equal(&partition_id, &bulk->partition_ids[n - 1]);
+    if (!joins_segment) {
         bulk->partition_ids[n] = partition_id;
         bulk->segments[bulk->segment_count++].list = copy;
     }
     bulk->segments[bulk->segment_count - 1].count++;
 }
 
-/* The plan lists the dead letters that are pushed first, grouped by partition. The step wants the
- * copies that wait for a flow behind the others. */
+/* The plan lists the dead letters that are pushed first, grouped by partition. */
 static void bulk_gather(struct bulk *bulk, const PGresult *r)
 {
     struct admin_call *admin = &bulk->admin;
@@ -151,15 +167,13 @@ static void bulk_gather(struct bulk *bulk, const PGresult *r)
     bulk->copies = arena_zarray(arena, bulk->letter_count, sizeof *bulk->copies);
     bulk->segments = arena_zarray(arena, bulk->letter_count, sizeof *bulk->segments);
     bulk->partition_ids = arena_zarray(arena, bulk->letter_count, sizeof *bulk->partition_ids);
-    for (int row = 1; row < PQntuples(r); row++) {
+    for (int row = 1; row < PQntuples(r); row++)
         if (pg_is_null(r, row, LETTER_PAYLOAD))
             bulk->ids[row - 1] = pg_get_uuid(r, row, LETTER_ID);
-        else if (!pg_get_bool(r, row, PLAN_HELD))
-            bulk_add_copy(bulk, r, row);
-    }
-    for (int row = 1; row < PQntuples(r); row++)
-        if (!pg_is_null(r, row, LETTER_PAYLOAD) && pg_get_bool(r, row, PLAN_HELD))
-            bulk_add_copy(bulk, r, row);
+    for (enum copy_kind kind = 0; kind < COPY_KINDS; kind++)
+        for (int row = 1; row < PQntuples(r); row++)
+            if (!pg_is_null(r, row, LETTER_PAYLOAD) && bulk_copy_kind(bulk, r, row) == kind)
+                bulk_add_copy(bulk, r, row, kind);
 }
 
 static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -177,7 +191,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
         bulk->next = pg_get_uuid(r, 0, LETTER_ID);
     bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
     bulk->letter_count = (size_t)PQntuples(r) - 1;
-    bulk->copy_count = bulk->segment_count = 0;
+    bulk->copy_count = bulk->segment_count = bulk->retry_count = 0;
     if (bulk->letter_count == 0)
         return bulk_answer(bulk, body);
     bulk_gather(bulk, r);
@@ -186,8 +200,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
                               bulk->copies[i].payload))
             return 0;
     admin->pg.once = true; /* retrying a committed step would go on to the next, beyond the limit */
-    admin_call_next(admin, bulk->only_failed_group ? &retry_statement : &step_statement, step_build,
-                    step_render);
+    admin_call_next(admin, &step_statement, step_build, step_render);
     return 0;
 }
 

@@ -1,9 +1,11 @@
 /* Replay of a dead letter: reads the row, makes its message a segment of one frame under the
  * transaction id dlq:<row id>, and moves it in one transaction (dlq_move_v2). The fixed id makes
- * a replay that is sent again a duplicate at worst. */
+ * a replay that is sent again a duplicate at worst. A job with a receipt keeps its own id
+ * (sql/functions/receipts/README.md). */
 #include "worker/messages/dlq.h"
 
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "log/spread.h"
 #include "pg/retry.h"
 #include "shm/maintenance.h"
@@ -21,7 +23,8 @@
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
 PG_STATEMENT(read_statement, "dlq_read",
-             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group"
+             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group,"
+             " queen.dlq_keeps_id_v1(l.id)"
              " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
@@ -30,7 +33,7 @@ PG_STATEMENT(move_statement, "dlq_move",
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
 
 struct replay {
@@ -94,7 +97,8 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
     struct buf body = {0};
     if (storage_failed(admin->w, admin->r, &admin->pg, outcome))
         return;
-    if (!replay->moving && strcmp(outcome->sqlstate, "22023") == 0) { /* dlq_retry_target_v1 */
+    /* Raised by dlq_retry_target_v1 and dlq_new_ids_check_v1. */
+    if (strcmp(outcome->sqlstate, "22023") == 0) {
         admin_call_fail(admin, outcome);
         return;
     }
@@ -252,6 +256,20 @@ static void replay_audit(struct replay *replay, const PGresult *r)
         {"to_partition", partition_label(replay->partition)});
 }
 
+/* A job's receipt applies only under its id and in its place, which another queue cannot offer. */
+static void replay_keep_receipt(struct replay *replay, const PGresult *r)
+{
+    if (replay->queue.n > 0 && !slice_equal(replay->queue, pg_get_bytes(r, 0, READ_QUEUE)))
+        return;
+    struct slice own_partition = partition_label(pg_get_bytes(r, 0, READ_PARTITION));
+    if (replay->partition.n > 0 && !slice_equal(replay->partition, own_partition))
+        request_warn(replay->admin.r, "partition was ignored: a job with a receipt keeps its own");
+    replay->queue = (struct slice){0};
+    replay->partition = (struct slice){0};
+    replay->only_failed_group = true;
+    replay->keep_id = true;
+}
+
 static int read_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     struct replay *replay = TABLE_OWNER(admin, struct replay, admin);
@@ -265,6 +283,8 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
         return 409;
     }
     replay->id = pg_get_uuid(r, 0, LETTER_ID);
+    if (pg_get_bool(r, 0, READ_KEEPS_ID))
+        replay_keep_receipt(replay, r);
     bool redirected = replay->queue.n > 0 || replay->partition.n > 0;
     if (replay->queue.n == 0)
         replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));

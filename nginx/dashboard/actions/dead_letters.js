@@ -10,7 +10,8 @@ import { loadQueue } from './queue.js';
 /** @typedef {{queue: string, reason?: string, cause?: string, consumerGroup?: string, partition?: string}} Filter */
 
 const REPLAY_WARNING = 'Every group of the queue receives a replayed message, including groups that have already processed it. '
-    + 'One copy replaces the dead letters of all these groups.';
+    + 'One copy replaces the dead letters of all these groups. '
+    + 'A job with a receipt keeps its id, and returns only to the group in which it died.';
 
 const JOB_EFFECT = 'A job runs again under its own id, with all its retries, and only in the group in which it died.';
 

@@ -6,6 +6,7 @@
 -- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone (no such letter)
 --             off: of the message, or of the one that is there. letter_id and message_id identify an earlier copy.
 --             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the original.
+-- Raises:     as dlq_new_ids_check_v1, unless p_queue is another queue
 -- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone, the push is undone.
 --             A repeated call finds its message under its request id. Copies are shared only within the letter's own partition,
 --             and a receipt answers one call.
@@ -45,6 +46,9 @@ begin
         select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
     end if;
+    perform queen.dlq_new_ids_check_v1(array[p_id])
+    where (select d.queue_id from queen.log_dlq d where d.id = p_id)
+        = (select q.id from queen.queues q where q.name = p_queue);
     if p_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
         select 'moved', d."offset" into result, off from queen.log_dlq d where d.id = p_id for update;
         if found and queen.dlq_is_held_v1(p_id, p_for_group => false) then

@@ -12,6 +12,7 @@
 --             The first row's `id` is then where that step starts.
 --             Then a row with the other columns for each dead letter of the step. Those to push come first,
 --             one for each original, by partition id and offset; the others have no payload.
+--             Each dead letter with a receipt (dlq_keeps_id_v1) is among those to push.
 --             A step ends once it holds 4 MiB.
 -- Algorithm:  the step is the start of the index log_dlq_replayable. As in dlq_matching_v1, the orders select the indexes.
 -- Tables:     log_dlq, queues, consumer_groups_metadata (read); those of dlq_count_v1, dlq_pending_copy_v1 and job_letters_settle_v1
@@ -79,8 +80,9 @@ begin
         window w as (order by o.partition_id, o."offset")
     ), step as (
         select d.*, o.place,
-               p_each or (d.id = o.id and bool_or(queen.dlq_pending_copy_v1(d.partition_id, d.consumer_group, d."offset") is null)
-                                          over (partition by o.place)) as pushed
+               p_each or queen.dlq_keeps_id_v1(d.id)
+               or (d.id = o.id and bool_or(queen.dlq_pending_copy_v1(d.partition_id, d.consumer_group, d."offset") is null)
+                                   over (partition by o.place)) as pushed
         from placed o
         cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
         cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d

@@ -4,6 +4,7 @@
 --             p_message_ids  of the copies
 --             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
+-- Raises:     as dlq_new_ids_check_v1
 -- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication is skipped.
 --             The copies of strict jobs come last, each as a segment of its own, and wait for their flows.
 -- Tables:     log_dlq (delete); those of log_allocate_v1 and dlq_copies_add_v1
@@ -31,6 +32,7 @@ begin
     if v_partitions < cardinality(c_partition_ids) or v_letters < cardinality(p_ids) then
         return false;
     end if;
+    perform queen.dlq_new_ids_check_v1(p_ids);
     if c_has_strict then
         v_held := array(select u.id from unnest(p_ids[:cardinality(p_message_ids)]) as u (id)
                         where queen.dlq_is_held_v1(u.id, p_for_group => false));

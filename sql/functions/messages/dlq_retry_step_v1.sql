@@ -1,7 +1,9 @@
 -- dlq_retry_step_v1: dlq_replay_step_v2 with onlyFailedGroup: each dead letter becomes a row of its group, due at once.
 --
--- Parameters: aligned: the dead letters, and their copies as segments of one message. p_message_ids and p_txns are not read.
+-- Parameters: aligned: the dead letters, and their copies as segments of one message. p_message_ids is not read.
+--             p_txns  the transaction ids of the copies; NULL = the caller has checked them
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
+-- Raises:     as dlq_new_ids_check_v1 and dlq_retry_target_v1
 -- Algorithm:  the replay of a strict job waits for its flow first.
 -- Tables:     log_dlq (delete), those of dlq_retry_target_v1, dlq_hold_v1 and job_replays_open_v1
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE ascending,
@@ -29,6 +31,9 @@ begin
     if v_letters < cardinality(p_counts) then
         return false;
     end if;
+    perform queen.dlq_new_ids_check_v1(array(
+        select u.id from unnest(p_ids, p_txns) as u (id, txn)
+        where u.txn = convert_to('dlq:' || u.id, 'UTF8')));
     if c_has_strict then
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => true)
         from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)

@@ -20,7 +20,9 @@ begin
     select g.id into group_id from queen.log_groups g join queen.consumer_groups_metadata m using (queue_id, consumer_group)
     where g.queue_id = v_letter.queue_id and g.consumer_group = v_letter.consumer_group and g.cursors_from is not null;
     if not found then
-        raise exception 'onlyFailedGroup: the group "%" does not read the queue now. Start its consumer first, or select other dead letters.',
+        raise exception '%: the group "%" does not read the queue now. Start its consumer first, or select other dead letters.',
+            case when queen.dlq_keeps_id_v1(p_id) then 'a job with a receipt returns only to its group'
+                 else 'onlyFailedGroup' end,
             left(v_letter.consumer_group, 64) using errcode = '22023';
     end if;
     return query

@@ -8,6 +8,12 @@ create or replace function queen.dlq_retry_v1(p_id uuid, p_queue text, p_hash by
 language plpgsql
 as $$
 begin
+    -- Only the hash shows a new id here. The log does not have the hash of an earlier replay's id.
+    perform queen.dlq_new_ids_check_v1(array[p_id])
+    from queen.log_dlq d
+    where d.id = p_id
+      and d.transaction_id not like 'dlq:%'
+      and p_hash <> queen.job_hash_at_v1(d.partition_id, d."offset");
     off := (select d."offset" from queen.log_dlq d where d.id = p_id);
     result := 'moved';
     if queen.dlq_retry_step_v1(array[p_id], null, null, '{1}', array[p_hash], array[p_blob]) then
