@@ -195,6 +195,7 @@ create table queen.consumer_groups_metadata (
     created_at timestamptz not null default now(),
     conflation boolean default false,                   -- NULL = a position registered the group, and its first pop will choose
     epoch bigint default nextval('log_groups_id_seq'),  -- where mode new starts; NULL = subscription_timestamp decides
+    by_sqs boolean,                                     -- true = an SQS receive has registered the group
     primary key (queue_id, consumer_group),
     foreign key (queue_id) references queues(id) on delete cascade,
     check (subscription_mode = any (array['all', 'new', 'timestamp']))

@@ -142,7 +142,7 @@ struct pop_call {
 
     /* The request, copied: the call may outlive it. Slices point behind `own`. */
     enum pop_kind kind;
-    bool wait, auto_ack, of_ack, must_exist;
+    bool wait, auto_ack, of_ack, must_exist, of_sqs;
     bool commits_late; /* autoAck by way of a lease, so auto_ack is false: pop_encrypted.h */
     enum pop_wish conflation;
     struct slice partition, mode, from, namespace, task;
@@ -237,7 +237,7 @@ static inline struct slice pop_call_lease(const struct pop_call *call)
  * lease. */
 static inline void pop_call_change_lease(struct pop_call *call)
 {
-    call->lease_id = uuid_v7();
+    call->lease_id = call->of_sqs ? uuid_v8() : uuid_v7();
     uuid_format(&call->lease_id, call->lease_text);
 }
 

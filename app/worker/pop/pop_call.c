@@ -101,6 +101,7 @@ struct pop_call *pop_call_new(struct worker *w, struct request *r, const struct 
     call->wait = p->wait;
     call->auto_ack = p->auto_ack;
     call->must_exist = p->must_exist;
+    call->of_sqs = p->of_sqs;
     call->conflation = p->conflation;
     pop_call_copy_entries(call, p, &text);
     call->partition = pop_keep(&text, p->partition);

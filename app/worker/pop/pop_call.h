@@ -39,6 +39,7 @@ struct pop_params {
     bool of_ack;     /* the answer to an ack waits for it: pop_next.h */
     bool auto_ack, autopilot;
     bool must_exist; /* a missing queue is not created; only for POP_OF_QUEUE */
+    bool of_sqs;     /* its lease ids show that: lease_is_of_sqs_v1 */
     enum pop_wish conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
     const char *from_error;  /* if set, the pop fails with it unless its groups are registered */

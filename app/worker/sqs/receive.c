@@ -305,6 +305,7 @@ static void receive_pop(struct receive *rv)
                                 .count = 1,
                                 .wait = rv->kept == 0 && now < rv->wait_until_ms,
                                 .must_exist = true,
+                                .of_sqs = true,
                                 .mode = SLICE_LITERAL("all")};
     if (params.wait)
         params.timeout = (int64_t)(rv->wait_until_ms - now);

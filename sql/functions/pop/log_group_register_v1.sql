@@ -3,6 +3,7 @@
 -- Parameters: p_queue_ids  queues; NULL elements are never registered
 --             p_groups, p_sub_modes, p_sub_froms  aligned: who subscribes, and from where
 --             p_conflate   aligned: the delivery policy that a first pop asks for; NULL = none
+--             p_workers    aligned: the lease ids of the pops
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
 --             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.
@@ -18,7 +19,8 @@
 create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_groups text[],
                                                        p_sub_modes text[], p_sub_froms text[],
                                                        p_conflate boolean[],
-                                                       out registered boolean[], out conflation boolean[])
+                                                       out registered boolean[], out conflation boolean[],
+                                                       p_workers text[] default null)
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -62,10 +64,11 @@ begin
     end loop;
 
     insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
-                                                subscription_timestamp, epoch, conflation)
+                                                subscription_timestamp, epoch, conflation, by_sqs)
     select distinct on (u.queue_id, u.consumer_group) u.queue_id, u.consumer_group, s.mode,
            case when n.from_now then clock_timestamp() else s.moment end, case when n.from_now then queen.log_epoch_begin_v1() end,
-           coalesce(u.conflate, false) and u.consumer_group <> '__QUEUE_MODE__'
+           coalesce(u.conflate, false) and u.consumer_group <> '__QUEUE_MODE__',
+           queen.lease_is_of_sqs_v1(p_workers[u.ord])
     from unnest(p_queue_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate) with ordinality
         as u (queue_id, consumer_group, sub_mode, sub_from, conflate, ord)
     join unnest(v_queue_ids, v_groups) as t (queue_id, consumer_group) using (queue_id, consumer_group)

@@ -20,7 +20,8 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_ids constant uuid[] := (queen.pop_queues_v1(p_queues, p_groups, p_must_exist)).p_ids;
-    c_registered constant boolean[] := (queen.log_group_register_v1(c_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate)).registered;
+    c_registered constant boolean[] :=
+        (queen.log_group_register_v1(c_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers)).registered;
     v_row queen.pop_result;
     v_served boolean := false;
     i int;

@@ -2,7 +2,7 @@
 --
 -- Returns:    as configure_v2
 -- Algorithm:  the rules for names apply only to a new queue, so that a client can "create" any native one.
---             A queue that its first use has created is converted, unless consumers may rely on its order.
+--             A queue that its first use has created is converted, unless native consumers may rely on its order.
 -- Raises:     22Q01 to 22Q04, 22Q06, 22Q07
 -- Tables, Locks: those of configure_v2; none for a queue that has been configured
 create or replace function queen.sqs_queue_create_v1(p_queue text, p_attributes jsonb, p_tags jsonb,
@@ -48,7 +48,7 @@ begin
         raise exception 'the queue "%" is being deleted; try again in a few seconds', left(c_name, 80) using errcode = '22Q07';
     end if;
     v_convertible := v_queue.unconfigured is true and coalesce(c_asks_fifo, c_fifo) = c_fifo;
-    if v_convertible and not queen.sqs_queue_was_read_v1(v_queue.id) then
+    if v_convertible and (not queen.sqs_queue_was_read_v1(v_queue.id) or queen.sqs_is_only_reader_v1(v_queue.id)) then
         select * into answer, warnings, changed, weakened
         from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, true);
         return;
@@ -69,7 +69,7 @@ begin
     answer := '{"options": {"encryptionEnabled": false}}';
     warnings := case when coalesce(v_queue.sqs -> 'tags', '{}') @> p_tags then '[]' else '["tags were ignored, because the queue exists; use TagQueue"]' end;
     if v_convertible then
-        warnings := warnings || to_jsonb(concat('the queue was left as it is, because it has delivered messages',
+        warnings := warnings || to_jsonb(concat('the queue was left as it is, because native consumers may rely on its order',
                                                 '; use SetQueueAttributes to change ' || v_differing));
     end if;
     if c_fifo and not queen.sqs_is_ordered_v1(v_queue) then

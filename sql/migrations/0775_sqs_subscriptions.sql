@@ -1,0 +1,2 @@
+-- schema.sql describes it.
+alter table queen.consumer_groups_metadata add column by_sqs boolean;
