@@ -384,8 +384,7 @@ create table queen.flow_jobs (
     ended_at timestamptz,                                -- of a failed or cooling job
     cools_until timestamptz,                             -- it has ended, but takes a place until the step clears this
     redriven boolean,                                    -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
-    replayed_for bigint,                                 -- log_groups.id of its last replay, which may outlast its message
-    replayed_at timestamptz,
+    replayed_for bigint,                                 -- of a strict replay for one group: its log_groups.id
     check_at timestamptz,                                -- when its retry is due
     unfinished_in bigint[],                              -- once it has failed in a group: the groups that have not completed it
     is_strict boolean,                                   -- flow.strict
@@ -399,6 +398,7 @@ create table queen.flow_jobs (
     replay_offset bigint,
     replay_created_at timestamptz,
     listed_at timestamptz not null default '-infinity',  -- when it was last settled, which orders a key's resting rows
+    replays jsonb,                                       -- by log_groups.id, when each replay began that was open when it was last settled
     primary key (message_id)
 );
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;

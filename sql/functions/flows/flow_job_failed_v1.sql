@@ -12,6 +12,7 @@ returns boolean
 language plpgsql stable
 as $$
 declare
+    c_replayed_at constant timestamptz := p_job.replays ->> p_group_id::text;
     v_too_early boolean;
 begin
     if (select s.offsets @> p_job."offset" from queen.flow_skips s
@@ -24,10 +25,9 @@ begin
     elsif p_job."offset" < p_first then
         return not exists (
             select from queen.log_queue_of_v1(p_job.partition_id) as q
-            where p_job.state = 'open' and p_job.replayed_for = p_group_id
+            where c_replayed_at > greatest(q.jobs_cleared_at, now() - queen.job_age_limit_v1(q), '-infinity')
               and not exists (select from queen.job_entries_v1(p_group_id, p_job.partition_id, p_job."offset") as a
-                              where a.ended_at > p_job.replayed_at and a.outcome <> 'completed')
-              and p_job.replayed_at > greatest(q.jobs_cleared_at, now() - queen.job_age_limit_v1(q), '-infinity'));
+                              where a.ended_at > c_replayed_at and a.outcome <> 'completed'));
     end if;
     select h.created_at < queen.group_start_time_v1(p_group_id) into v_too_early
     from queen.log_head_v1(p_job.partition_id, p_job."offset") as h;

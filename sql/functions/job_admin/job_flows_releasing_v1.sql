@@ -4,7 +4,7 @@
 --             noted yet, the place cools, the key has a change or a wake-up, the timer is due, or the job is
 --             ready. It looks at up to 10,000 keys.
 -- Tables:     queues, log_timers, flow_jobs, flow_changes, flow_keys, flow_queues, flow_agenda, system_state, those of
---             job_status_v1 and flow_jobs_progress_v2 (read)
+--             job_status_v1 and flow_jobs_progress_v3 (read)
 -- Locks:      none
 create or replace function queen.job_flows_releasing_v1(p_queue text, p_group text)
 returns boolean
@@ -62,7 +62,7 @@ begin
                         limit case v_kind when c_limited then c_most else 1 end);
         if v_key = any (v_woken) or cardinality(v_woken) = c_most
             or (v_kind = c_limited and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))
-            or exists (select from queen.flow_jobs_progress_v2(v_open, c_now) as p
+            or exists (select from queen.flow_jobs_progress_v3(v_open, c_now) as p
                        where p.progress in ('completed', 'failed')) then
             return true;
         end if;

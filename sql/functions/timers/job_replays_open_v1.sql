@@ -3,7 +3,7 @@
 -- Parameters: p_replays  distinct. One without a blob can only restore a stored job.
 -- Algorithm:  the row has the job's offset, a segment of its own and a fresh budget. If the group has that message
 --             open already, the open row stands for the copy. So does a stored job ahead of the cursor.
--- Tables:     log_jobs, log_failures, log_work (insert), flow_jobs (update), those of job_cursor_settle_v1
+-- Tables:     log_jobs, log_failures, log_work (insert), those of job_cursor_settle_v1 and flow_offsets_settle_v1
 -- Locks:      log_jobs, flow_jobs SKIP LOCKED; the caller holds the cursors
 create or replace function queen.job_replays_open_v1(p_replays queen.job_replay[])
 returns void
@@ -36,14 +36,7 @@ begin
             blob = excluded.blob, attempts = 0, failures = 0, expiries = 0, leased_at = null, ended_at = null,
             worker_id = null, last_error = null, reason = null, progress = null
         where j.due_at = 'infinity'
-        returning j.group_id, j.partition_id, j."offset"
-    ), noted as (
-        update queen.flow_jobs f set replayed_for = o.group_id, replayed_at = c_now
-        from opened o
-        cross join lateral (select x.ctid as tid from queen.flow_jobs x
-                            where x.partition_id = o.partition_id and x."offset" = o."offset"
-                            for update skip locked) as l
-        where f.ctid = l.tid
+        returning j.partition_id
     )
     insert into queen.log_failures (partition_id, is_replay) select o.partition_id, true from opened o;
     perform queen.job_cursor_settle_v1(r.partition_id, g.consumer_group, g.id, c_now),

@@ -43,7 +43,7 @@ begin
         end if;
         update queen.flow_jobs f
         set state = 'open', watch = 'new', partition_id = v_replay.partition_id, "offset" = v_replay."offset",
-            unfinished_in = coalesce(v_failed.unfinished_in, f.unfinished_in)
+            unfinished_in = coalesce(v_failed.unfinished_in, f.unfinished_in), replays = v_failed.replays
         where f.message_id = v_timer.message_id;
         if v_group is not null then
             v_replays := v_replays || v_replay;

@@ -1,16 +1,17 @@
--- flow_jobs_progress_v2: how far the jobs of some rows have come in their slowest group.
+-- flow_jobs_progress_v3: how far the jobs of some rows have come in their slowest group.
 --
 -- Parameters: p_tids  of rows in flow_jobs; those that are still timers are passed over
 -- Returns:    progress  new, running, retry, failed or completed; completed_at  by the history, or else p_now
 --             retry_at  when a retry is due. From then on it counts as running.
 --             unfinished_in  once it has failed or was replayed, the groups that have not completed it
+--             replays  as in flow_jobs
 -- Algorithm:  the cursors are read once for each partition. In a queue without a group, a job waits unless it has a
 --             cancelled row of group 0. A job that no group will get has failed.
 -- Tables:     flow_jobs, queues, log_jobs, job_attempts, those of log_cursors_v1 and flow_job_failed_v1 (read)
 -- Locks:      none
-create or replace function queen.flow_jobs_progress_v2(p_tids tid[], p_now timestamptz)
+create or replace function queen.flow_jobs_progress_v3(p_tids tid[], p_now timestamptz)
 returns table (tid tid, job queen.flow_jobs, progress text, completed_at timestamptz, retry_at timestamptz,
-               unfinished_in bigint[])
+               unfinished_in bigint[], replays jsonb)
 language sql stable
 as $$
     select u.tid, u.job,
@@ -21,7 +22,8 @@ as $$
                 else coalesce(slowest.progress, 'failed') end,
            slowest.completed_at,
            case when slowest.progress = 'retry' then slowest.due_at end,
-           case when slowest.has_failed then slowest.unfinished_in end
+           case when slowest.has_failed then slowest.unfinished_in end,
+           slowest.replays
     from (select t.*, k.*
           from (select f.partition_id as id, array_agg(f.ctid) as tids, array_agg(f) as jobs
                 from queen.flow_jobs f where f.ctid = any (p_tids) and (f.watch is not null) is true
@@ -43,6 +45,8 @@ as $$
                     when bool_or(g.progress = 'completed') then 'completed' end as progress,
                bool_or(g.progress = 'failed' or j.blob is not null) as has_failed,
                array_agg(p.groups[i] order by p.groups[i]) filter (where g.progress <> 'completed') as unfinished_in,
+               jsonb_object_agg(p.groups[i], j.copied_at)
+                   filter (where j.blob is not null and g.progress <> 'failed') as replays,
                max(case when attempt.outcome = 'completed' then attempt.ended_at else p_now end) as completed_at,
                min(j.due_at) as due_at
         from generate_series(1, cardinality(p.groups)) as i
