@@ -1,7 +1,7 @@
 """The socket between the worker and one of its child processes. Each message is a line of JSON.
 
-The child sends `ready`, gets a `job`, and sends the `outcome`. After `on_error`, it sends `ready` again.
-If a `stop` or a refused progress report has ended the job, it sends only `stopped`.
+The child sends `ready`, gets a `job`, and sends the `outcome`. After `on_error`, it sends `ready`
+again. If a `stop` or a refused progress report has ended the job, it sends only `stopped`.
 """
 
 import asyncio
@@ -15,12 +15,14 @@ VARIABLE = "QUEEN_JOBS_CHANNEL"  # Marks a child, and names its end of the socke
 
 class Channel:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._reader, self._writer = reader, writer
+        self._reader = reader
+        self._writer = writer
 
     @classmethod
     async def open(cls, end: socket.socket) -> "Channel":
         end.set_inheritable(False)
-        return cls(*await asyncio.open_connection(sock=end, limit=sys.maxsize))
+        reader, writer = await asyncio.open_connection(sock=end, limit=sys.maxsize)
+        return cls(reader, writer)
 
     def send(self, **message: object) -> None:
         if not self._writer.is_closing():

@@ -9,9 +9,8 @@ from .._execution.attempt import Attempt, Outcome
 from .._execution.loops import HandlerLoop
 from .children import Child, Children
 
-STOP_SECONDS = (
-    1  # For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
-)
+# For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
+STOP_SECONDS = 1
 
 
 class ChildAttempt(Attempt):
@@ -21,37 +20,43 @@ class ChildAttempt(Attempt):
         self, children: Children, loop: asyncio.AbstractEventLoop, *args: Any, **kwargs: Any
     ) -> None:
         super().__init__(*args, **kwargs)
-        self._children, self._loop = children, loop
+        self._children = children
+        self._loop = loop
         self._child: Child | None = None
 
     async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
-        return await asyncio.wrap_future(
-            asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop)
-        )
+        outcome = asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop)
+        return await asyncio.wrap_future(outcome)
 
     def stop(self, reason: str) -> None:
-        if not (self.ended or self.stop_reason):
-            super().stop(reason)
-            self._loop.call_soon_threadsafe(self._stop_child)
+        if self.ended or self.stop_reason:
+            return
+        super().stop(reason)
+        self._loop.call_soon_threadsafe(self._stop_child)
 
     def _stop_child(self) -> None:
-        if (child := self._child) and not self.ended and child.answer and not child.answer.done():
-            child.channel.send(stop=self.stop_reason)
-            child.kill_after(STOP_SECONDS, self.stop_reason)
+        if self.ended:
+            return  # The child may have its next job.
+        if self._child and self._child.has_job():
+            self._child.channel.send(stop=self.stop_reason)
+            self._child.kill_after(STOP_SECONDS, self.stop_reason)
 
     async def _run_in_child(self) -> Outcome:
-        if not (child := await self._children.take(lambda: self.stop_reason)):
+        child = await self._children.take(lambda: self.stop_reason)
+        if not child:
             return self._end(Outcome("retry"))
-        self._child, self.started_at = child, time.monotonic()
-        child.answer = self._loop.create_future()
-        child.channel.send(job=self._delivery, last=self._job.last_attempt)
-        if not (answer := await child.answer):
-            self.stop_reason = self.stop_reason or child.stop_reason
-            return self._end(
-                Outcome("failed", error=ChildProcessError(f"the job's process {child.fate()}"))
-            )
-        return self._end(
-            Outcome(
-                **{**answer["outcome"], "error": answer["error"] and FailedInChild(answer["error"])}
-            )
-        )
+        self._child = child
+        self.started_at = time.monotonic()
+        answer = await child.ask(job=self._delivery, last=self._job.last_attempt)
+        if answer:
+            return self._end(_outcome_of(answer))
+        self.stop_reason = self.stop_reason or child.stop_reason
+        crash = ChildProcessError(f"the job's process {child.fate()}")
+        return self._end(Outcome("failed", error=crash))
+
+
+def _outcome_of(answer: dict[str, Any]) -> Outcome:
+    outcome = Outcome(**answer["outcome"])
+    if answer["error"]:
+        outcome.error = FailedInChild(answer["error"])
+    return outcome

@@ -1,4 +1,7 @@
-"""What `python -m queen_jobs work` and `manage.py queen_worker` share. The parent and its children all run this."""
+"""What `python -m queen_jobs work` and `manage.py queen_worker` share.
+
+The parent and its children all run this.
+"""
 
 import importlib
 import io
@@ -29,13 +32,10 @@ class CannotWork(Exception):
 
 def add_arguments(parser: ArgumentParser) -> None:
     add = parser.add_argument
-    cores = (
-        len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    )
     add(
         "--processes",
         type=int,
-        default=cores,
+        default=_count_cores(),
         metavar="N",
         help="child processes, each with one job at a time (default: one a core)",
     )
@@ -70,9 +70,16 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
 
 
+def _count_cores() -> int:
+    if hasattr(os, "sched_getaffinity"):
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
+
+
 def _address_of(text: str) -> tuple[str, int]:
     host, _, port = text.rpartition(":")
-    if not (host and port.isdecimal() and 0 < int(port) < 65536):
+    is_port = port.isdecimal() and 0 < int(port) < 65536
+    if not (host and is_port):
         raise ArgumentTypeError(
             "must be HOST:PORT with a port from 1 to 65535, such as 127.0.0.1:8081"
         )
@@ -80,14 +87,15 @@ def _address_of(text: str) -> tuple[str, int]:
 
 
 def load(target: str) -> Any:
-    """An error inside the module keeps its traceback."""
+    """Imports MODULE:NAME. An error inside the module keeps its traceback."""
     if not re.fullmatch(r"\w[\w.-]*:[\w.]+", target):
         raise CannotWork(f"{target} must have the form MODULE:NAME, such as shop.tasks:jobs")
     path, name = target.split(":")
     try:
         module = importlib.import_module(path)
     except ModuleNotFoundError as error:
-        if not f"{path}.".startswith(f"{error.name}."):
+        is_target_missing = f"{path}.".startswith(f"{error.name}.")
+        if not is_target_missing:
             raise
         raise CannotWork(f"there is no module {path}") from None
     try:
@@ -97,8 +105,10 @@ def load(target: str) -> Any:
 
 
 def _function_of(target: str | None) -> Any:
-    function = target and load(target)
-    if target is not None and not callable(function):
+    if target is None:
+        return None
+    function = load(target) if target else None
+    if not callable(function):
         raise CannotWork(f"{target} is not a function")
     return function
 
@@ -109,54 +119,79 @@ def work(
     given: Namespace,
     on_lost: OnError | None = None,
 ) -> None:
-    """`on_lost` gets the failures that no child can report: timeouts and crashes."""
-    records, on_error = records_of(_function_of(given.around)), _function_of(given.on_error)
-    handlers = {record.queue: record.handler for record in records}
+    """Runs this process as the parent or as a child.
+
+    `on_lost` gets the failures that no child can report: timeouts and crashes.
+    """
+    records = records_of(_function_of(given.around))
+    on_error = _function_of(given.on_error)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # A kill must not lose what jobs have printed.
-    if descriptor := os.environ.pop(VARIABLE, None):
-        with stop_requests(
-            None
-        ):  # systemd signals every process, but only the parent decides when a job ends.
-            return run_in_own_loop(
-                serve(int(descriptor), client.broker, handlers, on_error), contain=False
-            )
+    descriptor = os.environ.pop(VARIABLE, None)
+    if descriptor:
+        _run_child(client, records, int(descriptor), on_error)
+        return
+    chosen = _choose(records, given.queues)
+    options = _options_of(given, _parent_reporter(on_error, on_lost))
+    _run_parent(client, chosen, options, given.health)
 
+
+def _run_child(
+    client: Core, records: list[QueueWork], descriptor: int, on_error: OnError | None
+) -> None:
+    handlers = {record.queue: record.handler for record in records}
+    # systemd signals every process, but only the parent decides when a job ends.
+    with stop_requests(None):
+        run_in_own_loop(serve(descriptor, client.broker, handlers, on_error), contain=False)
+
+
+def _run_parent(
+    client: Core, records: list[QueueWork], options: WorkOptions, health: tuple[str, int] | None
+) -> None:
+    with stop_requests(None) as signals:
+        supervisor = Supervisor(client, records, options, signals)
+        if health:
+            try:
+                start_probe(health, supervisor.healthy)
+            except OSError as error:
+                raise CannotWork(f"--health cannot listen: {error}") from None
+        failure = run_in_own_loop(supervisor.run(), contain=False)
+        if failure:
+            raise CannotWork(failure)
+
+
+def _choose(records: list[QueueWork], queues: list[str] | None) -> list[QueueWork]:
+    if not queues:
+        return records
+    known = [record.queue for record in records]
+    for queue in queues:
+        if queue not in known:
+            raise CannotWork(f"--queues names {queue!r}, but the queues are {', '.join(known)}")
+    return [record for record in records if record.queue in queues]
+
+
+def _parent_reporter(on_error: OnError | None, on_lost: OnError | None) -> OnError:
     def report(error: BaseException, job: RunningJob) -> object:
         if isinstance(error, FailedInChild):
-            return None
+            return None  # The child has reported it.
         if on_lost:
             on_lost(error, job)
-        return on_error and on_error(error, job)
+        return on_error(error, job) if on_error else None
 
-    if unknown := set(given.queues or ()) - handlers.keys():
-        raise CannotWork(
-            f"--queues names {unknown.pop()!r}, but the queues are {', '.join(handlers)}"
-        )
+    return report
+
+
+def _options_of(given: Namespace, on_error: OnError) -> WorkOptions:
     try:
         check_range("--processes", given.processes, 1, MAX_JOBS)
-        options = WorkOptions(
-            given.processes,
-            given.timeout_seconds,
-            given.grace_seconds,
-            given.lease_seconds,
+        return WorkOptions(
+            concurrency=given.processes,
+            timeout_seconds=given.timeout_seconds,
+            grace_seconds=given.grace_seconds,
+            lease_seconds=given.lease_seconds,
             contain=False,
             hold_slots=True,
-            on_error=report,
+            on_error=on_error,
         )
     except ValueError as error:
         raise CannotWork(error) from None
-    with stop_requests(None) as signals:
-        supervisor = Supervisor(
-            client,
-            [record for record in records if record.queue in (given.queues or handlers)],
-            options,
-            signals,
-        )
-        try:
-            if given.health:
-                start_probe(given.health, supervisor.healthy)
-        except OSError as error:
-            raise CannotWork(f"--health cannot listen: {error}") from None
-        if failure := run_in_own_loop(supervisor.run(), contain=False):
-            raise CannotWork(failure)

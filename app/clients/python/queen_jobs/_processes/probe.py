@@ -25,8 +25,8 @@ def start_probe(address: tuple[str, int], is_healthy: Callable[[], bool]) -> Non
 
     class Server(ThreadingTCPServer):
         address_family = socket.AF_INET6 if ":" in address[0] else socket.AF_INET
-        allow_reuse_address = daemon_threads = True
+        allow_reuse_address = True
+        daemon_threads = True
 
-    threading.Thread(
-        target=Server(address, Request).serve_forever, name="queen_jobs probe", daemon=True
-    ).start()
+    server = Server(address, Request)
+    threading.Thread(target=server.serve_forever, name="queen_jobs probe", daemon=True).start()

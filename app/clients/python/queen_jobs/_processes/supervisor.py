@@ -1,4 +1,4 @@
-"""The parent process of the command `work`. It runs the worker, and decides when that must give up."""
+"""The parent process of the command `work`. It runs the worker, and decides when to give up."""
 
 import asyncio
 import functools
@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 from .._client.core import Core
 from .._errors import has_status
+from .._http.broker import Broker
 from .._http.encoding import path_of
 from .._worker.work_options import QueueWork, WorkOptions
 from .._worker.worker import CHECK_SECONDS, Worker
@@ -15,6 +16,7 @@ from .child_attempt import ChildAttempt
 from .children import Children
 
 TOKEN_CHECKS_PER_LEASE = 6
+STOP_AT_ONCE = 2  # So many requests to stop end the grace, as a second signal does.
 
 
 class Supervisor:
@@ -25,12 +27,11 @@ class Supervisor:
         options: WorkOptions,
         signals: Callable[[], int],
     ) -> None:
-        self._client, self._records, self._options, self._signals = (
-            client,
-            records,
-            options,
-            signals,
-        )
+        self._client = client
+        self._records = records
+        self._options = options
+        self._signals = signals
+        self._children: Children | None = None
         self._worker: Worker | None = None
         self._refusal: str | None = None
 
@@ -39,55 +40,65 @@ class Supervisor:
 
     async def run(self) -> str | None:
         """Returns why it has given up, or None after a signal."""
-
-        def stop_requests() -> int:
-            return (
-                2 if self._refusal else self._signals() or bool(children.failure)
-            )  # Without a token, no job can be acked.
-
-        children: Children = Children(self._options.concurrency, stop_requests)
+        self._children = Children(self._options.concurrency, self._stop_requests)
         token_watch = asyncio.create_task(self._watch_token())
         try:
-            while not children.have_started() and not stop_requests():
+            while not self._children.have_started() and not self._stop_requests():
                 await asyncio.sleep(CHECK_SECONDS)
-            if not stop_requests():
-                queues = ", ".join(record.queue for record in self._records)
-                print(
-                    f"Running the jobs of {queues}, {self._options.concurrency} at a time",
-                    file=sys.stderr,
-                )
-                self._worker = Worker(
-                    self._client.broker,
-                    self._client.groups.given,
-                    self._records,
-                    self._options,
-                    stop_requests,
-                    functools.partial(ChildAttempt, children, asyncio.get_running_loop()),
-                )
-                work = asyncio.create_task(self._worker.work())
-                while not work.done():
-                    await asyncio.wait([work], timeout=CHECK_SECONDS)
-                    children.changed.set()  # A job that waits for a child must notice a stop.
-                work.result()
+            if not self._stop_requests():
+                await self._work(self._children)
         finally:
             token_watch.cancel()
-            await children.close()
-        return self._refusal or children.failure
+            await self._children.close()
+        return self._refusal or self._children.failure
+
+    def _stop_requests(self) -> int:
+        if self._refusal:
+            return STOP_AT_ONCE  # Without a token, no job can be acked.
+        children_have_failed = bool(self._children and self._children.failure)
+        return self._signals() or int(children_have_failed)
+
+    async def _work(self, children: Children) -> None:
+        queues = ", ".join(record.queue for record in self._records)
+        count = self._options.concurrency
+        print(f"Running the jobs of {queues}, {count} at a time", file=sys.stderr)
+        self._worker = Worker(
+            self._client.broker,
+            self._client.groups.given,
+            self._records,
+            self._options,
+            self._stop_requests,
+            functools.partial(ChildAttempt, children, asyncio.get_running_loop()),
+        )
+        work = asyncio.create_task(self._worker.work())
+        while not work.done():
+            await asyncio.wait([work], timeout=CHECK_SECONDS)
+            children.changed.set()  # A job that waits for a child must notice a stop.
+        work.result()
 
     async def _watch_token(self) -> None:
-        """A restart may bring a new token. It would not help in an outage, so only an unbroken run of 401s counts."""
-        broker, seconds = self._client.broker.with_mode(blocks=False), self._options.lease_seconds
-        since = time.monotonic()
+        """Gives up after a lease's length of nothing but 401s.
+
+        A restart may bring a new token, but would not help in an outage.
+        """
+        broker = self._client.broker.with_mode(blocks=False)
+        seconds = self._options.lease_seconds
+        refused_since = time.monotonic()
         while True:
             await asyncio.sleep(seconds / TOKEN_CHECKS_PER_LEASE)
-            try:
-                if not self.healthy():
-                    await broker.request("GET", path_of("resources/queues", self._records[0].queue))
-            except Exception as error:
-                if has_status(error, 401):
-                    if time.monotonic() - since >= seconds:
-                        self._refusal = (
-                            f"the token has been refused for {seconds:g} seconds: {error}"
-                        )
-                    continue
-            since = time.monotonic()
+            error = await self._try_token(broker)
+            if error is None:
+                refused_since = time.monotonic()
+            elif time.monotonic() - refused_since >= seconds:
+                self._refusal = f"the token has been refused for {seconds:g} seconds: {error}"
+
+    async def _try_token(self, broker: Broker) -> Exception | None:
+        """Returns the error if the broker refuses the token."""
+        if self.healthy():
+            return None
+        try:
+            await broker.request("GET", path_of("resources/queues", self._records[0].queue))
+        except Exception as error:
+            if has_status(error, 401):
+                return error
+        return None

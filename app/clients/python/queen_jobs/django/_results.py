@@ -21,6 +21,8 @@ STATUSES = {
     "dead": "FAILED",
     "cancelled": "FAILED",
 }
+# Finds ValueError or shop.errors.Declined at the start of a line.
+ERROR_CLASS = re.compile(r"^((?:\w+\.)+\w+|[A-Z]\w*)(?::|$)", re.MULTILINE)
 WORKER_ID = "queen"  # Django counts attempts by their workers' ids, which the broker does not keep.
 
 
@@ -56,59 +58,55 @@ def result_of_payload(alias: str, queue: str, job_id: str, payload: object) -> T
     """An unknown task is no permanent error, because a newer worker may have it."""
     match payload:
         case {"task": str(path), "args": list(args), "kwargs": dict(kwargs)}:
-            return new_result(
-                find_task(path).using(backend=alias, queue_name=queue, priority=0),
-                job_id,
-                args,
-                kwargs,
-            )
+            task = find_task(path).using(backend=alias, queue_name=queue, priority=0)
+            return new_result(task, job_id, args, kwargs)
     raise PermanentError(
         'the payload of a Django task must be {"task": "path", "args": [], "kwargs": {}}'
     )
 
 
 def result_of_job(alias: str, job: Mapping[str, Any]) -> TaskResult:
-    status, history = (
-        TaskResultStatus(STATUSES.get(job["state"], "READY")),
-        job.get("history") or [],
-    )
-    starts = [each["started_at"] for each in (*history, job) if each.get("started_at")] or [None]
-    errors = [each["error"] for each in history if each["error"]] or (
-        [job["last_error"]] if job["last_error"] else []
-    )
-    if job["last_error"] and job["last_error"].startswith(errors[-1]):
-        errors[-1] = job["last_error"]  # The history keeps less of it.
-    if job["state"] == "cancelled":
-        errors.append("queen_jobs.JobCancelled: the job was cancelled")
+    history = job.get("history") or []
+    starts = [each["started_at"] for each in (*history, job) if each.get("started_at")]
+    attempts = 1 if job["attempts"] is None else job["attempts"]
     return update(
         result_of_payload(alias, job["queue"], job["id"], job["payload"]),
-        status=status,
+        status=TaskResultStatus(STATUSES.get(job["state"], "READY")),
         _return_value=job["result"],
         enqueued_at=_time_of(job.get("created_at")),
-        started_at=_time_of(starts[0]),
-        last_attempted_at=_time_of(starts[-1]),
+        started_at=_time_of(starts[0]) if starts else None,
+        last_attempted_at=_time_of(starts[-1]) if starts else None,
         finished_at=_time_of(job.get("ended_at")),
-        errors=[error_of(text) for text in errors],
-        worker_ids=[WORKER_ID] * (1 if job["attempts"] is None else job["attempts"]),
+        errors=[error_of(text) for text in _error_texts_of(job)],
+        worker_ids=[WORKER_ID] * attempts,
     )
+
+
+def _error_texts_of(job: Mapping[str, Any]) -> list[str]:
+    history = job.get("history") or []
+    texts = [attempt["error"] for attempt in history if attempt["error"]]
+    last = job["last_error"]
+    if last and not texts:
+        texts.append(last)
+    elif last and last.startswith(texts[-1]):
+        texts[-1] = last  # The history keeps less of it.
+    if job["state"] == "cancelled":
+        texts.append("queen_jobs.JobCancelled: the job was cancelled")
+    return texts
 
 
 def error_of(text: str) -> TaskError:
     """The broker's own errors, such as that of an expired lease, name no class."""
-    name = (
-        found[1]
-        if (found := re.search(r"^((?:\w+\.)+\w+|[A-Z]\w*)(?::|$)", text, re.MULTILINE))
-        else "Exception"
-    )
-    return TaskError(
-        exception_class_path=name if "." in name else f"builtins.{name}", traceback=text
-    )
+    found = ERROR_CLASS.search(text)
+    name = found[1] if found else "Exception"
+    path = name if "." in name else f"builtins.{name}"
+    return TaskError(exception_class_path=path, traceback=text)
 
 
 def _time_of(text: str | None) -> datetime | None:
-    time = datetime.fromisoformat(text) if text else None
-    return (
-        timezone.make_naive(time, timezone.get_default_timezone())
-        if time and not settings.USE_TZ
-        else time
-    )
+    if not text:
+        return None
+    time = datetime.fromisoformat(text)
+    if settings.USE_TZ:
+        return time
+    return timezone.make_naive(time, timezone.get_default_timezone())

@@ -1,4 +1,7 @@
-"""Runs Django's tasks and sends their signals. A receiver's error is only logged, so that finished work does not run again."""
+"""Runs Django's tasks and sends their signals.
+
+A receiver's error is only logged, so that finished work does not run again.
+"""
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 import inspect
@@ -27,12 +30,16 @@ from ._results import WORKER_ID, error_of, result_of_payload, update
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Context(TaskContext):
+    """What a task with `takes_context=True` gets as its first argument."""
+
     job: RunningJob
+    """Queen's side of the attempt, with `once`, `progress`, `postpone` and `signal`."""
 
 
 class _Run:
     def __init__(self, alias: str, job: RunningJob) -> None:
-        self._job, now = job, timezone.now()
+        self._job = job
+        now = timezone.now()
         self.result: TaskResult = update(
             result_of_payload(alias, job.queue, job.id, job.payload),
             status=TaskResultStatus.RUNNING,
@@ -40,20 +47,20 @@ class _Run:
             last_attempted_at=now,
             worker_ids=[WORKER_ID] * job.attempt,
         )
-        self.args = (
-            [Context(task_result=self.result, job=job)] if self.result.task.takes_context else []
-        ) + self.result.args
+        self.args = list(self.result.args)
+        if self.result.task.takes_context:
+            self.args.insert(0, Context(task_result=self.result, job=job))
 
     def start(self) -> None:
-        if (
-            self._job._once
-        ):  # With DEBUG, Django keeps queries until the next request. A test may be counting them.
+        # With DEBUG, Django keeps queries until the next request. A test may be counting them.
+        if self._job._once:
             reset_queries()
         self._send(task_started)
 
     def succeed(self, value: object) -> object:
         try:
-            to_json(value := normalize_json(value))
+            value = normalize_json(value)
+            to_json(value)
         except (TypeError, ValueError) as error:
             raise PermanentError(f"the task's return value is not JSON: {error}") from error
         if self._decides():
@@ -66,9 +73,9 @@ class _Run:
         return value
 
     def fail(self, error: BaseException, *, lost: bool = False) -> None:
-        if (lost or self._decides()) and (
-            self._job.last_attempt or isinstance(error, PermanentError)
-        ):
+        is_outcome = lost or self._decides()
+        is_final = self._job.last_attempt or isinstance(error, PermanentError)
+        if is_outcome and is_final:
             self._send(
                 task_finished,
                 status=TaskResultStatus.FAILED,
@@ -81,26 +88,28 @@ class _Run:
         return not (self._job.signal.is_set() or self._job._delays)
 
     def _send(self, signal: Any, **fields: object) -> None:
-        signal.send_robust(
-            type(self.result.task.get_backend()), task_result=update(self.result, **fields)
-        )
+        update(self.result, **fields)
+        backend = self.result.task.get_backend()
+        signal.send_robust(type(backend), task_result=self.result)
 
 
 def run_plain(alias: str, payload: object, job: RunningJob) -> object:
-    (run := _Run(alias, job)).start()
+    run = _Run(alias, job)
+    run.start()
     try:
-        return run.succeed(run.result.task.call(*run.args, **run.result.kwargs))
+        value = run.result.task.call(*run.args, **run.result.kwargs)
+        return run.succeed(value)
     except BaseException as error:
         run.fail(error)
         raise
 
 
 async def _run_async(alias: str, payload: object, job: RunningJob) -> object:
-    await sync_to_async((run := _Run(alias, job)).start)()
+    run = _Run(alias, job)
+    await sync_to_async(run.start)()
     try:
-        return await sync_to_async(run.succeed)(
-            await run.result.task.func(*run.args, **run.result.kwargs)
-        )
+        value = await run.result.task.func(*run.args, **run.result.kwargs)
+        return await sync_to_async(run.succeed)(value)
     except BaseException as error:
         await sync_to_async(run.fail)(error)
         raise
@@ -111,14 +120,19 @@ def report_lost(alias: str, error: BaseException, job: RunningJob) -> None:
         _Run(alias, job).fail(error, lost=True)
 
 
+def _names_async_task(payload: Any) -> bool:
+    try:
+        return inspect.iscoroutinefunction(find_task(payload["task"]).func)
+    except (LookupError, TypeError, AttributeError):
+        return False  # The plain handler reports a bad payload.
+
+
 def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]:
-    """A queue has both kinds of task. Async ones share the process's event loop, so that they can share clients."""
+    """A queue has both kinds of task. Async ones share one event loop, and so can share clients."""
 
     def handle(plain: Handler, payload: Any, job: RunningJob) -> object:
-        is_async = False
-        with suppress(LookupError, TypeError, AttributeError):  # `plain` reports a bad payload.
-            is_async = inspect.iscoroutinefunction(find_task(payload["task"]).func)
-        return (in_loop if is_async else plain)(payload, job)
+        handler = in_loop if _names_async_task(payload) else plain
+        return handler(payload, job)
 
     in_loop = handler_of(Task(core_of(jobs), alias, partial(_run_async, alias), {}), around)
     return [

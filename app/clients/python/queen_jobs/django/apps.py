@@ -5,5 +5,7 @@ from django.apps import AppConfig
 
 
 class QueenJobsConfig(AppConfig):
-    name = "queen_jobs.django"
-    label = "queen_jobs"
+    """Django finds this when INSTALLED_APPS has "queen_jobs.django"."""
+
+    name: str = "queen_jobs.django"
+    label: str = "queen_jobs"

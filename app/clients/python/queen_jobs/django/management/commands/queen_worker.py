@@ -13,7 +13,7 @@ from django.tasks import DEFAULT_TASK_BACKEND_ALIAS, task_backends
 
 from queen_jobs._jobs import core_of
 from queen_jobs._processes.command import CannotWork, add_arguments, work
-from queen_jobs.django import Backend
+from queen_jobs.django._backend import Backend, client_of
 from queen_jobs.django._registry import discover
 from queen_jobs.django._running import records_of, report_lost
 
@@ -24,28 +24,35 @@ CHECK_CLIENT = """select set_config('client_connection_check_interval', '1s', fa
 def end_queries_with_process(connection: Any, **kwargs: object) -> None:
     """Otherwise a killed child's query runs on, and its locks and receipt block the retry."""
     if connection.vendor == "postgresql" and connection.autocommit:
-        with (
-            suppress(DatabaseError),
-            connection.cursor() as cursor,
-        ):  # A server on Windows refuses it.
+        # A server on Windows refuses the setting.
+        with suppress(DatabaseError), connection.cursor() as cursor:
             cursor.execute(CHECK_CLIENT)
 
 
 class Command(BaseCommand):
-    help = "Runs tasks in child processes, until SIGTERM or Ctrl-C."
+    """The worker of one backend."""
+
+    help: str = "Runs tasks in child processes, until SIGTERM or Ctrl-C."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
+        """Adds --backend, and the options of `python -m queen_jobs work`."""
         parser.add_argument(
             "--backend", default=DEFAULT_TASK_BACKEND_ALIAS, help="its name in TASKS"
         )
         add_arguments(parser)
 
     def handle(self, backend: str, **options: Any) -> None:
-        if backend not in task_backends or not isinstance(task_backends[backend], Backend):
+        """Runs the worker.
+
+        Raises:
+            CommandError: An option is wrong, or the worker cannot go on.
+        """
+        is_ours = backend in task_backends and isinstance(task_backends[backend], Backend)
+        if not is_ours:
             raise CommandError(
                 f"TASKS[{backend!r}] must have the BACKEND queen_jobs.django.Backend"
             )
-        jobs = task_backends[backend]._jobs
+        jobs = client_of(task_backends[backend])
         if core_of(jobs).is_fake:
             raise CommandError("a test has no worker; call the backend's run()")
         discover()
