@@ -606,6 +606,8 @@ paths:
         A transaction's results list its JSON operations first, then the binary pushes. A pop with `frames=true` is answered in JSON, which the clients accept.
       tags: [Messaging]
       x-access: write
+      parameters:
+        - $ref: '#/components/parameters/queenTask'
       requestBody:
         required: true
         content:
@@ -666,6 +668,7 @@ paths:
       tags: [Messaging]
       x-access: read-write
       parameters:
+        - $ref: '#/components/parameters/queenTask'
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/batch'
@@ -694,6 +697,7 @@ paths:
       tags: [Messaging]
       x-access: read-write
       parameters:
+        - $ref: '#/components/parameters/queenTask'
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/partitionInPath'
         - $ref: '#/components/parameters/consumerGroup'
@@ -730,6 +734,7 @@ paths:
       tags: [Messaging]
       x-access: read-write
       parameters:
+        - $ref: '#/components/parameters/queenTask'
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/batch'
         - $ref: '#/components/parameters/partitions'
@@ -819,6 +824,8 @@ paths:
         Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
       tags: [Messaging]
       x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queenTask'
       requestBody:
         required: true
         content:
@@ -857,6 +864,8 @@ paths:
         - A repeat of the call pops again. The messages of a lost answer return when their lease expires, or at once if the client disconnected before the answer was sent.
       tags: [Messaging]
       x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queenTask'
       requestBody:
         required: true
         content:
@@ -1146,6 +1155,8 @@ paths:
         For a queue without `enforce`, the answering host's `QUEEN_DEFAULT_ENFORCE` decides.
       tags: [Queues]
       x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/queenTask'
       requestBody:
         required: true
         content:
@@ -1244,6 +1255,7 @@ paths:
       summary: Create the missing queues of tasks
       description: |
         Like applyDefinitions, but it takes no schedules and changes no existing queue. A write-only token sets no option but encryptionEnabled.
+        A job queue that a push has created counts as missing until it is configured or read. The answer warns of a queue that lacks its task's encryption.
       tags: [Queues]
       x-access: write
       requestBody:
@@ -3697,6 +3709,8 @@ paths:
       summary: Schedule or cancel timers
       tags: [Timers]
       x-access: write
+      parameters:
+        - $ref: '#/components/parameters/queenTask'
       requestBody:
         required: true
         content:
@@ -3864,6 +3878,7 @@ paths:
       tags: [Schedules]
       x-access: read-write
       parameters:
+        - $ref: '#/components/parameters/queenTask'
         - $ref: '#/components/parameters/queueInPath'
         - $ref: '#/components/parameters/keyInPath'
         - $ref: '#/components/parameters/ifMatch'
@@ -5805,6 +5820,17 @@ components:
       in: header
       description: Write only if the key or schedule has one of these ETags; * = if it exists.
       schema: {type: string, pattern: '^(\*|(W/)?"[0-9]+"(, ?(W/)?"[0-9]+")*)$'}
+    queenTask:
+      name: Queen-Task
+      in: header
+      description: |
+        Marks the request of a task. The job libraries send it.
+
+        - A missing queue is not created. The answer is 404 `no_such_queue`; an ack has it in `next`. Send the task's definition, and repeat the request.
+        - A push during a database outage or during the deletion of its queue may be accepted instead. It then creates a job queue.
+        - With `encrypted`, payloads are encrypted whatever the queue's options are. A host that lacks the key of the other hosts answers 503.
+        - The items of a push, or the timers of a batch, must all be for one queue.
+      schema: {type: string, enum: [plain, encrypted]}
     ifNoneMatch:
       name: If-None-Match
       in: header

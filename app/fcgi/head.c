@@ -28,7 +28,8 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "REQUEST_URI", &head->target) ||
             HEAD_TAKE(*params, "REMOTE_ADDR", &head->address) ||
             HEAD_TAKE(*params, "CONTENT_LENGTH", &length) ||
-            HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization))
+            HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization) ||
+            HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task))
             continue;
     if (!body_length_parse(length, &head->content_length))
         return "Content-Length is not a number";

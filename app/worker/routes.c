@@ -21,6 +21,7 @@
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
 #include "worker/control/why.h"
+#include "worker/core/task_header.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/fetch/fetch.h"
 #include "worker/flows/flow_show.h"
@@ -411,6 +412,8 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     }
     if (!request_input_begin(r))
         return;
+    if (request_head(r)->task.n > 0 && !request_is_of_task(r))
+        request_warn(r, "header Queen-Task was ignored: it must be plain or encrypted");
     if (!route_check_change(route, &c))
         return;
     if (tenancy_admit(&c, route->reach))

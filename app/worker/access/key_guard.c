@@ -5,6 +5,7 @@
 #include "log/cipher.h"
 #include "wire/json_write.h"
 #include "worker/core/queue_list.h"
+#include "worker/core/task_header.h"
 
 enum { LOOK_MS = 20 };
 
@@ -60,15 +61,16 @@ void key_guard_answer(struct request *r, struct slice queue)
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
-bool key_guard_objects(const struct worker *w, struct slice queue, struct slice stored)
+bool key_guard_objects(const struct worker *w, const struct request *r, struct slice queue,
+                       struct slice stored)
 {
     return queue_list_key_is_elsewhere(w) && !cipher_is_envelope(stored) &&
-           queue_list_has(w->encrypted_queues, queue);
+           (queue_list_has(w->encrypted_queues, queue) || request_is_of_encrypted_task(r));
 }
 
 bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue, struct slice stored)
 {
-    if (!key_guard_objects(w, queue, stored))
+    if (!key_guard_objects(w, r, queue, stored))
         return false;
     key_guard_answer(r, queue);
     return true;

@@ -20,7 +20,8 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
 
 /* Whether the message must be refused. queue is a stored name, and `stored` comes from payload.h.
  */
-MUST_CHECK bool key_guard_objects(const struct worker *w, struct slice queue, struct slice stored);
+MUST_CHECK bool key_guard_objects(const struct worker *w, const struct request *r,
+                                  struct slice queue, struct slice stored);
 
 /* Logs the refusal, and answers 503. */
 void key_guard_answer(struct request *r, struct slice queue);

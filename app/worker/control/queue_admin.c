@@ -2,6 +2,7 @@
  * 1). SQL validates and merges the options. */
 #include "worker/control/queue_admin.h"
 
+#include "worker/access/task_guard.h"
 #include "worker/call/admin.h"
 
 #include "fcgi/request_input.h"
@@ -133,6 +134,12 @@ static bool configure_pauses(struct request *r)
            paused.type == JSON_TRUE;
 }
 
+static void configure_start(struct admin_call *call)
+{
+    call->audit = AUDIT_WATCH(call, "queue.configure", {"queue", call->text[0]});
+    admin_call_start(call);
+}
+
 void configure_handle(const struct route_call *c)
 {
     struct request *r = c->r;
@@ -156,8 +163,7 @@ void configure_handle(const struct route_call *c)
     call->text[0] = name;
     call->text[1] = body;
     call->render = configure_render;
-    call->audit = AUDIT_WATCH(call, "queue.configure", {"queue", name});
-    admin_call_start(call);
+    task_guard_await(call, name, configure_start);
 }
 
 PG_STATEMENT(delete_statement, "queue_delete",

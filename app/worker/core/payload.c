@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/queue_list.h"
+#include "worker/core/task_header.h"
 
 #include <ctype.h>
 
@@ -202,10 +203,12 @@ static struct slice payload_pack(struct worker *w, struct arena *arena, bool enc
                                           : arena_copy(arena, buf_slice(stored));
 }
 
-struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
+struct slice payload_seal(struct worker *w, struct request *r, struct slice queue,
                           struct slice json, const struct attributes *attributes)
 {
-    bool encrypt = worker_has_key(w) && queue_list_may_have(w->encrypted_queues, queue);
+    struct arena *arena = request_arena(r);
+    bool encrypt = worker_has_key(w) && (request_is_of_encrypted_task(r) ||
+                                         queue_list_may_have(w->encrypted_queues, queue));
     return encrypt || attributes_any(attributes) ? payload_pack(w, arena, encrypt, json, attributes)
                                                  : json;
 }

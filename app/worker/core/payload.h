@@ -43,8 +43,9 @@ struct slice header_list_close(struct header_list *list, struct arena *arena);
 MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
                                 struct uuid *id);
 
-/* The bytes to store in the queue (a stored name): `json` itself, or a copy in the arena. */
-struct slice payload_seal(struct worker *w, struct arena *arena, struct slice queue,
+/* The bytes to store in the queue (a stored name): `json` itself, or a copy in the request's arena.
+ * The payload of an encrypted task is encrypted whatever has become of its queue. */
+struct slice payload_seal(struct worker *w, struct request *r, struct slice queue,
                           struct slice json, const struct attributes *attributes);
 
 /* The same if the queue is not known, so a host with a key always encrypts. */

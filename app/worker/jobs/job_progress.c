@@ -57,8 +57,8 @@ static int progress_render(struct admin_call *admin, const PGresult *r, struct b
 static void progress_start(struct admin_call *admin)
 {
     struct job_progress *p = TABLE_OWNER(admin, struct job_progress, find.call.admin);
-    p->value = payload_seal(admin->w, request_arena(admin->r), p->find.call.queue, p->value,
-                            &(struct attributes){0});
+    p->value =
+        payload_seal(admin->w, admin->r, p->find.call.queue, p->value, &(struct attributes){0});
     if (!key_guard_refuses(admin->w, admin->r, p->find.call.queue, p->value))
         admin_call_next(admin, &progress_statement, progress_build, progress_render);
 }

@@ -38,7 +38,7 @@ struct pop_params {
     int64_t timeout; /* of the wait, in ms */
     bool of_ack;     /* the answer to an ack waits for it: pop_next.h */
     bool auto_ack, autopilot;
-    bool must_exist; /* a missing queue is not created; only for POP_OF_QUEUE */
+    bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* its lease ids show that: lease_is_of_sqs_v1 */
     enum pop_wish conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */

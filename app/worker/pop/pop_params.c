@@ -7,6 +7,7 @@
 #include "wire/timestamp.h"
 #include "wire/uri.h"
 #include "worker/core/queue_list.h"
+#include "worker/core/task_header.h"
 
 #include <stdlib.h>
 
@@ -266,6 +267,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     struct arena *arena = request_arena(r);
     struct err *err = &refusal->err;
     *p = in->p;
+    p->must_exist = p->kind != POP_OF_LABELS && request_is_of_task(r);
     if (p->kind != POP_OF_LIST) {
         p->queues = arena_alloc(arena, sizeof *p->queues);
         p->queues[p->count++] = in->each;

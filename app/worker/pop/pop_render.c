@@ -3,6 +3,7 @@
 
 #include "fcgi/request_input.h"
 #include "wire/json_write.h"
+#include "worker/access/task_guard.h"
 
 enum { POP_AUTOPILOT_WAIT_MS = 100 };
 
@@ -134,9 +135,12 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         render_end(&p->body, result);
         return 200;
     case POP_EMPTY:
-    case POP_NO_QUEUE: /* no route asks for that */
     case POP_PAUSED:
         return render_empty(p, result);
+    case POP_NO_QUEUE:
+        *refusal = (struct pop_refusal){.status = 404, .code = TASK_NO_QUEUE_CODE};
+        (void)err_set(&refusal->err, TASK_NO_QUEUE_TEXT);
+        break;
     case POP_UNAVAILABLE:
         *refusal = (struct pop_refusal){.status = 503, .code = "timeout", .retry_after = "1"};
         (void)err_set(&refusal->err, "timeout: the database is not available");

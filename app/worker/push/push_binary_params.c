@@ -70,8 +70,7 @@ static int item_fill(struct worker *w, struct request *r, const struct binary_me
     }
     struct attributes attributes = payload_read_push_attributes(r, (struct json_value){0}, headers);
     push_key_read(request_arena(r), (struct json_value){0}, headers, item);
-    return push_fault_status(
-        push_item_fill(w, request_arena(r), payload.raw, &attributes, item, err));
+    return push_fault_status(push_item_fill(w, r, payload.raw, &attributes, item, err));
 }
 
 static int items_fill(struct worker *w, struct request *r, const struct binary_message *messages,

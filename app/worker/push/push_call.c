@@ -7,6 +7,7 @@
 #include "worker/push/push_limit.h"
 #include "worker/push/push_settle.h"
 #include "worker/push/push_spool.h"
+#include "worker/push/push_task.h"
 #include "worker/push/push_whole.h"
 
 /* Items are not counted first: that would be one more walk over the body. */
@@ -130,12 +131,19 @@ static void push_claim_keys(struct push_call *push)
         push_store_items(push);
 }
 
+static void push_task_checked(struct push_call *push)
+{
+    push_arrange(push);
+    push_claim_keys(push);
+}
+
 static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct push_call *push = TABLE_OWNER(gate, struct push_call, gate);
     if (gate->unspread)
         push_arrange(push);
-    const struct push_item *keyless = push_items_keyless(push->w, push->items, push->count);
+    const struct push_item *keyless =
+        push_items_keyless(push->w, push->r, push->items, push->count);
     if (keyless != NULL) {
         push->keyless = keyless->queue;
         push->done(push, PUSH_CALL_KEY_MISSING);
@@ -145,6 +153,8 @@ static void push_gate_done(struct push_gate *gate, enum push_gate_result result)
     push->spools = result != GATE_OPEN;
     if (push->spools && push->group_count > 0 && !push->w->settings.spool)
         push->done(push, PUSH_CALL_SPOOL_OFF);
+    else if (push_task_is_in_doubt(push))
+        push_task_check(push, push_task_checked);
     else
         push_claim_keys(push);
 }

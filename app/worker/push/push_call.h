@@ -29,6 +29,7 @@ enum push_outcome {
     PUSH_CALL_STORAGE_FULL, /* nothing is stored */
     PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
+    PUSH_CALL_NO_QUEUE,     /* it is a task's, and its queue is missing; nothing is stored */
     PUSH_CALL_DELAYS_FAILED, /* see `delays`; items for a queue with maxSize may be stored */
     PUSH_CALL_UNKNOWN,       /* the deadline passed, and some items may be stored */
 };
@@ -39,6 +40,7 @@ struct push_call {
     struct request *r;
     struct push_item *items;
     size_t count;
+    bool of_task, of_encrypted_task; /* the caller may set these; see push_task.h */
 
     /* For done(). */
     size_t tally[PUSH_UNKNOWN + 1]; /* how many results have each status */
@@ -120,8 +122,8 @@ MUST_CHECK enum push_fault push_item_identify(struct arena *arena, struct push_i
 
 /* Seals the payload, which must be valid JSON, and does push_item_identify(). The attributes are
  * from payload_read_attributes(), which adds the producer. */
-MUST_CHECK enum push_fault push_item_fill(struct worker *w, struct arena *arena,
-                                          struct slice payload, const struct attributes *attributes,
+MUST_CHECK enum push_fault push_item_fill(struct worker *w, struct request *r, struct slice payload,
+                                          const struct attributes *attributes,
                                           struct push_item *item, struct err *err);
 
 /* Gives a job a uniqueKey, which must not be empty. */

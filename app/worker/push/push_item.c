@@ -42,19 +42,19 @@ enum push_fault push_item_identify(struct arena *arena, struct push_item *item, 
     return PUSH_INVALID;
 }
 
-enum push_fault push_item_fill(struct worker *w, struct arena *arena, struct slice payload,
+enum push_fault push_item_fill(struct worker *w, struct request *r, struct slice payload,
                                const struct attributes *attributes, struct push_item *item,
                                struct err *err)
 {
-    item->message.payload = payload_seal(w, arena, item->queue, payload, attributes);
-    return push_item_identify(arena, item, err);
+    item->message.payload = payload_seal(w, r, item->queue, payload, attributes);
+    return push_item_identify(request_arena(r), item, err);
 }
 
-const struct push_item *push_items_keyless(const struct worker *w, const struct push_item *items,
-                                           size_t count)
+const struct push_item *push_items_keyless(const struct worker *w, const struct request *r,
+                                           const struct push_item *items, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (key_guard_objects(w, items[i].queue, items[i].message.payload))
+        if (key_guard_objects(w, r, items[i].queue, items[i].message.payload))
             return &items[i];
     return NULL;
 }

@@ -158,7 +158,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
             return 0;
         return push_fault_status(push_item_identify(arena, item, err));
     }
-    status = push_fault_status(push_item_fill(w, arena, payload.raw, &attributes, item, err));
+    status = push_fault_status(push_item_fill(w, r, payload.raw, &attributes, item, err));
     if (status != 0 || sink)
         return status;
     push_key_read(arena, key, headers, item);

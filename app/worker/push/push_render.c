@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
@@ -149,6 +150,9 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
     case PUSH_CALL_KEY_MISSING:
         key_guard_answer(push->r, push->keyless);
         break;
+    case PUSH_CALL_NO_QUEUE:
+        task_guard_answer(push->r);
+        break;
     case PUSH_CALL_DELAYS_FAILED:
         push_answer_delays_failed(push);
         break;
@@ -161,7 +165,7 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
 bool push_items_lack_key(const struct worker *w, struct request *r, const struct push_item *items,
                          size_t count)
 {
-    const struct push_item *keyless = push_items_keyless(w, items, count);
+    const struct push_item *keyless = push_items_keyless(w, r, items, count);
     if (keyless != NULL)
         key_guard_answer(r, keyless->queue);
     return keyless != NULL;

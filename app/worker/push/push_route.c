@@ -3,6 +3,7 @@
 
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
+#include "worker/access/task_guard.h"
 #include "worker/push/push_params.h"
 #include "worker/push/push_render.h"
 
@@ -87,12 +88,26 @@ static void push_done(struct push_call *push, enum push_outcome outcome)
     push_render(push, outcome, TABLE_OWNER(push, struct push_route, call)->counts_only);
 }
 
+static bool push_has_one_queue(const struct push_call *push)
+{
+    for (size_t i = 1; i < push->count; i++)
+        if (!slice_equal(push->items[i].queue, push->items[0].queue))
+            return false;
+    return true;
+}
+
 void push_handle(const struct route_call *c)
 {
     struct push_route *route = arena_zarray(request_arena(c->r), 1, sizeof *route);
     if (!push_call_begin(&route->call, c->w, c->r, push_done))
         return;
     bool binary = binary_body_kind(request_body(c->r)) == BINARY_PUSH;
-    if (binary ? push_read_binary(route) : push_read_json(&route->call))
+    if (!(binary ? push_read_binary(route) : push_read_json(&route->call)))
+        return;
+    route->call.of_task = request_is_of_task(c->r);
+    route->call.of_encrypted_task = request_is_of_encrypted_task(c->r);
+    if (route->call.of_task && !push_has_one_queue(&route->call))
+        task_guard_answer_mixed(c->r);
+    else
         push_call_start(&route->call);
 }

@@ -53,8 +53,8 @@ void push_items_spread(const struct worker *w, struct request *r, struct push_it
                        size_t count);
 
 /* The first item that key_guard_objects() to, or NULL. */
-const struct push_item *push_items_keyless(const struct worker *w, const struct push_item *items,
-                                           size_t count);
+const struct push_item *push_items_keyless(const struct worker *w, const struct request *r,
+                                           const struct push_item *items, size_t count);
 
 /* The same hash for items with the same id and partition: a mark for the batcher. */
 static inline uint64_t push_item_mark(const struct push_item *item)

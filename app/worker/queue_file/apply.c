@@ -87,8 +87,10 @@ PG_STATEMENT(worker_statement, "define_for_worker",
              CONTENTS_TYPES, PG_TEXT, PG_INT8);
 
 PG_STATEMENT(create_statement, "define_create",
-             DEFINE_SQL("queen.definitions_create_v1($1, $2, $3)"), PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_BOOL);
+             WRITE_SQL("select * from queen.definitions_create_v1($1, $2, $3) with ordinality"
+                       " union all select *, 0 from queen.definitions_ordered_v1($1)"
+                       " union all select *, 0 from queen.definitions_plain_v1($1, $2)"),
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BOOL);
 
 /* The statements of a route. */
 struct apply_steps {

@@ -12,6 +12,7 @@
 #include "wire/time_zone.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/task_guard.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 #include "worker/schedules/schedule_condition.h"
@@ -133,8 +134,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
 static void put_start(struct admin_call *call)
 {
     struct put_call *put = put_of(call);
-    put->stored = payload_seal(call->w, request_arena(call->r), call->text[0], put->def.json,
-                               &put->def.attributes);
+    put->stored =
+        payload_seal(call->w, call->r, call->text[0], put->def.json, &put->def.attributes);
     if (key_guard_refuses(call->w, call->r, call->text[0], put->stored))
         return;
     if (put->def.skips_overlap &&
@@ -144,6 +145,11 @@ static void put_start(struct admin_call *call)
     call->audit =
         AUDIT_WATCH(call, "schedule.put", {"queue", call->text[0]}, {"key", call->text[1]});
     admin_call_start(call);
+}
+
+static void put_await_lists(struct admin_call *call)
+{
+    key_guard_await(call, put_start);
 }
 
 void schedules_handle_put(const struct route_call *c)
@@ -165,5 +171,5 @@ void schedules_handle_put(const struct route_call *c)
         return;
     }
     schedule_definition_warn(&put->def);
-    key_guard_await(&put->admin, put_start);
+    task_guard_await(&put->admin, put->admin.text[0], put_await_lists);
 }

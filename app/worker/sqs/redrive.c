@@ -127,8 +127,8 @@ static void move_gate_done(struct push_gate *gate, enum push_gate_result result)
         return;
     }
     move_make_copy(move);
-    if (key_guard_objects(w, move->target, move->copy.payload) ||
-        key_guard_objects(w, move->call->queue->stored, move->copy.payload))
+    if (key_guard_objects(w, move->call->r, move->target, move->copy.payload) ||
+        key_guard_objects(w, move->call->r, move->call->queue->stored, move->copy.payload))
         move_fail(move, SQS_NOT_MOVED, SLICE_LITERAL("encryption_key_missing"));
     else
         pg_call_run(&move->pg, &move_statement, move_build, move_done);

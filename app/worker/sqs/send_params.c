@@ -200,7 +200,7 @@ static bool make_item(struct reading *in, struct push_item *item)
         return err_set(err, "MessageGroupId " JOB_PARTITION " is reserved");
     sqs_message_store(call, in->message, &payload, &attributes);
     return push_item_address(call->r, item, err) == PUSH_VALID &&
-           push_item_fill(call->w, in->arena, payload, &attributes, item, err) == PUSH_VALID &&
+           push_item_fill(call->w, call->r, payload, &attributes, item, err) == PUSH_VALID &&
            push_item_delay(call->w, in->arena, delay, item, err) == PUSH_VALID;
 }
 

@@ -338,7 +338,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
     if (!timer_time(p, element, &m, op) || !timer_payload(p, &m, op))
         return false;
     struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
-    op->payload = payload_seal(p->w, p->arena, op->queue, op->payload, &attributes);
+    op->payload = payload_seal(p->w, p->r, op->queue, op->payload, &attributes);
     op->hash = txn_hash_of(op->txn);
     return true;
 }

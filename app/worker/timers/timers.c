@@ -7,9 +7,10 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/call/admin.h"
-#include "worker/admission/admission.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/task_guard.h"
+#include "worker/admission/admission.h"
+#include "worker/call/admin.h"
 #include "worker/core/payload.h"
 #include "worker/timers/outbox_wait.h"
 #include "worker/timers/timer_ops.h"
@@ -169,6 +170,23 @@ static void batch_start(struct admin_call *admin)
     apply_start(call);
 }
 
+static bool batch_has_one_queue(const struct timer_ops *ops)
+{
+    for (size_t i = 1; i < ops->count; i++)
+        if (!slice_equal(ops->list[i].queue, ops->list[0].queue))
+            return false;
+    return true;
+}
+
+static void batch_check_task(struct admin_call *admin)
+{
+    const struct timer_ops *ops = &timers_call_of(admin)->ops;
+    if (request_is_of_task(admin->r) && !batch_has_one_queue(ops))
+        task_guard_answer_mixed(admin->r);
+    else
+        task_guard_await(admin, ops->list[0].queue, batch_start);
+}
+
 void timers_handle_batch(const struct route_call *c)
 {
     struct worker *w = c->w;
@@ -188,7 +206,7 @@ void timers_handle_batch(const struct route_call *c)
     if (!timer_ops_schedule(&call->ops))
         batch_start(&call->admin);
     else if (!storage_refuses(w, r))
-        key_guard_await(&call->admin, batch_start);
+        key_guard_await(&call->admin, batch_check_task);
 }
 
 /* Names in the path; queue becomes the stored name. True when they were refused. */

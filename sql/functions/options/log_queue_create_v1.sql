@@ -2,15 +2,18 @@
 --
 -- Parameters: p_names       queue names; NULL and empty ones are passed over
 --             p_adoptable   they get no message yet, so configure may treat them as new (schedule_queue_adopt_v1)
+--             p_partitions  aligned with p_names. A write to the job partition gives its queue the profile jobs.
 -- Returns:    nothing
 -- Tables:     queues (insert, update)
 -- Locks, in order: the inserted queues rows, ascending by name.
-create or replace function queen.log_queue_create_v1(p_names text[], p_adoptable boolean default false)
+create or replace function queen.log_queue_create_v1(p_names text[], p_adoptable boolean default false,
+                                                     p_partitions text[] default null)
 returns void
 language plpgsql
 as $$
 declare
-    c_defaults constant jsonb := queen.profile_defaults_v1(queen.host_default_v1('profile'));
+    v_defaults jsonb;
+    v_created uuid[];
     v_ids uuid[];
 begin
     with created as (
@@ -25,11 +28,22 @@ begin
         on conflict (name) do nothing
         returning id
     )
-    select array_agg(c.id) into v_ids from created c;
-    if v_ids is not null and c_defaults <> '{}' then
-        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = any ($2)',
-                       (select string_agg(quote_ident(k), ', ') from jsonb_object_keys(c_defaults) as k))
-        using c_defaults, v_ids;
+    select array_agg(c.id) into v_created from created c;
+    if v_created is null then
+        return;
     end if;
+    for v_defaults, v_ids in
+        select queen.profile_defaults_v1(
+                   case when q.name in (select u.name from unnest(p_names, p_partitions) as u (name, partition)
+                                        where u.partition = queen.job_partition_name_v1())
+                        then 'jobs' else queen.host_default_v1('profile') end),
+               array_agg(q.id)
+        from queen.queues q where q.id = any (v_created) group by 1
+    loop
+        continue when v_defaults = '{}';
+        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = any ($2)',
+                       (select string_agg(quote_ident(k), ', ') from jsonb_object_keys(v_defaults) as k))
+        using v_defaults, v_ids;
+    end loop;
 end
 $$;

@@ -74,7 +74,7 @@ begin
     if v_wait_ms is null then
         return;
     end if;
-    perform queen.queues_take_delays_v1(p_queues);
+    perform queen.queues_take_delays_v1(p_queues, p_partitions);
     for v_row in
         select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
                                               p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,

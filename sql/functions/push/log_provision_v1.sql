@@ -20,7 +20,7 @@ as $$
 declare
     v_new record;
 begin
-    perform queen.log_queue_create_v1(p_queues);
+    perform queen.log_queue_create_v1(p_queues, p_partitions => p_partitions);
     perform 1 from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for key share;
 
     for v_new in

@@ -35,8 +35,8 @@ begin
     select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal) into v_statuses, v_txns
     from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
                                    p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, true,
-                                   p_timer_flows) as t;
-    perform queen.queues_take_delays_v1(p_queues);
+                                   p_timer_flows, queen.job_partition_name_v1() = all (p_partitions)) as t;
+    perform queen.queues_take_delays_v1(p_queues, p_partitions);
     if p_new_ids then
         perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, false);
         postpones := false;

@@ -9,6 +9,7 @@
 --             p_now         NULL = the transaction's start
 --             p_retries     false: the timer of a retry is absent. For a caller that locks cursors afterwards.
 --             p_flows       an array with the checked flow of each operation, or null; NULL = none has one
+--             p_creates_jobs  as of flow_queue_check_v1
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
@@ -24,7 +25,8 @@ create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text
                                                      p_partitions text[], p_delays_us bigint[],
                                                      p_txns bytea[], p_message_ids uuid[],
                                                      p_hashes bytea[], p_blobs bytea[], p_now timestamptz,
-                                                     p_retries boolean default true, p_flows jsonb default null)
+                                                     p_retries boolean default true, p_flows jsonb default null,
+                                                     p_creates_jobs boolean default false)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -77,7 +79,7 @@ begin
         if v_op.op = 'push' then
             v_flow := nullif(p_flows -> (ordinal - 1), 'null');
             if v_flow is not null and v_op.queue is distinct from v_checked then
-                perform queen.flow_queue_check_v1(v_op.queue);
+                perform queen.flow_queue_check_v1(v_op.queue, p_creates_jobs);
                 v_checked := v_op.queue;
             end if;
             v_first := queen.log_timer_push_v2((v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
