@@ -1,6 +1,6 @@
 """Adds and runs background jobs with the Queen broker."""
 
-from ._errors import JobCancelled, PermanentError, QueenError
+from ._errors import JobCancelled, JobPostponed, PermanentError, QueenError
 from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
 from ._task_types import NewTaskJob, TaskJob, TaskOptions, TaskPage
 from ._tasks.task import AsyncTask, Task
@@ -30,6 +30,7 @@ __all__ = [
     "Headers",
     "Job",
     "JobCancelled",
+    "JobPostponed",
     "Jobs",
     "NewJob",
     "NewTaskJob",

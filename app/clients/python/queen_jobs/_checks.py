@@ -9,10 +9,10 @@ def check_range(name: str, value: float, least: float, most: float) -> None:
 
 
 def check_names(options: Mapping[str, object], kind: type, owner: str) -> None:
+    """Refuses an option that is not a field of the TypedDict `kind`."""
     if not isinstance(options, Mapping):
         raise TypeError(f"the options of {owner} must be a dict")
     for name in options:
         if name not in kind.__annotations__:
-            raise TypeError(
-                f"unknown option {name}; the options of {owner} are {', '.join(kind.__annotations__)}"
-            )
+            known = ", ".join(kind.__annotations__)
+            raise TypeError(f"unknown option {name}; the options of {owner} are {known}")

@@ -5,6 +5,7 @@ import logging
 import traceback
 from contextlib import suppress
 from contextvars import ContextVar
+from types import TracebackType
 from typing import Any, cast
 
 worker_logger: ContextVar[logging.Logger | None] = ContextVar("worker_logger", default=None)
@@ -12,25 +13,34 @@ _package_logger = logging.getLogger("queen_jobs")
 
 
 class _Log:
-    """Stands for the logger of the worker in whose context it is used, or else for the package's."""
+    """Stands for the current worker's logger, or for the package's outside a worker."""
 
     def __getattr__(self, name: str) -> object:
+        logger = worker_logger.get()
+        if not logger:
+            return getattr(_package_logger, name)
+
         def call(*args: object, **options: object) -> None:
             with suppress(Exception):  # A broken filter or handler must not stop the worker.
                 getattr(logger, name)(*args, **options, stacklevel=2)
 
-        return call if (logger := worker_logger.get()) else getattr(_package_logger, name)
+        return call
 
 
 log = cast(logging.Logger, _Log())
 
 
 class QueenError(Exception):
-    """The broker has refused a request."""
+    """The broker has refused a request.
+
+    Attributes:
+        status: The HTTP status.
+        answer: The fields of the broker's answer, such as `error` and `code`.
+    """
 
     def __init__(self, status: int, text: str) -> None:
         super().__init__(f"Queen answered {status}: {text}")
-        self.status = status
+        self.status: int = status
         self.answer: dict[str, Any] = {}
         try:
             self.answer.update(json.loads(text))
@@ -42,7 +52,10 @@ class QueenError(Exception):
 
 
 class PermanentError(Exception):
-    """Raised by a handler when a retry cannot help. The job becomes a dead letter; under `queenctl work`, that needs --dead-on 422."""
+    """Raise it in a handler when a retry cannot help. The job becomes dead at once.
+
+    Under `queenctl work`, that needs the option `--dead-on 422`.
+    """
 
 
 class JobCancelled(BaseException):
@@ -50,7 +63,7 @@ class JobCancelled(BaseException):
 
 
 class JobPostponed(BaseException):
-    """Ends a handler that has called `job.postpone`."""
+    """Ends a handler that has called `job.postpone`. `except Exception` lets it pass."""
 
 
 class FailedInChild(Exception):
@@ -62,30 +75,33 @@ def has_status(error: Exception, *statuses: int) -> bool:
 
 
 def is_not_found(error: Exception) -> bool:
-    """A wrong URL or group gives 404 too."""
-    return (
-        isinstance(error, QueenError)
-        and error.status == 404
-        and "error" in error.answer
-        and error.answer.get("code") not in ("no_such_route", "no_such_group")
-    )
+    """Whether the job or queue does not exist. A wrong URL or group gives 404 too."""
+    if not isinstance(error, QueenError) or error.status != 404:
+        return False
+    is_from_broker = "error" in error.answer
+    return is_from_broker and error.answer.get("code") not in ("no_such_route", "no_such_group")
 
 
 def error_text(error: BaseException, *, headline: bool = True) -> str:
-    """Never raises. Lists of jobs show only the first line, so the headline repeats the end of the traceback."""
+    """Returns the text that is stored for a failure. Never raises.
+
+    Lists of jobs show only the first line, so the headline repeats the end of the traceback.
+    """
     if isinstance(error, FailedInChild):
         return str(error)
     try:
         head = traceback.format_exception_only(error) if headline and error.__traceback__ else []
-        start = (
-            error.__traceback__
-        )  # The broker cuts the text, so the worker's own frames would crowd out the handler's.
-        while (
-            start
-            and start.tb_next
-            and start.tb_frame.f_globals.get("__name__", "").startswith("queen_jobs.")
-        ):
-            start = start.tb_next
-        return "".join(head + traceback.format_exception(type(error), error, start))
+        frames = _without_own_frames(error.__traceback__)
+        return "".join(head + traceback.format_exception(type(error), error, frames))
     except Exception:
         return type(error).__name__
+
+
+def _without_own_frames(frames: TracebackType | None) -> TracebackType | None:
+    """The broker cuts the text, so the worker's frames would crowd out the handler's."""
+    while frames and frames.tb_next:
+        module = frames.tb_frame.f_globals.get("__name__", "")
+        if not module.startswith("queen_jobs."):
+            break
+        frames = frames.tb_next
+    return frames

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar
 
-from ._types import Flow, Transaction
+from ._types import Flow, State, Transaction
 
 if TYPE_CHECKING:
     from typing_extensions import NotRequired
@@ -15,23 +15,27 @@ else:
     GenericDict = dict  # Python 3.10 has no generic TypedDict.
 
 T = TypeVar("T")
-State = Literal[
-    "scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"
-]
 
 
 class RateLimit(TypedDict):
+    """How many jobs may start in a period, over all workers."""
+
     messages: int
     per_seconds: int
 
 
 class QueueOptions(TypedDict, total=False):
+    """The options that the broker stores with the queue."""
+
     retry_limit: int
-    retry_delay: int  # Milliseconds.
+    retry_delay: int
+    """Milliseconds."""
     retry_backoff: int
-    retry_delay_max: int  # Milliseconds.
+    retry_delay_max: int
+    """Milliseconds."""
     max_deliveries: int
-    max_concurrency: int  # Over all workers.
+    max_concurrency: int
+    """Over all workers."""
     rate_limit: RateLimit
     max_size: int
     dedup_window_seconds: int
@@ -44,6 +48,8 @@ class QueueOptions(TypedDict, total=False):
 
 
 class Recurrence(TypedDict, total=False):
+    """When a schedule adds jobs. It needs either `cron` or `every_seconds`."""
+
     cron: str
     timezone: str
     every_seconds: int
@@ -52,14 +58,21 @@ class Recurrence(TypedDict, total=False):
 
 
 class Schedule(Recurrence, total=False):
+    """A schedule in a task's definition."""
+
     payload: object
 
 
 class TaskOptions(QueueOptions, total=False):
+    """The options of `Jobs.task`."""
+
     timeout_seconds: float
-    concurrency: int  # In one worker.
-    priority: int  # A worker serves higher ones first. The default is 0.
-    schema: type[Any]  # A pydantic model.
+    concurrency: int
+    """In one worker."""
+    priority: int
+    """A worker serves higher ones first. The default is 0."""
+    schema: type[Any]
+    """A pydantic model."""
     schedules: Mapping[str, Schedule]
 
 
@@ -80,6 +93,8 @@ class AddOptions(Time, BatchOptions, total=False):
 
 
 class NewTaskJob(GenericDict, Generic[T]):
+    """One job of `Task.add_many`: the payload, and the options of `Task.add`."""
+
     payload: T
     id: NotRequired[str]
     delay_seconds: NotRequired[float]
@@ -90,17 +105,21 @@ class NewTaskJob(GenericDict, Generic[T]):
 
 
 class TaskJob(GenericDict, Generic[T]):
-    """The main fields; openapi.yaml has all."""
+    """A job of a task. These are the main fields; openapi.yaml has all."""
 
-    id: str  # What `add` returned.
+    id: str
+    """What `add` returned."""
     queue: str
     state: State
-    payload: T  # None once retention has deleted it, and plain JSON if it fails the schema.
+    payload: T
+    """None once retention has deleted it, and plain JSON if it fails the schema."""
     headers: dict[str, str]
     attempts: int | None
     last_error: str | None
-    run_at: str | None  # When a scheduled job or a retry is due.
-    progress: Any  # None in a list, like the result.
+    run_at: str | None
+    """When a scheduled job or a retry is due."""
+    progress: Any
+    """None in a list, like the result."""
     result: Any
     created_at: NotRequired[str]
     started_at: NotRequired[str | None]
@@ -110,5 +129,8 @@ class TaskJob(GenericDict, Generic[T]):
 
 
 class TaskPage(GenericDict, Generic[T]):
+    """The result of `Task.list`."""
+
     jobs: Sequence[TaskJob[T]]
-    next_after: str | None  # The `after` of the next page.
+    next_after: str | None
+    """The `after` of the next page."""

@@ -13,6 +13,8 @@ MAX_POSTPONE_SECONDS = 31_536_000
 
 
 class Cursor(Protocol):
+    """A database cursor whose queries have %s for each value."""
+
     def execute(self, query: Any, values: Any, /) -> object: ...
 
 
@@ -31,52 +33,72 @@ class AsyncSession(Protocol):
 Transaction = Session | Connection
 
 
+State = Literal[
+    "scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"
+]
+
+
 class Flow(TypedDict, total=False):
-    key: str  # Required. It is shared by the jobs of one customer or batch, in any queue.
-    concurrency: int  # The job waits until fewer jobs of its key are open.
-    cooldown_seconds: float  # Its place stays taken this long after its end.
-    after: Literal[
-        "completed", "ended"
-    ]  # It waits for the other jobs of its key; dead and cancelled ones count as ended.
-    strict: bool  # A replay waits for its key again, and a delay does not change the turn of an `after` job.
+    """Makes a job wait for other jobs with the same key."""
+
+    key: str
+    """Required. It is shared by the jobs of one customer or batch, in any queue."""
+    concurrency: int
+    """The job waits until fewer jobs of its key are open."""
+    cooldown_seconds: float
+    """The job's place stays taken this long after its end."""
+    after: Literal["completed", "ended"]
+    """The job waits for the other jobs of its key. Dead and cancelled ones count as ended."""
+    strict: bool
+    """A replay waits for its key again, and a delay does not change the turn of an `after` job."""
 
 
 class Job(TypedDict, total=False):
-    """The main fields; openapi.yaml has all."""
+    """A job with the broker's field names. These are the main fields; openapi.yaml has all."""
 
-    state: Literal[
-        "scheduled", "held", "ready", "running", "retrying", "completed", "dead", "cancelled"
-    ]
+    state: State
     queue: str
-    transactionId: str  # The job's id, which `add` returned. The `id` from `get` and `wait` is that of its message.
-    data: Any  # The payload; None once retention has deleted it.
+    transactionId: str
+    """The job's id, which `add` returned. The `id` from `get` and `wait` is that of its message."""
+    data: Any
+    """The payload, or None once retention has deleted it."""
     consumerGroup: str | None
     lastError: str | None
     attempts: int | None
-    runAt: str | None  # When a scheduled job or a retry is due.
+    runAt: str | None
+    """When a scheduled job or a retry is due."""
     progress: Any
     result: Any
-    flow: dict[
-        str, Any
-    ]  # Until the job has completed. While it is held, waitsFor is "place", "jobs" or "failure".
+    flow: dict[str, Any]
+    """Absent after completion. A held job has waitsFor: "place", "jobs" or "failure"."""
 
 
 class FlowJob(Job):
-    id: str  # What `add` returned.
+    """A job in the list of a flow."""
+
+    id: str
+    """What `add` returned."""
     payload: Any
 
 
 class _ScheduledCount(TypedDict, total=False):
-    scheduled: int  # Jobs that wait for their own time. Absent if there are none.
+    scheduled: int
+    """Jobs that wait for their own time. Absent if there are none."""
 
 
 class FlowStatus(_ScheduledCount):
+    """The counts of a flow's unfinished and failed jobs, and one page of them."""
+
     key: str
-    held: int  # Jobs that wait for the key.
-    open: int  # Jobs that are ready, running or retrying.
-    failed: int  # Jobs that are dead or cancelled.
-    jobs: list[FlowJob]  # One page.
-    nextAfter: str | None  # The `after` of the next page.
+    held: int
+    """Jobs that wait for the key."""
+    open: int
+    """Jobs that are ready, running or retrying."""
+    failed: int
+    """Jobs that are dead or cancelled."""
+    jobs: list[FlowJob]
+    nextAfter: str | None
+    """The `after` of the next page."""
 
 
 class NewJob(TypedDict, total=False):
@@ -91,24 +113,31 @@ class NewJob(TypedDict, total=False):
 
 
 class Added(NamedTuple):
-    id: str  # Of the new job, or of the one that has this id or key already.
-    duplicate: bool  # Whether nothing was added.
+    """The result of adding one job."""
 
-
-Response = tuple[
-    bytes, int, dict[str, str]
-]  # The body, the status and the headers, as a Flask view returns them.
+    id: str
+    """The id of the new job, or of the one that has this id or key already."""
+    duplicate: bool
+    """Whether nothing was added."""
 
 
 class Headers(Protocol):
+    """The headers of a request, from any web framework."""
+
     def items(self) -> Iterable[tuple[str, str]]: ...
 
+
+Response = tuple[bytes, int, dict[str, str]]
+"""The body, the status and the headers, as a Flask view returns them."""
 
 Endpoint = Callable[[Headers, bytes], Coroutine[Any, Any, Response]]
 
 
 class FakeAnswer(int):
-    """A unit test's mock does not show whether it stands for an async transaction, so this answer may be awaited."""
+    """The answer of `once` in a unit test.
+
+    It may be awaited, because a mock does not show whether it stands for an async transaction.
+    """
 
     def __await__(self) -> Generator[None, None, bool]:
         yield from ()
@@ -117,24 +146,26 @@ class FakeAnswer(int):
 
 @dataclass(frozen=True)
 class RunningJob:
+    """One attempt at a job, as its handler sees it."""
+
     id: str
-    attempt: int  # 1 for the first.
-    progress: Callable[
-        [object], Any
-    ]  # Stores any JSON up to 1 KiB, and raises if the job must stop. An async handler may await it.
+    attempt: int
+    """1 for the first."""
+    progress: Callable[[object], Any]
+    """Stores any JSON of up to 1 KiB. An async handler may await it.
+
+    Raises JobCancelled if the job must stop.
+    """
     queue: str = ""
-    last_attempt: bool = False  # Whether a failure now makes the job dead.
-    signal: threading.Event = field(
-        default_factory=threading.Event, compare=False
-    )  # Is set when the job must stop.
+    last_attempt: bool = False
+    """Whether a failure now makes the job dead."""
+    signal: threading.Event = field(default_factory=threading.Event, compare=False)
+    """Is set when the job must stop: after a cancel, a timeout or a lost lease."""
     _delays: list[float] = field(default_factory=list, compare=False, repr=False)
-    payload: Any = field(
-        default=None, compare=False, repr=False
-    )  # As JSON, also if the task has a schema.
+    payload: Any = field(default=None, compare=False, repr=False)
+    """Plain JSON, also if the task has a schema."""
     headers: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
-    _once: Callable[[object], object] | None = field(
-        default=None, compare=False, repr=False
-    )  # None in a unit test.
+    _once: Callable[[object], object] | None = field(default=None, compare=False, repr=False)
 
     @overload
     def once(self, tx: AsyncSession) -> Awaitable[bool]: ...
@@ -143,20 +174,57 @@ class RunningJob:
     def once(self, tx: Transaction) -> bool: ...
 
     def once(self, tx: object) -> object:
-        """Stores a receipt in the open transaction. Returns False if another attempt has committed one. Await it if `tx` is async."""
+        """Stores a receipt for this job in your transaction, so that its writes commit only once.
+
+        Args:
+            tx: A connection, cursor or session in Queen's database. If it is async, await the call.
+
+        Returns:
+            False if another attempt has committed a receipt.
+
+        Raises:
+            RuntimeError: `tx` has no open transaction, or the job did not come from a worker.
+
+        Example::
+
+            with connection.transaction():
+                if job.once(connection):
+                    charge(connection, payload)
+        """
         return self._once(tx) if self._once else FakeAnswer(True)
 
     def postpone(self, seconds: float) -> NoReturn:
-        """Ends the handler, and runs the job again later without using a retry."""
+        """Ends the handler, and runs the job again later without using a retry.
+
+        Args:
+            seconds: The delay, from 0 to one year.
+
+        Raises:
+            JobPostponed: Ends the handler. The job is postponed even if this is caught.
+            ValueError: The delay is out of range.
+        """
         check_range("seconds", seconds, 0, MAX_POSTPONE_SECONDS)
-        self._delays.append(seconds)  # The handler may catch the exception.
+        self._delays.append(seconds)
         raise JobPostponed
 
 
-Handler = Callable[
-    ..., object
-]  # Takes the payload, and the RunningJob if it has a second parameter.
+def postponement_of(job: RunningJob) -> float | None:
+    """Returns the seconds of the latest `postpone`, if the handler has called it."""
+    delays = job._delays  # noqa: SLF001
+    return delays[-1] if delays else None
+
+
+def is_real(job: RunningJob) -> bool:
+    """Whether the job came from a broker, and not from a unit test."""
+    return job._once is not None  # noqa: SLF001
+
+
+Handler = Callable[..., object]
+"""Takes the payload, and the RunningJob if it has a second parameter."""
+
 Handlers = Mapping[str, Handler]
+"""A handler for each queue, by the queue's name."""
+
 OnError = Callable[[BaseException, RunningJob], object]
 Around = Callable[[RunningJob, Callable[[], Any]], Any]
 

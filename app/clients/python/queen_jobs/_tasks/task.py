@@ -28,13 +28,12 @@ from .._task_types import (
     RateLimit,
     Recurrence,
     Schedule,
-    State,
     TaskJob,
     TaskOptions,
     TaskPage,
     Time,
 )
-from .._types import Added, Transaction
+from .._types import Added, State, Transaction
 from .schema import Schema
 from .tracing import trace_headers
 
