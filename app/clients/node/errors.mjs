@@ -46,12 +46,12 @@ export class PermanentError extends Error {
  * @example
  * const around = (job, run) =>
  *     run().catch((error) => {
- *         if (!(error instanceof Postponed)) report(error);
+ *         if (!(error instanceof JobPostponed)) report(error);
  *         throw error;
  *     });
  */
-export class Postponed extends Error {
-    name = 'Postponed';
+export class JobPostponed extends Error {
+    name = 'JobPostponed';
 }
 
 /**
@@ -75,7 +75,7 @@ function shareBetweenCopies(errorClass, name) {
 
 shareBetweenCopies(QueenError, 'QueenError');
 shareBetweenCopies(PermanentError, 'PermanentError');
-shareBetweenCopies(Postponed, 'Postponed');
+shareBetweenCopies(JobPostponed, 'JobPostponed');
 
 /**
  * @param {unknown} error

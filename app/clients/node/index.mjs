@@ -1,5 +1,5 @@
 // The public names of queen-jobs.
-export { PermanentError, Postponed, QueenError } from './errors.mjs';
+export { JobPostponed, PermanentError, QueenError } from './errors.mjs';
 export { FakeJobs } from './fake_jobs.mjs';
 export { Jobs } from './jobs.mjs';
 export { Task } from './tasks/task.mjs';

@@ -98,7 +98,7 @@
  * @property {AbortSignal} signal Aborts when the job must stop, as after a cancel or a timeout.
  * @property {(value: unknown) => Promise<void>} progress Stores any JSON value of up to 1 KiB.
  *     It rejects if the job must stop.
- * @property {(seconds: number) => never} postpone Ends the handler by throwing `Postponed`.
+ * @property {(seconds: number) => never} postpone Ends the handler by throwing `JobPostponed`.
  *     The job runs again after this time, without using a retry.
  */
 

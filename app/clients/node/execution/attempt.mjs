@@ -4,7 +4,7 @@ import { types } from 'node:util';
 import { checkRange } from '../client/input.mjs';
 import { lookUpJob } from '../client/queues.mjs';
 import { storeReceipt } from '../client/receipts.mjs';
-import { errorText, hasStatus, PermanentError, Postponed } from '../errors.mjs';
+import { errorText, hasStatus, JobPostponed, PermanentError } from '../errors.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
 import { catchingStrays } from './stray_errors.mjs';
@@ -153,7 +153,7 @@ export class Attempt {
         checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
         if (this.#verdict?.status !== 'failed')
             this.#verdict = { status: 'retry', delaySeconds: seconds };
-        throw new Postponed('the job is postponed');
+        throw new JobPostponed('the job is postponed');
     };
 
     /** Reports go one at a time, so that a handler need not await them. @type {RunningJob['progress']} */

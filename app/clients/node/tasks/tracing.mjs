@@ -1,6 +1,6 @@
 // Continues a trace in a job. Each copy of OpenTelemetry's API finds the SDK under one global symbol, and so does this file.
 // An import would break the bundles of applications that lack the API.
-import { errorText, Postponed } from '../errors.mjs';
+import { errorText, JobPostponed } from '../errors.mjs';
 
 const API = Symbol.for('opentelemetry.js.api.1');
 const ACTIVE_SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
@@ -57,7 +57,7 @@ async function record(span, signal, call) {
     try {
         return await call();
     } catch (error) {
-        if (!(error instanceof Postponed)) fail(error);
+        if (!(error instanceof JobPostponed)) fail(error);
         throw error;
     } finally {
         if (span.isRecording()) span.end();
