@@ -3,7 +3,8 @@
 from ._errors import JobCancelled, JobPostponed, PermanentError, QueenError
 from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
 from ._task_types import NewTaskJob, TaskJob, TaskOptions, TaskPage
-from ._tasks.task import AsyncTask, Task
+from ._tasks.async_task import AsyncTask
+from ._tasks.task import Task
 from ._types import (
     Added,
     Cursor,

@@ -1,13 +1,13 @@
-"""The two forms of the client."""
+"""The clients: blocking and async, real and fake."""
 
-import inspect
 import logging
 import os
-from collections.abc import Callable, Coroutine, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
+from ._client.blocking_calls import BlockingCalls
 from ._client.calls import Calls
 from ._client.core import Core
 from ._execution.endpoint import endpoint
@@ -15,14 +15,16 @@ from ._execution.loops import run_in_own_loop
 from ._http.broker import Broker, complete
 from ._http.credentials import Token
 from ._task_types import TaskOptions
-from ._tasks.task import AsyncTask, Task, decorator_of
+from ._tasks.async_task import AsyncTask
+from ._tasks.base import decorator_of
+from ._tasks.task import Task
 from ._tasks.task_handlers import Work, as_handler, work_of
 from ._testing.fake_broker import AddedJob, FakeBroker
 from ._testing.fake_run import run_waiting
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
+from ._worker.registry import has_healthy_workers, run_worker
 from ._worker.stopping import Event, stop_requests
-from ._worker.work_options import QueueWork, WorkOptions
-from ._worker.worker import Worker
+from ._worker.work_options import WorkOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -31,90 +33,29 @@ P = ParamSpec("P")
 T = TypeVar("T")
 R = TypeVar("R")
 
-
-_workers: dict[
-    Worker, tuple[int, Calls]
-] = {}  # With their process and client. A copy or a fork of a client has no workers.
+DEFAULT_URL = "http://127.0.0.1:6632"
 
 
 def _broker_at(url: str | None, token: Token, *, blocks: bool) -> Broker:
-    return Broker(
-        url or os.environ.get("QUEEN_URL") or "http://127.0.0.1:6632",
-        token or os.environ.get("QUEEN_TOKEN"),
-        blocks=blocks,
-    )
+    url = url or os.environ.get("QUEEN_URL") or DEFAULT_URL
+    token = token or os.environ.get("QUEEN_TOKEN")
+    return Broker(url, token, blocks=blocks)
 
 
-def _modes_of(handlers: Work, contain: bool | None, hold_slots: bool | None) -> tuple[bool, bool]:
-    are_tasks = not isinstance(handlers, Mapping)
-    return (
-        not are_tasks if contain is None else contain,
-        are_tasks if hold_slots is None else hold_slots,
-    )
+class Jobs(BlockingCalls):
+    """Adds and runs background jobs. Its calls block, and threads may share an instance.
 
-
-async def _work(
-    client: Calls, handlers: list[QueueWork], options: WorkOptions, stop_requests: Callable[[], int]
-) -> None:
-    if client._core.is_fake:
-        raise RuntimeError("FakeJobs has no worker; call run(handlers)")
-    worker = Worker(
-        client._core.broker, client._core.groups.given, handlers, options, stop_requests
-    )
-    _workers[worker] = os.getpid(), client
-    try:
-        await worker.work()
-    finally:
-        del _workers[worker]
-
-
-def _is_healthy(client: Calls) -> bool:
-    return {
-        worker.healthy()
-        for worker, owner in _workers.copy().items()
-        if owner == (os.getpid(), client)
-    } == {True}
-
-
-def _blocking(
-    call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate["Jobs", P], T]:
-    def method(self: "Jobs", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        result: T = complete(getattr(self._calls, call.__name__)(*args, **kwargs))
-        return result
-
-    # With functools.wraps, unittest.mock could take the method for a coroutine function.
-    method.__name__, method.__doc__ = call.__name__, call.__doc__
-    setattr(method, "__signature__", inspect.signature(call))
-    return method
-
-
-class Jobs:
-    """The defaults are QUEEN_URL, QUEEN_TOKEN and each queue's oldest consumer group. Threads may share an instance.
-
-    The token may be a function, plain or async, which is called for each request.
+    Args:
+        url: The broker's address. The default is QUEEN_URL, or else http://127.0.0.1:6632.
+        token: A token, or a plain or async function that returns one for each request.
+            The default is QUEEN_TOKEN.
+        group: The consumer group. The default is each queue's oldest.
     """
 
     def __init__(
         self, url: str | None = None, token: Token = None, *, group: str | None = None
     ) -> None:
-        self._core = Core(_broker_at(url, token, blocks=True), group)
-        self._calls = Calls(self._core)
-
-    create_queue = _blocking(Calls.create_queue)
-    add = _blocking(Calls.add)
-    add_or_find = _blocking(Calls.add_or_find)
-    add_many = _blocking(Calls.add_many)
-    add_in_transaction = _blocking(Calls.add_in_transaction)
-    debounce = _blocking(Calls.debounce)
-    move = _blocking(Calls.move)
-    schedule = _blocking(Calls.schedule)
-    unschedule = _blocking(Calls.unschedule)
-    get = _blocking(Calls.get)
-    flow = _blocking(Calls.flow)
-    wait = _blocking(Calls.wait)
-    cancel = _blocking(Calls.cancel)
-    retry = _blocking(Calls.retry)
+        super().__init__(Core(_broker_at(url, token, blocks=True), group))
 
     @cached_property
     def tasks(self) -> dict[str, Task[Any, ..., Any]]:
@@ -124,11 +65,38 @@ class Jobs:
     def task(
         self, name: str, **options: "Unpack[TaskOptions]"
     ) -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
-        """Decorates a function that takes a payload, and `job` if it names that parameter. It makes no request."""
+        """Returns a decorator that makes a task of a plain or async function. It makes no request.
+
+        The function gets the payload, and the RunningJob if it has a parameter named `job`.
+
+        Args:
+            name: The name of the task's queue.
+            **options: The fields of TaskOptions, such as `retry_limit`, `schema` and `schedules`.
+
+        Raises:
+            TypeError: An option is unknown, or the function cannot take a payload.
+            ValueError: An option is out of range, or another task has this name.
+
+        Example::
+
+            @jobs.task("mail", retry_limit=5)
+            def send(mail):
+                print("Mailed", mail["to"])
+
+            send.add({"to": "ada@example.com"})
+        """
         return decorator_of(Task, self._core, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[FakeJobs]":
-        """For unit tests. Inside the `with` block, this client and its tasks use a new FakeJobs."""
+        """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.
+
+        Example::
+
+            with jobs.fake() as fake:
+                send.add({"to": "ada@example.com"})
+                assert len(fake.added("mail")) == 1
+                fake.run()
+        """
         return _replacing(self, FakeJobs())
 
     def work(
@@ -146,38 +114,72 @@ class Jobs:
         on_error: OnError | None = None,
         logger: logging.Logger | None = None,
     ) -> None:
-        """Runs jobs until SIGTERM or SIGINT, or with `stop` until that event is set. Tasks take turns; in a dict, earlier queues go first.
+        """Runs jobs until SIGTERM or SIGINT.
 
-        Plain functions run in threads, and async ones in one event loop. An attempt fails after timeout_seconds.
-        A stop waits for running jobs, or gives them back after grace_seconds. The jobs of a dead worker run again after lease_seconds.
-        With contain=False, the event loop is not patched. With hold_slots=True, a timed-out handler keeps its slot until it ends.
-        Both are the defaults for tasks. `around(job, run)` wraps each attempt of a task, and `on_error(error, job)` gets each failure.
+        Plain functions run in threads, and async ones in one event loop.
+
+        Args:
+            handlers: A list of tasks, which take turns. It may also be a dict with a function
+                for each queue; then earlier queues go first.
+            concurrency: How many jobs run at a time.
+            timeout_seconds: An attempt fails after this time, unless its task sets another.
+            grace_seconds: A stop gives running jobs back after this time. By default it waits.
+            lease_seconds: The jobs of a dead worker run again after this time.
+            stop: An event that stops the worker, instead of the signals.
+            contain: Patches the event loop, so that an exit in what a job has started does not
+                end the worker. The default is False for tasks, and True for a dict.
+            hold_slots: A timed-out function keeps its slot until it ends.
+                The default is True for tasks, and False for a dict.
+            around: `around(job, run)` wraps each attempt of a task, and returns `run`'s result.
+            on_error: `on_error(error, job)` gets each failure.
+            logger: Replaces the logger `queen_jobs`.
+
+        Raises:
+            TypeError, ValueError: A handler or an option is wrong.
+            RuntimeError: The client is a fake.
+
+        Example::
+
+            jobs.work([send, report], concurrency=20)
         """
+        by_queue_name = isinstance(handlers, Mapping)
         options = WorkOptions(
-            concurrency,
-            timeout_seconds,
-            grace_seconds,
-            lease_seconds,
-            *_modes_of(handlers, contain, hold_slots),
-            on_error,
-            logger,
+            concurrency=concurrency,
+            timeout_seconds=timeout_seconds,
+            grace_seconds=grace_seconds,
+            lease_seconds=lease_seconds,
+            contain=by_queue_name if contain is None else contain,
+            hold_slots=not by_queue_name if hold_slots is None else hold_slots,
+            on_error=on_error,
+            logger=logger,
         )
+        records = work_of(handlers, around)
         with stop_requests(stop) as requests:
-            run_in_own_loop(
-                _work(self._calls, work_of(handlers, around), options, requests),
-                contain=options.contain,
-            )
+            working = run_worker(self._calls, self._core, records, options, requests)
+            run_in_own_loop(working, contain=options.contain)
 
     def healthy(self) -> bool:
-        """Whether `work` is running, and each call of it can take and finish jobs. Any thread may ask, and it makes no request."""
-        return _is_healthy(self._calls)
+        """Whether `work` is running, and each call of it can take and finish jobs.
+
+        Any thread may ask. It makes no request.
+        """
+        return has_healthy_workers(self._calls)
 
     def handler(
         self, work: Handler, secret: str | None = None
     ) -> Callable[[Headers, bytes], Response]:
-        """For `queenctl work --post`: turns a function into one that takes a request's headers and body, and returns the response.
+        """Makes a web endpoint of a function or a task, for `queenctl work --post`.
 
-        The secret is the runner's, and keeps others from calling the function.
+        Args:
+            work: The function or task that runs each job.
+            secret: The runner's secret, which keeps others from calling the endpoint.
+                The default is QUEENCTL_WORK_SECRET.
+
+        Returns:
+            A function from a request's headers and body to `(body, status, headers)`.
+
+        Raises:
+            ValueError: The secret is missing or malformed.
         """
         answer = endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
 
@@ -188,7 +190,14 @@ class Jobs:
 
 
 class AsyncJobs(Calls):
-    """Jobs for asyncio."""
+    """Adds and runs background jobs under asyncio. Await each call that makes a request.
+
+    Args:
+        url: The broker's address. The default is QUEEN_URL, or else http://127.0.0.1:6632.
+        token: A token, or a plain or async function that returns one for each request.
+            The default is QUEEN_TOKEN.
+        group: The consumer group. The default is each queue's oldest.
+    """
 
     def __init__(
         self, url: str | None = None, token: Token = None, *, group: str | None = None
@@ -197,16 +206,44 @@ class AsyncJobs(Calls):
 
     @cached_property
     def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:
+        """The tasks that are defined, by name."""
         return {}
 
     def task(
         self, name: str, **options: "Unpack[TaskOptions]"
     ) -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
-        """Like `Jobs.task`, but the task's calls are coroutines."""
+        """Returns a decorator that makes a task of a plain or async function. It makes no request.
+
+        The function gets the payload, and the RunningJob if it has a parameter named `job`.
+
+        Args:
+            name: The name of the task's queue.
+            **options: The fields of TaskOptions, such as `retry_limit`, `schema` and `schedules`.
+
+        Raises:
+            TypeError: An option is unknown, or the function cannot take a payload.
+            ValueError: An option is out of range, or another task has this name.
+
+        Example::
+
+            @jobs.task("mail", retry_limit=5)
+            async def send(mail):
+                print("Mailed", mail["to"])
+
+            await send.add({"to": "ada@example.com"})
+        """
         return decorator_of(AsyncTask, self._core, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[AsyncFakeJobs]":
-        """Like `Jobs.fake`. It takes a plain `with`."""
+        """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.
+
+        Example::
+
+            with jobs.fake() as fake:
+                await send.add({"to": "ada@example.com"})
+                assert len(fake.added("mail")) == 1
+                await fake.run()
+        """
         return _replacing(self, AsyncFakeJobs())
 
     async def work(
@@ -224,25 +261,70 @@ class AsyncJobs(Calls):
         on_error: OnError | None = None,
         logger: logging.Logger | None = None,
     ) -> None:
-        """Like `Jobs.work`, in the caller's event loop. Cancelling its task stops it in the same way as a signal."""
+        """Runs jobs until SIGTERM or SIGINT, or until its asyncio task is cancelled.
+
+        Plain functions run in threads, and async ones in the caller's event loop.
+
+        Args:
+            handlers: A list of tasks, which take turns. It may also be a dict with a function
+                for each queue; then earlier queues go first.
+            concurrency: How many jobs run at a time.
+            timeout_seconds: An attempt fails after this time, unless its task sets another.
+            grace_seconds: A stop gives running jobs back after this time. By default it waits.
+            lease_seconds: The jobs of a dead worker run again after this time.
+            stop: An event that stops the worker, instead of the signals.
+            contain: Patches the event loop, so that an exit in what a job has started does not
+                end the worker. The default is False for tasks, and True for a dict.
+            hold_slots: A timed-out function keeps its slot until it ends.
+                The default is True for tasks, and False for a dict.
+            around: `around(job, run)` wraps each attempt of a task, and returns `run`'s result.
+            on_error: `on_error(error, job)` gets each failure.
+            logger: Replaces the logger `queen_jobs`.
+
+        Raises:
+            TypeError, ValueError: A handler or an option is wrong.
+            RuntimeError: The client is a fake.
+
+        Example::
+
+            await jobs.work([send, report], concurrency=20)
+        """
+        by_queue_name = isinstance(handlers, Mapping)
         options = WorkOptions(
-            concurrency,
-            timeout_seconds,
-            grace_seconds,
-            lease_seconds,
-            *_modes_of(handlers, contain, hold_slots),
-            on_error,
-            logger,
+            concurrency=concurrency,
+            timeout_seconds=timeout_seconds,
+            grace_seconds=grace_seconds,
+            lease_seconds=lease_seconds,
+            contain=by_queue_name if contain is None else contain,
+            hold_slots=not by_queue_name if hold_slots is None else hold_slots,
+            on_error=on_error,
+            logger=logger,
         )
+        records = work_of(handlers, around)
         with stop_requests(stop) as requests:
-            await _work(self, work_of(handlers, around), options, requests)
+            await run_worker(self, self._core, records, options, requests)
 
     def healthy(self) -> bool:
-        """Like `Jobs.healthy`. It is not a coroutine."""
-        return _is_healthy(self)
+        """Whether `work` is running, and each call of it can take and finish jobs.
+
+        Any thread may ask. It makes no request, and is not a coroutine.
+        """
+        return has_healthy_workers(self)
 
     def handler(self, work: Handler, secret: str | None = None) -> Endpoint:
-        """Like `Jobs.handler`, but returns an async function."""
+        """Makes a web endpoint of a function or a task, for `queenctl work --post`.
+
+        Args:
+            work: The function or task that runs each job.
+            secret: The runner's secret, which keeps others from calling the endpoint.
+                The default is QUEENCTL_WORK_SECRET.
+
+        Returns:
+            An async function from a request's headers and body to `(body, status, headers)`.
+
+        Raises:
+            ValueError: The secret is missing or malformed.
+        """
         return endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
 
 
@@ -295,7 +377,7 @@ Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)
 
 
 def core_of(client: Jobs | AsyncJobs) -> Core:
-    return client._core
+    return client._core  # noqa: SLF001
 
 
 @contextmanager

@@ -1,28 +1,43 @@
-"""The calls that Jobs and AsyncJobs share."""
+"""The calls by queue name, as coroutines. Jobs runs them without an event loop."""
 
 import math
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Awaitable, Iterable
 from datetime import datetime
 from typing import Any, Literal
 from urllib.parse import urlencode
 
 from .._errors import QueenError, is_not_found
 from .._http.broker import POLL_SECONDS
-from .._http.encoding import name_of, path_of, present, to_json
+from .._http.encoding import name_of, path_of, present
 from .._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
 from .core import Core
-from .input import camel_case, item_of, time_of, timer_of
+from .input import camel_case, check_new_job, item_of, time_of, timer_of
+from .transactions import push_statement
 
-MISSING_QUEUE_SECONDS = 0.25  # The pause between the polls of a wait, which the broker answers at once if there is no such queue.
+# The pause between the polls of a wait. The broker answers at once if there is no such queue.
+MISSING_QUEUE_SECONDS = 0.25
+ENDED_STATES = ("completed", "dead", "cancelled")
 
 
 class Calls:
+    """The part of AsyncJobs that adds, reads and changes jobs."""
+
     def __init__(self, core: Core) -> None:
         self._core = core
 
     async def create_queue(self, /, queue: str, **options: object) -> None:
-        """Creates a job queue, or changes the given options of one, such as retry_limit. It is safe at every start."""
+        """Creates a job queue, or changes the given options of one. It is safe at every start.
+
+        Args:
+            queue: The queue's name.
+            **options: Queue options in snake case, such as `retry_limit`.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+            RuntimeError: The queue did not become a job queue, as when it is protected.
+        """
         await self._core.queues.create(queue, camel_case(options))
 
     async def add(
@@ -36,15 +51,33 @@ class Calls:
         unique_key: str | None = None,
         flow: Flow | None = None,
     ) -> str:
-        """Returns the id of the new job, or of the one that has this id or key already.
+        """Adds a job. Call `create_queue` first, or the add creates an ordered queue.
 
-        An id makes the call safe to repeat within the dedup window. With a key, nothing is added while a job with that key waits.
+        Args:
+            queue: The queue's name.
+            payload: Any JSON.
+            id: Makes the call safe to repeat within the queue's dedup window.
+            delay_seconds: The job is due after this time.
+            run_at: The job is due at this time, which needs a time zone.
+            unique_key: Nothing is added while a job with this key waits.
+            flow: Makes the job wait for other jobs with the same flow key.
+
+        Returns:
+            The id of the new job, or of the one that has this id or key already.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer. The job may still be stored.
+            RuntimeError: The broker could not store the job.
+
+        Example::
+
+            id = await jobs.add("mail", {"to": "ada@example.com"}, delay_seconds=60)
         """
-        return (
-            await self._push(
-                queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]
-            )
-        )[0].id
+        item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
+        added = await self._push(queue, [item])
+        return added[0].id
 
     async def add_or_find(
         self,
@@ -57,19 +90,48 @@ class Calls:
         unique_key: str | None = None,
         flow: Flow | None = None,
     ) -> Added:
-        """Like `add`, but also tells whether the job was a duplicate."""
-        return (
-            await self._push(
-                queue, [item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)]
-            )
-        )[0]
+        """Adds a job, and tells whether it was a duplicate. It takes the arguments of `add`.
+
+        Returns:
+            The id, and whether nothing was added.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer. The job may still be stored.
+            RuntimeError: The broker could not store the job.
+        """
+        item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
+        added = await self._push(queue, [item])
+        return added[0]
 
     async def add_many(self, queue: str, jobs: Iterable[NewJob]) -> list[Added]:
-        """Adds the jobs in one request. If it raises, some may be stored, so give them ids before you repeat it."""
-        jobs = list(jobs)
-        if not all(isinstance(job, Mapping) and "payload" in job for job in jobs):
-            raise TypeError('each job must be a dict with a payload, such as {"payload": 7}')
-        return await self._push(queue, [item_of(queue, **job) for job in jobs]) if jobs else []
+        """Adds several jobs at once.
+
+        If it raises, some may be stored. Give them ids to make the call safe to repeat.
+
+        Args:
+            queue: The queue's name.
+            jobs: A dict for each job, with `payload` and the options of `add`.
+
+        Returns:
+            For each job, its id and whether it was a duplicate.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+            RuntimeError: The broker could not store a job.
+
+        Example::
+
+            await jobs.add_many("mail", [{"payload": {"to": to}, "id": to} for to in addresses])
+        """
+        items = []
+        for job in jobs:
+            check_new_job(job)
+            items.append(item_of(queue, **job))
+        return await self._push(queue, items) if items else []
 
     async def add_in_transaction(
         self,
@@ -83,16 +145,27 @@ class Calls:
         unique_key: str | None = None,
         flow: Flow | None = None,
     ) -> str:
-        """Adds the job when the transaction commits. It must be in Queen's database.
+        """Adds a job when your transaction commits. The other arguments are those of `add`.
 
-        Takes a cursor or connection of psycopg or Django, or a Session or Connection of SQLAlchemy.
-        Returns the id, which finds no job if another one with the key was waiting.
+        Args:
+            cursor: A connection, cursor or session of psycopg, asyncpg, SQLAlchemy or Django.
+                It must be in Queen's database. An async one needs AsyncJobs.
+
+        Returns:
+            The id. It finds no job if another one with the same `unique_key` was waiting.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            Exception: The driver's own error, if the database refuses the job.
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
-        await (self._push(queue, [item]) if self._core.is_fake else self._insert(cursor, item))
-        self._core.queues.check_in_background(
-            queue
-        )  # The caller's transaction must not wait for the broker.
+        if self._core.is_fake:
+            await self._push(queue, [item])
+        else:
+            async_form = "`await AsyncJobs().add_in_transaction(...)`"
+            await self._core.execute(cursor, push_statement(item), async_form)
+        # The caller's transaction must not wait for the broker.
+        self._core.queues.check_in_background(queue)
         return str(item["transactionId"])
 
     async def debounce(
@@ -104,13 +177,26 @@ class Calls:
         delay_seconds: float | None = None,
         run_at: datetime | None = None,
     ) -> str:
-        """Runs one job after the last call with this key, which is its id. Each call replaces the payload and the time."""
-        queue, key = name_of(queue), name_of(key)
-        await self._core.broker.request(
-            "POST", "timers", [timer_of(queue, key, payload, delay_seconds, run_at)]
-        )
-        await self._core.queues.check(queue)
-        return key
+        """Runs one job after the last call with this key.
+
+        Each call replaces the payload and the time. It needs `delay_seconds` or `run_at`.
+
+        Args:
+            queue: The queue's name.
+            key: Names the job, and is returned as its id.
+            payload: Any JSON.
+            delay_seconds: The job is due after this time.
+            run_at: The job is due at this time, which needs a time zone.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        timer = timer_of(queue, key, payload, delay_seconds, run_at)
+        await self._core.broker.request("POST", "timers", [timer])
+        await self._core.queues.check(name_of(queue))
+        return name_of(key)
 
     async def move(
         self,
@@ -120,10 +206,25 @@ class Calls:
         delay_seconds: float | None = None,
         run_at: datetime | None = None,
     ) -> bool:
-        """Gives a scheduled, held or retrying job another time. Returns False if it is in another state, or unknown."""
+        """Gives a scheduled, held or retrying job another time.
+
+        Args:
+            queue: The queue's name.
+            id: The id that `add` returned.
+            delay_seconds: The job is due after this time.
+            run_at: The job is due at this time, which needs a time zone.
+
+        Returns:
+            False if the job is in another state, or unknown.
+
+        Raises:
+            TypeError: It needs exactly one of `delay_seconds` and `run_at`.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
         when = time_of(delay_seconds, run_at, required=True)
         return await self._change(
-            queue, id, "move", when, ("ready", "running", "completed", "dead", "cancelled")
+            queue, id, "move", when, too_late=("ready", "running", *ENDED_STATES)
         )
 
     async def schedule(
@@ -137,7 +238,28 @@ class Calls:
         every_seconds: int | None = None,
         overlap: Literal["allow", "skip"] | None = None,
     ) -> None:
-        """Adds a job at recurring times. It replaces the schedule with this key, and is safe at every start."""
+        """Adds a job at recurring times, until `unschedule`.
+
+        It replaces the schedule with this key, so it is safe at every start.
+
+        Args:
+            queue: The queue's name.
+            key: The schedule's name within the queue.
+            payload: Any JSON.
+            cron: A cron expression, such as "0 2 * * *".
+            timezone: The time zone of `cron`. The default is UTC.
+            every_seconds: An interval, instead of `cron`.
+            overlap: With "skip", no job is added while the previous one is unfinished.
+
+        Raises:
+            TypeError, ValueError: An argument is wrong.
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+
+        Example::
+
+            await jobs.schedule("mail", "digest", {"to": "ada@example.com"}, cron="0 8 * * *")
+        """
         options = camel_case(
             present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap)
         )
@@ -147,12 +269,36 @@ class Calls:
         await self._core.queues.check(queue)
 
     async def unschedule(self, queue: str, key: str) -> bool:
-        """Returns False if there was no such schedule."""
-        return bool(
-            (await self._core.broker.request("DELETE", path_of("schedules", queue, key)))["deleted"]
-        )
+        """Removes a schedule.
+
+        Args:
+            queue: The queue's name.
+            key: The schedule's name within the queue.
+
+        Returns:
+            False if there was no such schedule.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        answer = await self._core.broker.request("DELETE", path_of("schedules", queue, key))
+        return bool(answer["deleted"])
 
     async def get(self, queue: str, id: str) -> Job | None:
+        """Reads a job's state, progress and result.
+
+        Args:
+            queue: The queue's name.
+            id: The id that `add` returned.
+
+        Returns:
+            The job, or None if it is unknown.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
         return await self._read(queue, id, {})
 
     async def flow(
@@ -163,17 +309,48 @@ class Calls:
         limit: int | None = None,
         after: str | None = None,
     ) -> FlowStatus:
-        """Counts and lists the unfinished and failed jobs of a flow. The options choose the page of jobs."""
+        """Counts the unfinished and failed jobs of a flow, and lists one page of them.
+
+        Args:
+            key: The flow's key.
+            state: Lists only the jobs in this state.
+            limit: The size of the page.
+            after: The `nextAfter` of the previous page.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
         query = urlencode(present(state=state, limit=limit, after=after))
         status: FlowStatus = await self._core.broker.request(
             "GET", f"{path_of('flows', key)}?{query}"
         )
         for job in status["jobs"]:
-            job["id"], job["payload"] = job["transactionId"], job.get("data")
+            job["id"] = job["transactionId"]
+            job["payload"] = job.get("data")
         return status
 
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
-        """Waits until the job is completed, dead or cancelled. After the seconds, returns it as it is, or None if it has not appeared."""
+        """Waits until a job is completed, dead or cancelled.
+
+        Args:
+            queue: The queue's name.
+            id: The id that `add` returned.
+            seconds: The longest time to wait.
+
+        Returns:
+            The job, also if the time is over before its end. None if it has not appeared.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+
+        Example::
+
+            job = await jobs.wait("mail", id, seconds=10)
+            if job and job["state"] == "completed":
+                print(job["result"])
+        """
         if self._core.is_fake:
             return await self.get(queue, id)
         if math.isnan(seconds):
@@ -182,14 +359,10 @@ class Calls:
         group = None
         while True:
             timeout = max(0.001, min(deadline - time.monotonic(), POLL_SECONDS))
-            job = await self._read(
-                queue,
-                id,
-                present(wait="true", timeout=math.ceil(timeout * 1000), consumerGroup=group),
-            )
-            if time.monotonic() >= deadline or (
-                job and job["state"] in ("completed", "dead", "cancelled")
-            ):
+            query = present(wait="true", timeout=math.ceil(timeout * 1000), consumerGroup=group)
+            job = await self._read(queue, id, query)
+            has_ended = job and job["state"] in ENDED_STATES
+            if has_ended or time.monotonic() >= deadline:
                 return job
             if job:
                 group = job["consumerGroup"] or group  # The queue may get a second group.
@@ -197,76 +370,76 @@ class Calls:
                 await self._core.broker.sleep(min(timeout, MISSING_QUEUE_SECONDS))
 
     async def cancel(self, queue: str, id: str) -> bool:
-        """Cancels the job, even if it is running. Returns False if it is completed, dead or unknown."""
-        return await self._change(queue, id, "cancel", {"running": True}, ("completed", "dead"))
+        """Cancels a job, even if it is running.
+
+        Args:
+            queue: The queue's name.
+            id: The id that `add` returned.
+
+        Returns:
+            False if the job is completed, dead or unknown.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return await self._change(
+            queue, id, "cancel", {"running": True}, too_late=("completed", "dead")
+        )
 
     async def retry(self, queue: str, id: str) -> bool:
-        """Runs a dead job again, with all its retries. A job that waits for a delay, a retry or its flow runs now.
+        """Runs a dead job again, with all its retries.
 
-        Returns False if it is running, completed, cancelled or unknown.
+        A job that waits for a delay, a retry or its flow runs now.
+
+        Args:
+            queue: The queue's name.
+            id: The id that `add` returned.
+
+        Returns:
+            False if the job is running, completed, cancelled or unknown.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
         """
-        return await self._change(queue, id, "run", {}, ("running", "completed", "cancelled"))
+        return await self._change(
+            queue, id, "run", {}, too_late=("running", "completed", "cancelled")
+        )
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
         added = await self._core.store(queue, items)
         await self._core.queues.check(queue)
         return added
 
-    async def _insert(self, cursor: Cursor | Connection, item: dict[str, Any]) -> None:
-        function = (
-            "push_unique" if "uniqueKey" in item else "push"
-        )  # The second argument is the key, or else a null partition.
-        call, values = (
-            f"{function}(%s::text, %s::text, %s::text",
-            (item.get("uniqueKey"), to_json(item["payload"])),
-        )
-        if "flow" in item:
-            call, values = (
-                "push_flow(%s::text, %s::text, %s::jsonb",
-                (values[1], to_json(item["flow"])),
-            )
-        await self._core.execute(
-            cursor,
-            f"select queen.{call}, %s::text, %s::float8, %s::text::timestamptz)",
-            (
-                item["queue"],
-                *values,
-                item["transactionId"],
-                item.get("delaySeconds"),
-                item.get("deliverAt"),
-            ),
-            "`await AsyncJobs().add_in_transaction(...)`",
-        )
-
     async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:
+        path = path_of("jobs", queue, id)
+
+        def read(group: str | None) -> Awaitable[Any]:
+            parameters = urlencode({"consumerGroup": group or "", **query})
+            return self._core.broker.request("GET", f"{path}?{parameters}")
+
         try:
-            job: Job = await self._core.groups.within(
-                queue,
-                lambda group: self._core.broker.request(
-                    "GET",
-                    f"{path_of('jobs', queue, id)}?{urlencode({'consumerGroup': group or '', **query})}",
-                ),
-            )
-            return job
+            job: Job = await self._core.groups.within(queue, read)
         except QueenError as error:
             if is_not_found(error):
                 return None
             raise
+        return job
 
     async def _change(
         self, queue: str, id: str, action: str, body: dict[str, object], too_late: tuple[str, ...]
     ) -> bool:
+        """Returns False if the job is unknown, or in one of the states `too_late`."""
+        path = path_of("jobs", queue, id, action)
+
+        def change(group: str | None) -> Awaitable[Any]:
+            return self._core.broker.request("POST", path, present(**body, consumerGroup=group))
+
         try:
-            await self._core.groups.within(
-                queue,
-                lambda group: self._core.broker.request(
-                    "POST",
-                    f"{path_of('jobs', queue, id)}/{action}",
-                    present(**body, consumerGroup=group),
-                ),
-            )
-            return True
+            await self._core.groups.within(queue, change)
         except QueenError as error:
             if is_not_found(error) or error.answer.get("state") in too_late:
                 return False
             raise
+        return True

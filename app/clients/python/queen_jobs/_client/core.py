@@ -12,6 +12,7 @@ from .database import execute
 from .definitions import FirstUses
 from .groups import Groups
 from .queues import Queues
+from .transactions import Statement
 
 
 class Core:
@@ -33,8 +34,9 @@ class Core:
             vars(self).update(own_state)
 
     async def store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+        """Pushes the items, and raises unless each is stored or is a duplicate."""
         results = await push(self.broker, queue, items)
-        for item, result in zip(items, results):
+        for item, result in zip(items, results, strict=False):
             if result["status"] == "failed":
                 raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
             if "flow" in item and not result.get("flow"):
@@ -45,10 +47,9 @@ class Core:
             Added(result["transaction_id"], result["status"] == "duplicate") for result in results
         ]
 
-    async def execute(
-        self, target: object, query: str, values: tuple[object, ...], async_form: str
-    ) -> None:
-        result = execute(target, query, values)
+    async def execute(self, target: object, statement: Statement, async_form: str) -> None:
+        """`async_form` names the call to use if a blocking client gets an async connection."""
+        result = execute(target, *statement)
         if not inspect.isawaitable(result):
             return
         if self.broker.blocks:

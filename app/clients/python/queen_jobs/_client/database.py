@@ -2,20 +2,19 @@
 
 import inspect
 import sys
-from collections.abc import Mapping
+from collections.abc import Awaitable, Mapping
 from typing import Any
 
 
 def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
     """The query has %s for each value. The result of an async target remains to be awaited."""
-    if _is_from("asyncpg", target) and hasattr(target, "fetchrow"):
-        return target.fetchrow(query % tuple(f"${i + 1}" for i in range(len(values))), *values)
-    if _is_from("sqlalchemy", target) and not _is_dbapi(target):
+    if _is_asyncpg(target):
+        placeholders = tuple(f"${i + 1}" for i in range(len(values)))
+        return target.fetchrow(query % placeholders, *values)
+    if _is_sqlalchemy(target):
         named = {f"p{i}": value for i, value in enumerate(values)}
-        if hasattr(target, "execute"):
-            return target.execute(
-                sys.modules["sqlalchemy"].text(query % tuple(f"(:{name})" for name in named)), named
-            )
+        placeholders = tuple(f"(:{name})" for name in named)
+        return target.execute(sys.modules["sqlalchemy"].text(query % placeholders), named)
     if _is_named_cursor(target):
         target = target.connection  # A named cursor would only declare the statement.
     if hasattr(target, "execute"):
@@ -24,41 +23,48 @@ def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
         with target.cursor() as cursor:
             return cursor.execute(query, values)
     raise TypeError(
-        f"tx or add_in_transaction needs a connection, a cursor or a session, not {type(target).__name__}"
+        "tx or add_in_transaction needs a connection, a cursor or a session, "
+        f"not {type(target).__name__}"
     )
 
 
 def first_value(target: Any, query: str, values: tuple[object, ...]) -> Any:
-    """Like `execute`, for a query with one row and one column. For an async target, it returns a coroutine."""
+    """Runs a query with one row and one column. For an async target, it returns a coroutine."""
     if _is_named_cursor(target):
         target = target.connection
-    if hasattr(target, "cursor") and not hasattr(target, "execute"):
+    needs_cursor = hasattr(target, "cursor") and not hasattr(target, "execute")
+    if needs_cursor:
         with target.cursor() as cursor:
             return first_value(cursor, query, values)
     result: Any = execute(target, query, values)
+    if inspect.isawaitable(result):
+        return _await_value(result)
+    rows = target if result is None else result  # A cursor of psycopg 2 returns nothing.
+    return _only_value(rows.fetchone())
 
-    async def fetch() -> object:
-        row = await result
-        if hasattr(row, "fetchone"):
-            row = row.fetchone()
-        return _only_value(await row if inspect.isawaitable(row) else row)
 
-    return (
-        fetch()
-        if inspect.isawaitable(result)
-        else _only_value((target if result is None else result).fetchone())
-    )
+async def _await_value(result: Awaitable[Any]) -> object:
+    row = await result
+    if hasattr(row, "fetchone"):
+        row = row.fetchone()
+    if inspect.isawaitable(row):
+        row = await row
+    return _only_value(row)
 
 
 def _only_value(row: Any) -> object:
     """The application may have chosen dicts or bare values as rows."""
-    return (
-        next(iter(row.values()))
-        if isinstance(row, Mapping)
-        else row[0]
-        if hasattr(row, "__getitem__")
-        else row
-    )
+    if isinstance(row, Mapping):
+        return next(iter(row.values()))
+    return row[0] if hasattr(row, "__getitem__") else row
+
+
+def _is_asyncpg(target: object) -> bool:
+    return _is_from("asyncpg", target) and hasattr(target, "fetchrow")
+
+
+def _is_sqlalchemy(target: object) -> bool:
+    return _is_from("sqlalchemy", target) and not _is_dbapi(target) and hasattr(target, "execute")
 
 
 def _is_from(package: str, target: object) -> bool:

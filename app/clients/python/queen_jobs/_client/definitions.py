@@ -26,6 +26,8 @@ async def send_definitions(
 
 
 class FirstUses:
+    """Creates a task's queue before a producer uses it."""
+
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
         self._known_until: dict[str, float] = {}
@@ -39,15 +41,15 @@ class FirstUses:
         return self._known_until.get(queue, 0) < time.monotonic()
 
     async def create(self, queue: str, options: Mapping[str, object]) -> None:
-        """Creates the queue unless it exists."""
-        if queue not in self._known_until:
-            await (
-                self._send(queue, options) if self._broker.blocks else self._share(queue, options)
-            )
-        else:
+        """Creates the queue unless it exists. Only the first request must succeed."""
+        if queue in self._known_until:
             self._known_until[queue] = time.monotonic() + KEEP_SECONDS
             with suppress(Exception):
                 await self._send(queue, options, LOOKUP_SECONDS)
+        elif self._broker.blocks:
+            await self._send(queue, options)
+        else:
+            await self._share(queue, options)
 
     async def _share(self, queue: str, options: Mapping[str, object]) -> None:
         """A first use can be thousands of concurrent adds."""

@@ -1,4 +1,7 @@
-"""Chooses a queue's consumer group: the caller's, or else the oldest, so that a stray later one changes nothing."""
+"""Chooses a queue's consumer group.
+
+Unless the caller names one, it is the oldest, so that a stray later group changes nothing.
+"""
 
 from collections.abc import Awaitable, Callable
 from typing import Any
@@ -10,24 +13,27 @@ from .._http.broker import Broker
 DEFAULT_GROUP = "__QUEUE_MODE__"
 
 
+def _creation_time(group: dict[str, Any]) -> str:
+    return group["subscriptionCreatedAt"] or "never"  # Letters sort after every date.
+
+
 class Groups:
     def __init__(self, broker: Broker, given: str | None) -> None:
         self._broker = broker
-        self.given = given
+        self.given: str | None = given
         self._chosen: dict[str, str] = {}
 
     async def choose(self, queue: str) -> str:
         if self.given:
             return self.given
         groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
-        oldest: str = (
-            min(groups, key=lambda group: group["subscriptionCreatedAt"] or "never")["name"]
-            if groups
-            else DEFAULT_GROUP
-        )
+        if not groups:
+            return DEFAULT_GROUP
+        oldest: str = min(groups, key=_creation_time)["name"]
         if len(groups) > 1:
             log.warning(
-                "Queen warns: the queue %s has %d consumer groups; the oldest, %s, is used unless you set the option group",
+                "Queen warns: the queue %s has %d consumer groups; "
+                "the oldest, %s, is used unless you set the option group",
                 queue,
                 len(groups),
                 "the default group" if oldest == DEFAULT_GROUP else oldest,
@@ -39,7 +45,8 @@ class Groups:
         try:
             return await call(self.given or self._chosen.get(queue))
         except QueenError as error:
-            if self.given or error.answer.get("code") not in ("group_required", "no_such_group"):
+            needs_other_group = error.answer.get("code") in ("group_required", "no_such_group")
+            if self.given or not needs_other_group:
                 raise
         self._chosen[queue] = await self.choose(queue)
         return await call(self._chosen[queue])

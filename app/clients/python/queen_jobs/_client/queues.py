@@ -19,9 +19,14 @@ LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do witho
 
 @dataclass
 class Knowledge:
+    """What the latest request has shown of a queue."""
+
     options: dict[str, Any]
     problem: str | None = None  # Until it is logged.
     until: float = field(default_factory=lambda: time.monotonic() + KEEP_SECONDS)
+
+    def is_fresh(self) -> bool:
+        return time.monotonic() < self.until
 
 
 def _holds_jobs(options: dict[str, Any]) -> bool:
@@ -44,16 +49,15 @@ async def read_job(broker: Broker, delivery: Delivery) -> Any:
 
 
 class Queues:
-    def __init__(self, broker: Broker) -> None:
+    def __init__(self, broker: Broker, known: dict[str, Knowledge] | None = None) -> None:
         self._broker = broker
-        self._known: dict[str, Knowledge] = {}
+        self._known: dict[str, Knowledge] = {} if known is None else known
         self._checks: dict[str, threading.Thread] = {}
         self._checking: set[str] = set()
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Queues, (
-            self._broker,
-        )  # Threads and readings of the clock mean nothing in another process.
+        """Threads and readings of the clock mean nothing in another process."""
+        return Queues, (self._broker,)
 
     async def create(self, queue: str, wanted: dict[str, object]) -> None:
         queue = name_of(queue)
@@ -63,7 +67,8 @@ class Queues:
         )
         if not _holds_jobs(answer["options"]):
             raise RuntimeError(
-                f"{queue} did not become a job queue; check its options protected, leaseScope and spread"
+                f"{queue} did not become a job queue; "
+                "check its options protected, leaseScope and spread"
             )
         self._known[queue] = Knowledge(answer["options"])
 
@@ -95,16 +100,14 @@ class Queues:
 
     def check_in_background(self, queue: str) -> None:
         """Uses a thread, which outlasts the caller's event loop."""
-        known, running = self._known.get(queue), self._checks.get(queue)
-        if (known and not known.problem and time.monotonic() < known.until) or (
-            running and running.is_alive()
-        ):
+        known = self._known.get(queue)
+        is_checked = known and known.is_fresh() and not known.problem
+        is_being_checked = queue in self._checks and self._checks[queue].is_alive()
+        if is_checked or is_being_checked:
             return
-        blocking = Queues(self._broker.with_mode(blocks=True))
-        blocking._known = self._known
-        self._checks[queue] = thread = threading.Thread(
-            target=lambda: complete(blocking.check(queue)), name="queen_jobs"
-        )
+        blocking = Queues(self._broker.with_mode(blocks=True), self._known)
+        thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
+        self._checks[queue] = thread
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
@@ -113,25 +116,24 @@ class Queues:
         return self._known[queue].options.get(name)
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
-        """Whether a failure would make the job dead. A job's first delivery has used no retry, so it needs no request."""
+        """Whether a failure would make the job dead. A first delivery needs no request."""
         options = (await self._look_up(delivery["queue"])).options
-        limit: float = options.get("retryLimit", math.inf)
         # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
-        if _holds_jobs(options) and (
-            delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"
-        ):
+        may_be_retry = delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"
+        if _holds_jobs(options) and may_be_retry:
             with suppress(Exception):
-                return int((await read_job(self._broker, delivery))["retriesLeft"]) == 0
+                job = await read_job(self._broker, delivery)
+                return int(job["retriesLeft"]) == 0
+        limit: float = options.get("retryLimit", math.inf)
         return delivery["deliveryAttempt"] > limit
 
     async def _look_up(self, queue: str) -> Knowledge:
         """Never raises."""
         if known := self._known.get(queue):
-            if time.monotonic() < known.until:
+            if known.is_fresh():
                 return known
-            self._known[queue] = Knowledge(
-                known.options
-            )  # Serves other callers meanwhile, and stays if the request fails.
+            # The old options serve other callers meanwhile, and stay if the request fails.
+            self._known[queue] = Knowledge(known.options)
         try:
             await self._read(queue, LOOKUP_SECONDS)
         except Exception as error:
@@ -145,14 +147,9 @@ class Queues:
         return self._known[queue]
 
     async def _read(self, queue: str, seconds: float) -> None:
-        options = (
-            await self._broker.request(
-                "GET", f"{path_of('resources/queues', queue)}?limit=1", seconds=seconds
-            )
-        )["options"]
-        problem = (
-            None
-            if _holds_jobs(options)
-            else "is not a job queue; check its name, or call create_queue first"
-        )
-        self._known[queue] = Knowledge(options, problem)
+        path = path_of("resources/queues", queue)
+        answer = await self._broker.request("GET", f"{path}?limit=1", seconds=seconds)
+        knowledge = Knowledge(answer["options"])
+        if not _holds_jobs(knowledge.options):
+            knowledge.problem = "is not a job queue; check its name, or call create_queue first"
+        self._known[queue] = knowledge

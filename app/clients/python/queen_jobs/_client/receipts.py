@@ -35,11 +35,13 @@ def once(tx: object, delivery: Mapping[str, Any]) -> object:
         delivery["transactionId"],
     )
 
+    marked = first_value(tx, MARK, ("on",))
+
     async def ask() -> bool:
         await marked
         return _checked(await first_value(tx, ONCE, job))
 
-    if inspect.iscoroutine(marked := first_value(tx, MARK, ("on",))):
+    if inspect.iscoroutine(marked):
         return _Pending(ask)
     return _checked(first_value(tx, ONCE, job))
 
@@ -47,7 +49,8 @@ def once(tx: object, delivery: Mapping[str, Any]) -> object:
 def _checked(first: object) -> bool:
     if first is None:
         raise RuntimeError(
-            "job.once needs an open transaction; with autocommit or a pool, the receipt would commit without your writes"
+            "job.once needs an open transaction; "
+            "with autocommit or a pool, the receipt would commit without your writes"
         )
     if not isinstance(first, bool):
         raise TypeError(f"job.once cannot read a row of the type {type(first).__name__}")

@@ -1,0 +1,82 @@
+"""What Task and AsyncTask share: a function with a definition, and the decorator that makes it."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+
+from .._client.calls import Calls
+from .._client.core import Core
+from .._task_types import (
+    TaskOptions,
+)
+from .definition import Definition
+
+T = TypeVar("T")  # The payload.
+P = ParamSpec("P")  # The function's other parameters.
+R = TypeVar("R")
+
+
+class BaseTask(Generic[T, P, R]):
+    def __init__(
+        self, core: Core, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions
+    ) -> None:
+        self._definition = Definition(core, name, function, options)
+        self._core = core
+        self._calls = Calls(core)
+        self.name: str = self._definition.name
+        self.options: TaskOptions = options
+        self.function: Callable[..., R] = function
+        functools.update_wrapper(self, function, updated=())
+
+    if TYPE_CHECKING:
+
+        def __call__(self, payload: T, /, *args: P.args, **kwargs: P.kwargs) -> R: ...
+    else:
+
+        def __call__(self, /, *args, **kwargs):
+            return self.function(*args, **kwargs)
+
+    def __repr__(self) -> str:
+        return f"<task {self.name}>"
+
+    def __reduce__(self) -> str:
+        """Like a function, a task is pickled by name and is never copied."""
+        return self.function.__qualname__
+
+
+AnyTask = BaseTask[Any, Any, Any]
+SomeTask = TypeVar("SomeTask", bound=AnyTask)
+
+
+def definition_of(task: AnyTask) -> Definition:
+    return task._definition  # noqa: SLF001
+
+
+def decorator_of(
+    kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: str, options: TaskOptions
+) -> Callable[[Any], SomeTask]:
+    """A function may be defined again, as when its module is reloaded."""
+    if not isinstance(name, str):
+        raise TypeError('a task needs the name of its queue, as in @jobs.task("mail")')
+
+    def define(function: Any) -> SomeTask:
+        is_taken = name in tasks and _origin_of(tasks[name].function) != _origin_of(function)
+        if is_taken:
+            raise ValueError(
+                f"the task {name} is defined twice; the first has {tasks[name].function!r}"
+            )
+        task = kind(core, name, function, options)
+        tasks[name] = task
+        return task
+
+    return define
+
+
+def _origin_of(function: Any) -> object:
+    function = inspect.unwrap(function)
+    if hasattr(function, "__code__"):
+        return function.__code__.co_filename, function.__qualname__
+    return type(function)
