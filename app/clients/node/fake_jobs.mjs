@@ -1,9 +1,22 @@
 // Jobs for an application's unit tests.
 import { Jobs } from './jobs.mjs';
 
+/**
+ * @import { Around, Work } from './tasks/task_handlers.mjs'
+ * @import { AddedJob, AddedSchedule } from './testing/fake_broker.mjs'
+ * @import { AddOptions } from './types.mjs'
+ */
+
 /** @typedef {import('./testing/fake_run.mjs').Fake} Fake */
 
-/** Keeps jobs in memory, and runs them only in run(). It has the calls of what jobs.fake() returns. */
+/**
+ * A client that needs no broker. It keeps jobs in memory, and runs them only in run().
+ * @example
+ * const jobs = new FakeJobs();
+ * await jobs.add('mail', { to: 'ada@example.com' });
+ * await jobs.run({ mail: send });
+ * assert.equal(jobs.added('mail')[0].state, 'completed');
+ */
 export class FakeJobs extends Jobs {
     #fake = super.fake();
 
@@ -11,32 +24,56 @@ export class FakeJobs extends Jobs {
         super({ url: 'http://queen.invalid' });
     }
 
-    /** Empties the store, and so does its restore(). @returns {Fake} */
+    /**
+     * Empties the store. The result's restore() empties it again.
+     * @returns {Fake}
+     */
     fake() {
-        this.#fake = Object.assign(super.fake(), { restore: () => void this.fake() });
+        this.#fake = super.fake();
+        this.#fake.restore = () => {
+            this.fake();
+        };
         return this.#fake;
     }
 
-    /** @param {Parameters<Fake['added']>} task */
-    added(...task) {
-        return this.#fake.added(...task);
+    /**
+     * Lists the jobs that were added, in any state, oldest first.
+     * @param {string | { name: string }} [task] a task or its name; by default, all
+     * @returns {AddedJob[]}
+     */
+    added(task) {
+        return this.#fake.added(task);
     }
 
+    /**
+     * Lists the schedules that are set. They add no jobs. run() sets those of a task's definition.
+     * @returns {AddedSchedule[]}
+     */
     schedules() {
         return this.#fake.schedules();
     }
 
-    /** @param {Parameters<Fake['run']>} work */
-    run(...work) {
-        return this.#fake.run(...work);
+    /**
+     * Makes one attempt at each job that waits now, whatever its delay.
+     * An `after` job waits for its flow. A job that a handler adds waits for the next call.
+     * @param {Work} [handlers] by default those of the started workers, with their `around`
+     * @param {{ around?: Around }} [options]
+     * @returns {Promise<void>}
+     * @throws what a handler throws, and a TypeError for a result that is not JSON
+     */
+    run(handlers, options) {
+        return this.#fake.run(handlers, options);
     }
 
     /**
-     * Adds the job at once, and does not use the client.
-     * @param {unknown} _client
-     * @param {Parameters<Jobs['add']>} job
+     * Adds the job at once.
+     * @param {unknown} _client is not used, so it can be any mock
+     * @param {string} queue
+     * @param {unknown} payload
+     * @param {AddOptions} [options]
+     * @returns {Promise<string>} the job's id
      */
-    addInTransaction(_client, ...job) {
-        return this.add(...job);
+    addInTransaction(_client, queue, payload, options) {
+        return this.add(queue, payload, options);
     }
 }

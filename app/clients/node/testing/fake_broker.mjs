@@ -1,239 +1,201 @@
-// Answers the requests of FakeJobs from memory. It has no clock and no limits.
+// Answers the requests of a fake from memory.
+import { FAILED, FakeStore } from './fake_store.mjs';
 
 /**
- * @typedef {object} AddedJob
- * @property {string} queue
- * @property {string} id
- * @property {any} payload
- * @property {import('../types.mjs').Job['state']} state
- * @property {number} attempts
- * @property {number} failures
- * @property {string | null} lastError
- * @property {number} [delaySeconds]
- * @property {string} [runAt]
- * @property {string} [uniqueKey]
- * @property {import('../types.mjs').Flow} [flow]
- * @property {Record<string, string>} [headers]
- * @property {unknown} [progress]
- * @property {unknown} [result]
+ * @import { Definition } from '../tasks/task_options.mjs'
+ * @import { Item } from './fake_store.mjs'
  */
 
-export const WAITING = ['scheduled', 'ready', 'retrying'];
-/** @type {Record<string, string>} */
-const STATE_IN_FLOW = {
-    scheduled: 'scheduled',
-    held: 'held',
-    ready: 'open',
-    running: 'open',
-    retrying: 'open',
-    dead: 'failed',
-    cancelled: 'failed',
+/**
+ * @typedef {import('./fake_store.mjs').AddedJob} AddedJob
+ * @typedef {{ queue: string, key: string } & Record<string, unknown>} AddedSchedule
+ * @typedef {Record<string, string>} Query
+ * @typedef {{ method: string, path: string[], query: Query, body: any }} Request
+ */
+
+const API_PATH = '/api/v1/';
+const DEFAULT_OPTIONS = { leaseScope: 'message', retryLimit: 3, paused: false };
+
+/** @type {Record<string, string[]>} */
+const STATES_IN_FLOW = {
+    scheduled: ['scheduled'],
+    held: ['held'],
+    open: ['ready', 'running', 'retrying'],
+    failed: FAILED,
 };
 
 /** @param {AddedJob} job */
-const shown = (job) => ({ ...job, transactionId: job.id, data: job.payload, consumerGroup: null });
-
-/** @param {AddedJob} job @param {{ delaySeconds?: number, deliverAt?: string }} time */
-function move(job, { delaySeconds, deliverAt: runAt }) {
-    Object.assign(job, { delaySeconds, runAt });
-    if (job.flow?.after && job.state !== 'retrying')
-        job.state = delaySeconds || runAt ? 'scheduled' : 'held';
+function shown(job) {
+    return { ...job, transactionId: job.id, data: job.payload, consumerGroup: null };
 }
 
 export class FakeBroker {
-    /** @type {AddedJob[]} */
-    jobs = [];
-    /** @type {({ queue: string, key: string } & Record<string, unknown>)[]} */
+    store = new FakeStore();
+    /** @type {AddedSchedule[]} */
     schedules = [];
     /** @type {Map<string, object>} */
     #options = new Map();
 
     /** @param {string} queue */
-    optionsOf = (queue) => ({
-        leaseScope: 'message',
-        retryLimit: 3,
-        paused: false,
-        ...this.#options.get(queue),
-    });
+    optionsOf(queue) {
+        return { ...DEFAULT_OPTIONS, ...this.#options.get(queue) };
+    }
 
-    /** @type {typeof fetch} */
-    fetch = async (url, { method = '', body } = {}) => {
-        const { pathname, searchParams } = new URL(String(url)),
-            path = pathname.split('/').slice(3).map(decodeURIComponent);
-        const answer = this.#answer(
+    /**
+     * @param {unknown} url
+     * @param {RequestInit} [request]
+     */
+    fetch = async (url, { method = 'GET', body } = {}) => {
+        const { pathname, searchParams } = new URL(String(url));
+        const answer = this.#answer({
             method,
-            path,
-            body && JSON.parse(String(body)),
-            Object.fromEntries(searchParams),
-        );
-        this.release();
+            path: pathname.slice(API_PATH.length).split('/').map(decodeURIComponent),
+            query: Object.fromEntries(searchParams),
+            body: body && JSON.parse(String(body)),
+        });
+        this.store.release();
         return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
     };
 
-    /** Releases each held job whose `after` is met. Later `after` jobs do not count. */
-    release() {
-        this.jobs.forEach((job, place) => {
-            if (job.state !== 'held') return;
-            const others = this.jobs.filter(
-                ({ flow }, i) => flow?.key === job.flow?.key && (i < place || !flow?.after),
-            );
-            if (
-                others.every(
-                    ({ state }) =>
-                        state === 'completed' ||
-                        (job.flow?.after === 'ended' && STATE_IN_FLOW[state] === 'failed'),
-                )
-            ) {
-                job.state = 'ready';
-            }
-        });
+    /**
+     * @param {Request} request
+     * @returns {any} with a `status` if it is a refusal
+     */
+    #answer({ method, path, query, body }) {
+        const [route, first, second, action] = path;
+        switch (`${method} ${route}`) {
+            case 'POST push':
+                return body.items.map((/** @type {Item} */ item) => this.#push(item));
+            case 'POST timers':
+                return this.#setTimer(body[0]);
+            case 'GET jobs':
+                return second ? this.#act(first, second) : this.#list(first, query);
+            case 'POST jobs':
+                return this.#act(first, second, action, body);
+            case 'GET flows':
+                return this.#flow(first, query);
+            case 'PUT schedules':
+                return this.#schedule(first, second, body);
+            case 'DELETE schedules':
+                return this.#unschedule(first, second);
+            case 'POST definitions':
+                return this.#define(body.queues);
+            case 'POST configure':
+                return this.#configure(body.queue, body.options);
+            default:
+                return { options: this.optionsOf(second) };
+        }
     }
 
-    /** @type {(key: string, state: string | null) => object} */
-    #flow(key, state) {
-        const all = this.jobs.filter((job) => job.flow?.key === key && job.state !== 'completed');
-        const only = (/** @type {string} */ name) =>
-            all.filter((job) => STATE_IN_FLOW[job.state] === name);
-        const scheduled = only('scheduled').length || undefined;
+    /** @param {Item} item */
+    #push(item) {
+        const original = this.store.findOriginal(item);
+        if (original) return { status: 'duplicate', transaction_id: original.id, flow: item.flow };
+        this.store.add(item);
+        return { status: 'queued', transaction_id: item.transactionId, flow: item.flow };
+    }
+
+    /** @param {any} timer */
+    #setTimer(timer) {
+        this.store.debounce({ ...timer, transactionId: timer.timerKey, payload: timer.data });
+        return {};
+    }
+
+    /**
+     * Shows a job, after the action if there is one.
+     * @param {string} queue
+     * @param {string} id
+     * @param {string} [action]
+     * @param {any} [body]
+     */
+    #act(queue, id, action, body) {
+        const job = this.store.find(queue, id);
+        if (!job) return { status: 404, error: 'Job not found' };
+        /** @type {Record<string, () => boolean>} */
+        const actions = {
+            cancel: () => this.store.cancel(job),
+            run: () => this.store.retry(job),
+            move: () => this.store.move(job, body),
+            progress: () => this.store.setProgress(job, body.progress),
+        };
+        if (action && !actions[action]()) return { status: 409, state: job.state };
+        return shown(job);
+    }
+
+    /**
+     * @param {string} queue
+     * @param {Query} query
+     */
+    #list(queue, { state, limit = '100', after = '-1' }) {
+        const all = this.store.jobsOf(queue);
+        const rest = all.slice(Number(after) + 1).filter((job) => !state || job.state === state);
+        const next = rest[Number(limit)];
+        return {
+            jobs: rest.slice(0, Number(limit)).map(shown),
+            nextAfter: next ? String(all.indexOf(next) - 1) : null,
+        };
+    }
+
+    /**
+     * @param {string} key
+     * @param {Query} query
+     */
+    #flow(key, { state }) {
+        const members = this.store.jobs.filter((job) => job.flow?.key === key);
+        const unfinished = members.filter((job) => job.state !== 'completed');
+        /** @param {string} name */
+        const only = (name) => members.filter((job) => STATES_IN_FLOW[name]?.includes(job.state));
         return {
             key,
-            scheduled,
+            scheduled: only('scheduled').length || undefined,
             held: only('held').length,
             open: only('open').length,
             failed: only('failed').length,
-            jobs: (state ? only(state) : all).map(shown),
+            jobs: (state ? only(state) : unfinished).map(shown),
             nextAfter: null,
         };
     }
 
-    /** @type {(queue: string, query: Record<string, string>) => object} */
-    #page(queue, { state, limit = '100', after = '-1' }) {
-        const all = this.jobs.filter(
-            (job, place) =>
-                place > Number(after) && job.queue === queue && job.state === (state ?? job.state),
-        );
-        const page = all.slice(0, Number(limit));
-        return {
-            jobs: page.map(shown),
-            nextAfter:
-                page.length < all.length ? String(this.jobs.indexOf(all[page.length]) - 1) : null,
-        };
+    /**
+     * @param {string} queue
+     * @param {string} key
+     * @param {object} schedule
+     */
+    #schedule(queue, key, schedule) {
+        this.#unschedule(queue, key);
+        this.schedules.push({ queue, key, ...schedule });
+        return {};
     }
 
-    /** @param {Record<string, import('../tasks/task_options.mjs').Definition>} queues */
+    /**
+     * @param {string} queue
+     * @param {string} key
+     */
+    #unschedule(queue, key) {
+        const others = this.schedules.filter((each) => each.queue !== queue || each.key !== key);
+        const deleted = others.length < this.schedules.length;
+        this.schedules = others;
+        return { deleted };
+    }
+
+    /** @param {Record<string, Definition>} queues */
     #define(queues) {
         for (const [queue, { options, schedules = {} }] of Object.entries(queues)) {
-            this.#answer('POST', ['configure'], { queue, options });
-            for (const [key, schedule] of Object.entries(schedules))
-                this.#answer('PUT', ['schedules', queue, key], schedule);
+            this.#configure(queue, options);
+            for (const [key, schedule] of Object.entries(schedules)) {
+                this.#schedule(queue, key, schedule);
+            }
         }
         return { warnings: [] };
     }
 
-    /** @type {(method: string, path: string[], body: any, query?: Record<string, string>) => any} */
-    #answer(method, [route, queue, name, action], body, query = {}) {
-        if (route === 'flows') return this.#flow(queue, query.state);
-        if (route === 'definitions') return this.#define(body.queues);
-        if (route === 'push') return body.items.map(this.#push);
-        if (route === 'jobs')
-            return name
-                ? this.#act(this.#find(queue, name), action, body)
-                : this.#page(queue, query);
-        if (route === 'timers') return body.map(this.#setTimer);
-        if (route === 'schedules') {
-            const others = this.schedules.filter(
-                    (each) => each.queue !== queue || each.key !== name,
-                ),
-                deleted = others.length < this.schedules.length;
-            this.schedules = method === 'PUT' ? [...others, { queue, key: name, ...body }] : others;
-            return { deleted };
-        }
-        if (route === 'configure')
-            this.#options.set(body.queue, { ...this.optionsOf(body.queue), ...body.options });
-        return { options: this.optionsOf(body?.queue ?? name) };
-    }
-
-    /** @type {(queue: string, id: string) => AddedJob | undefined} */
-    #find = (queue, id) => this.jobs.filter((job) => job.queue === queue && job.id === id).at(-1);
-
-    /** @param {any} item */
-    #store({
-        queue,
-        transactionId: id,
-        payload,
-        uniqueKey,
-        flow,
-        delaySeconds,
-        deliverAt: runAt,
-        headers,
-    }) {
-        const state = delaySeconds > 0 || runAt ? 'scheduled' : flow?.after ? 'held' : 'ready';
-        this.jobs.push({
-            queue,
-            id,
-            payload,
-            uniqueKey,
-            flow,
-            delaySeconds,
-            runAt,
-            state,
-            attempts: 0,
-            failures: 0,
-            lastError: null,
-            ...(headers && { headers }),
-        });
-    }
-
-    /** @param {any} item */
-    #push = (item) => {
-        const twin =
-            this.#find(item.queue, item.transactionId) ??
-            this.jobs.find(
-                (job) =>
-                    item.uniqueKey &&
-                    job.queue === item.queue &&
-                    job.uniqueKey === item.uniqueKey &&
-                    job.attempts === 0 &&
-                    WAITING.includes(job.state),
-            );
-        if (!twin) this.#store(item);
-        return {
-            status: twin ? 'duplicate' : 'queued',
-            transaction_id: twin?.id ?? item.transactionId,
-            flow: item.flow,
-        };
-    };
-
-    /** @param {any} timer */
-    #setTimer = (timer) => {
-        const job = this.#find(timer.queue, timer.timerKey);
-        if (job?.state === 'scheduled' && (job.headers || timer.headers))
-            job.headers = timer.headers;
-        if (job?.state === 'scheduled')
-            Object.assign(job, {
-                delaySeconds: timer.delaySeconds,
-                runAt: timer.deliverAt,
-                payload: timer.data,
-            });
-        else this.#store({ ...timer, transactionId: timer.txn, payload: timer.data });
-    };
-
-    /** @type {(job: AddedJob | undefined, action: string | undefined, body: any) => object} */
-    #act(job, action, body) {
-        if (!job) return { status: 404, error: 'Job not found' };
-        if (action === 'progress' && job.state === 'running') job.progress = body.progress;
-        else if (action === 'cancel' && !['completed', 'dead'].includes(job.state))
-            job.state = 'cancelled';
-        else if (action === 'run' && job.state === 'dead')
-            Object.assign(job, {
-                state: job.flow?.strict && job.flow.after ? 'held' : 'ready',
-                attempts: 0,
-                failures: 0,
-            });
-        else if (action === 'run' && [...WAITING, 'held'].includes(job.state)) job.state = 'ready';
-        else if (action === 'move' && ['scheduled', 'held', 'retrying'].includes(job.state))
-            move(job, body);
-        else if (action) return { status: 409, state: job.state };
-        return shown(job);
+    /**
+     * @param {string} queue
+     * @param {object} changes
+     */
+    #configure(queue, changes) {
+        const options = { ...this.optionsOf(queue), ...changes };
+        this.#options.set(queue, options);
+        return { options };
     }
 }

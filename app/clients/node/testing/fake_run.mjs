@@ -1,21 +1,27 @@
 // What jobs.fake() returns: it shows the jobs in memory, and runs them.
 import { checkOptions } from '../client/input.mjs';
-import { errorText } from '../errors.mjs';
-import { Attempt } from '../execution/attempt.mjs';
 import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
 import { workOf } from '../tasks/task_handlers.mjs';
 import { recordsOf, settingsOf } from '../worker/work_options.mjs';
-import { WAITING } from './fake_broker.mjs';
+import { attemptJob } from './fake_attempt.mjs';
+import { WAITING } from './fake_store.mjs';
 
+/**
+ * @import { Broker } from '../http/broker.mjs'
+ * @import { Around, TaskHandler, Work, WorkOptions } from '../tasks/task_handlers.mjs'
+ * @import { AddedJob, AddedSchedule, FakeBroker } from './fake_broker.mjs'
+ */
+
+/** Shows and runs the jobs that a unit test has added. */
 export class Fake {
     #memory;
     #broker;
-    /** The handlers of each started worker. @type {Set<import('../tasks/task_handlers.mjs').TaskHandler[]>} */
+    /** @type {Set<TaskHandler[]>} the handlers of each started worker */
     #workers = new Set();
 
     /**
-     * @param {import('./fake_broker.mjs').FakeBroker} memory
-     * @param {import('../http/broker.mjs').Broker} broker which answers from it
+     * @param {FakeBroker} memory
+     * @param {Broker} broker which answers from it
      * @param {() => void} restore
      */
     constructor(memory, broker, restore) {
@@ -25,114 +31,124 @@ export class Fake {
         this.restore = restore;
     }
 
-    /** The jobs that were added, oldest first. @param {string | { name: string }} [task] or its name */
+    /**
+     * Lists the jobs that were added, in any state, oldest first.
+     * @param {string | { name: string }} [task] a task or its name; by default, all
+     * @returns {AddedJob[]}
+     * @example
+     * await signUp('ada@example.com');
+     * assert.deepEqual(fake.added(mail)[0].payload, { to: 'ada@example.com' });
+     */
     added(task) {
-        const queue = Object(task).name ?? task;
-        return this.#memory.jobs.filter((job) => job.queue === (queue ?? job.queue));
+        const { store } = this.#memory;
+        if (task == null) return [...store.jobs];
+        return store.jobsOf(typeof task === 'string' ? task : task.name);
     }
 
-    /** The schedules that are set. They add no jobs. */
+    /**
+     * Lists the schedules that are set. They add no jobs. run() sets those of a task's definition.
+     * @returns {AddedSchedule[]}
+     */
     schedules() {
         return this.#memory.schedules;
     }
 
     /**
      * Stands in for jobs.work(), so that an application can start. Its handlers run only in run().
-     * @param {import('../tasks/task_handlers.mjs').Work} handlers
-     * @param {import('../tasks/task_handlers.mjs').WorkOptions} options
+     * @param {Work} handlers
+     * @param {WorkOptions} options
+     * @throws {Error} for handlers by queue name, or a wrong option
      */
     work(handlers, options) {
-        if (!Array.isArray(handlers) || !handlers[0]?.handler)
+        const areTasks = Array.isArray(handlers) && handlers[0]?.handler;
+        if (!areTasks) {
             throw new Error(
                 'FakeJobs has no worker except for a list of task handlers; call run(handlers)',
             );
-        const [work, settings] = workOf(handlers, options),
-            records = recordsOf(work);
-        settingsOf(settings);
+        }
+        const [work, settings] = workOf(handlers, options);
+        const records = recordsOf(work);
+        settingsOf(settings); // It refuses what a real worker would.
         this.#workers.add(records);
         return {
-            stop: async () => void this.#workers.delete(records),
+            stop: async () => {
+                this.#workers.delete(records);
+            },
             healthy: () => this.#workers.has(records),
         };
     }
 
     /**
-     * Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
-     * It throws what a handler throws, and for a result that is not JSON.
-     * @param {import('../tasks/task_handlers.mjs').Work} [handlers] by default those of the started workers, with their `around`
-     * @param {{ around?: import('../tasks/task_handlers.mjs').Around }} [options]
+     * Makes one attempt at each job that waits now, whatever its delay.
+     * An `after` job waits for its flow. A job that a handler adds waits for the next call.
+     * @param {Work} [handlers] by default those of the started workers, with their `around`
+     * @param {{ around?: Around }} [options]
+     * @returns {Promise<void>}
+     * @throws what a handler throws, and a TypeError for a result that is not JSON
+     * @example
+     * await fake.run([mail.handle(send)]);
+     * assert.equal(fake.added(mail)[0].state, 'completed');
      */
     async run(handlers, options = {}) {
-        if (Array.isArray(handlers)) checkOptions(options, 'around');
-        if (!handlers && (this.#workers.size === 0 || options?.around))
-            throw new TypeError('run needs handlers, or a started worker and no arguments');
-        const [work, { contain = true }] = handlers
-            ? workOf(handlers, { around: options?.around })
-            : [null, { contain: false }];
-        const records = (work ? recordsOf(work) : [...this.#workers].flat()).sort(
-            (a, b) => Number(b.priority) - Number(a.priority),
-        );
-        for (const { prepare } of records) if (prepare) await prepare(this.#broker);
-        const active = records.filter(
-            ({ queue, prepare }) => !(prepare && this.#memory.optionsOf(queue).paused),
-        );
+        const { records, contain } = this.#workToRun(handlers, options);
+        records.sort((a, b) => Number(b.priority) - Number(a.priority));
+        for (const { prepare } of records) {
+            if (prepare) await prepare(this.#broker);
+        }
+        const active = records.filter((record) => !this.#isPaused(record));
         if (contain) installGuards();
         try {
-            await this.#runWaiting(
-                new Map(active.map(({ queue, handler }) => [queue, handler])),
-                contain,
-            );
+            await this.#runWaiting(active, contain);
         } finally {
             if (contain) removeGuards();
         }
     }
 
-    /** @type {(handlers: Map<string, any>, contain: boolean) => Promise<void>} */
-    async #runWaiting(handlers, contain) {
-        const untried = new Set([...handlers.keys()].flatMap((queue) => this.added(queue)));
-        for (const job of untried)
+    /**
+     * @param {Work | undefined} handlers
+     * @param {{ around?: Around }} options
+     */
+    #workToRun(handlers, options) {
+        const around = options?.around;
+        if (handlers) {
+            if (Array.isArray(handlers)) checkOptions(options, 'around');
+            const [work, { contain = true }] = workOf(handlers, { around });
+            return { records: recordsOf(work), contain };
+        }
+        if (this.#workers.size === 0 || around) {
+            throw new TypeError('run needs handlers, or a started worker and no arguments');
+        }
+        return { records: [...this.#workers].flat(), contain: false };
+    }
+
+    /** @param {TaskHandler} record */
+    #isPaused({ queue, prepare }) {
+        return Boolean(prepare) && this.#memory.optionsOf(queue).paused;
+    }
+
+    /**
+     * @param {TaskHandler[]} records
+     * @param {boolean} contain
+     */
+    async #runWaiting(records, contain) {
+        const { store } = this.#memory;
+        const handlers = Object.fromEntries(records.map(({ queue, handler }) => [queue, handler]));
+        const untried = new Set(records.flatMap(({ queue }) => store.jobsOf(queue)));
+        for (const job of untried) {
             if (job.state === 'scheduled' && job.flow?.after) job.state = 'held';
-        this.#memory.release();
-        for (let job; (job = [...untried].find(({ state }) => WAITING.includes(state)));) {
+        }
+        store.release();
+        for (;;) {
+            const job = [...untried].find(({ state }) => WAITING.includes(state));
+            if (!job) return;
             untried.delete(job);
-            Object.assign(job, { state: 'running', attempts: job.attempts + 1 });
-            const { queue } = job,
-                last = job.failures >= this.#memory.optionsOf(queue).retryLimit,
-                data = JSON.parse(JSON.stringify(job.payload));
-            const delivery = {
-                queue,
-                transactionId: job.id,
-                deliveryAttempt: job.attempts,
-                leaseId: '',
-                consumerGroup: '',
-                offset: 0,
-                data,
-            };
-            const attempt = new Attempt(
-                this.#broker,
-                { ...delivery, headers: { ...job.headers } },
-                contain,
-            );
-            attempt.once = async () => true; // The fake cannot see a commit.
-            const { status, resultJson, thrown, delaySeconds } = await attempt.run(
-                handlers.get(queue),
-                last,
-                (loss) => {
-                    throw new TypeError(loss);
-                },
-            );
-            if (job.state === 'cancelled') continue;
-            if (status === 'completed')
-                Object.assign(job, { state: status, result: resultJson && JSON.parse(resultJson) });
-            else if (status === 'retry') Object.assign(job, { state: 'retrying', delaySeconds });
-            else
-                Object.assign(job, {
-                    state: last || status === 'dlq' ? 'dead' : 'retrying',
-                    failures: job.failures + 1,
-                    lastError: errorText(thrown),
-                });
-            this.#memory.release();
-            if (status === 'failed' || status === 'dlq') throw thrown;
+            const { retryLimit } = this.#memory.optionsOf(job.queue);
+            const settings = { broker: this.#broker, retryLimit, contain };
+            try {
+                await attemptJob(job, handlers[job.queue], settings);
+            } finally {
+                store.release();
+            }
         }
     }
 }

@@ -5,52 +5,80 @@ import json
 from typing import Any
 
 from .._errors import error_text
-from .._execution.attempt import Attempt
+from .._execution.attempt import Attempt, Outcome
 from .._tasks.task_handlers import Work, work_of
-from .._types import Around
-from .fake_broker import WAITING, FakeBroker
+from .._types import Around, Handler
+from .._worker.work_options import QueueWork
+from .fake_broker import FakeBroker
+from .fake_store import WAITING, AddedJob
 
 
-async def run_waiting(broker: FakeBroker, handlers: Work, around: Around | None) -> None:
-    records = sorted(work_of(handlers, around), key=lambda record: -record.priority)
+async def run_waiting(broker: FakeBroker, work: Work, around: Around | None) -> None:
+    records = sorted(work_of(work, around), key=lambda record: -record.priority)
     for record in records:
         if record.prepare:
             await record.prepare(broker)
-    handlers = {
-        record.queue: record.handler
-        for record in records
-        if not (record.prepare and broker.options[record.queue].get("paused"))
-    }
-    untried = [job for queue in handlers for job in broker.added(queue)]
+    active = [record for record in records if not _is_paused(broker, record)]
+    handlers = {record.queue: record.handler for record in active}
+    untried = [job for queue in handlers for job in broker.store.jobs_of(queue)]
     for added in untried:
         if added.state == "scheduled" and "after" in added.flow:
             added.state = "held"
-    broker.release()
-    while job := next((each for each in untried if each.state in WAITING), None):
-        untried.remove(job)
-        job.state, job.attempts = "running", job.attempts + 1
-        last = job.failures >= broker.options[job.queue]["retryLimit"]
-        delivery: Any = dict(
-            queue=job.queue,
-            transactionId=job.id,
-            deliveryAttempt=job.attempts,
-            leaseId="",
-            consumerGroup="",
-            offset=0,
-            partition="Default",
-            data=copy.deepcopy(job.payload),
-            headers=dict(job.headers),
-        )
-        outcome = await Attempt(broker, delivery, handlers[job.queue], last, fake=True).run()
-        if job.state == "cancelled":
-            continue
-        if outcome.error is not None:
-            job.state = "dead" if last or outcome.status == "dlq" else "retrying"
-            job.failures, job.last_error = job.failures + 1, error_text(outcome.error)
-        elif outcome.status == "retry":
-            job.state, job.delay_seconds = "retrying", outcome.delay_seconds
-        else:
-            job.state, job.result = "completed", json.loads(outcome.result_json or "null")
-        broker.release()
-        if outcome.error is not None:
-            raise outcome.error
+    broker.store.release()
+    while job := _take_waiting(untried):
+        try:
+            await _attempt(broker, job, handlers[job.queue])
+        finally:
+            broker.store.release()
+
+
+def _is_paused(broker: FakeBroker, record: QueueWork) -> bool:
+    return bool(record.prepare and broker.options[record.queue].get("paused"))
+
+
+def _take_waiting(jobs: list[AddedJob]) -> AddedJob | None:
+    for place, job in enumerate(jobs):
+        if job.state in WAITING:
+            return jobs.pop(place)
+    return None
+
+
+async def _attempt(broker: FakeBroker, job: AddedJob, handler: Handler) -> None:
+    """Calls the handler and stores its outcome in the job. It raises what the handler raises."""
+    is_last = job.failures >= broker.options[job.queue]["retryLimit"]
+    attempt = Attempt(broker, _deliver(job), handler, is_last, fake=True)
+    outcome = await attempt.run()
+    if job.state != "cancelled":
+        _settle(job, outcome, is_last)
+
+
+def _deliver(job: AddedJob) -> Any:
+    """Returns a Delivery. It is a copy, which the handler may change."""
+    job.state = "running"
+    job.attempts += 1
+    return {
+        "queue": job.queue,
+        "transactionId": job.id,
+        "deliveryAttempt": job.attempts,
+        "leaseId": "",
+        "consumerGroup": "",
+        "offset": 0,
+        "partition": "Default",
+        "data": copy.deepcopy(job.payload),
+        "headers": dict(job.headers),
+    }
+
+
+def _settle(job: AddedJob, outcome: Outcome, is_last: bool) -> None:
+    if outcome.error is not None:
+        is_final = is_last or outcome.status == "dlq"
+        job.state = "dead" if is_final else "retrying"
+        job.failures += 1
+        job.last_error = error_text(outcome.error)
+        raise outcome.error
+    if outcome.status == "retry":
+        job.state = "retrying"
+        job.delay_seconds = outcome.delay_seconds
+    else:
+        job.state = "completed"
+        job.result = json.loads(outcome.result_json or "null")
