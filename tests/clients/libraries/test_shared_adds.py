@@ -7,7 +7,7 @@ from unittest.mock import patch
 
 from case import jobs, until
 from queen_jobs import AsyncJobs, Jobs
-from queen_jobs._http import shared_adds
+from queen_jobs._http import lanes
 from relay import RelayCase
 
 
@@ -69,7 +69,7 @@ class SharedAdds(RelayCase):
         self.assertEqual([jobs.get(self.queue, id)["data"] for id in asyncio.run(main())], ["held", "held", [1]])
         self.assertEqual(self.sizes(), [1, 1, 2])
 
-    @patch.multiple(shared_adds, GATHER_SECONDS=60, MAX_JOBS=3)
+    @patch.multiple(lanes, GATHER_SECONDS=60, MAX_JOBS=3)
     def test_threads_share_by_token(self):
         user, release = contextvars.ContextVar("user"), self.hold()
         client = Jobs(self.relay.url, token=user.get)

@@ -1,6 +1,7 @@
 """HTTP requests to the broker.
 
-Every call is written once, as a coroutine. With a blocking Broker it never suspends, so `complete` runs it without an event loop.
+Every call is written once, as a coroutine. With a blocking Broker it never suspends, so
+`complete` runs it without an event loop.
 """
 
 import asyncio
@@ -21,7 +22,8 @@ from .transport import is_direct, is_hang_up, send
 
 POLL_SECONDS = 30
 REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit.
-REPEATABLE = "definitions/create"  # A part of a task's add, which must outlast a closed connection.
+API = "/api/v1/"
+REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as it is.
 
 T = TypeVar("T")
 
@@ -35,17 +37,20 @@ def complete(call: Coroutine[Any, Any, T]) -> T:
 
 
 def backoff_seconds(failures: int) -> float:
-    """The pause after a failed request grows to five seconds. It is random, so that workers do not return together."""
-    return min(0.2 * (1 << min(failures, 5)), 5) * random.uniform(0.5, 1)
+    """The pause after a failed request grows to five seconds.
+
+    It is random, so that workers do not return together.
+    """
+    longest = min(0.2 * 2.0 ** min(failures, 5), 5)
+    return longest * random.uniform(0.5, 1)
 
 
 class Broker:
     def __init__(self, url: str, token: Token, *, blocks: bool) -> None:
         self._url, self._basic = split_url(url.strip().rstrip("/"))
         self._token = token
-        self.token_loop: asyncio.AbstractEventLoop | None = (
-            None  # Where an async token function runs, if not in the caller's loop.
-        )
+        # Where an async token function runs, if not in the caller's loop.
+        self.token_loop: asyncio.AbstractEventLoop | None = None
         self.blocks = blocks
 
     def with_mode(self, *, blocks: bool) -> "Broker":
@@ -67,64 +72,66 @@ class Broker:
         return is_direct(self._url)
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
-        return self._basic or await bearer(
-            self._token, seconds, blocks=self.blocks, loop=self.token_loop
-        )
+        if self._basic:
+            return self._basic
+        return await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
 
     async def request(
         self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS
     ) -> Any:
         """Returns None for an answer without content. Raises an OSError if there is no answer."""
-        request = (
-            await self.authorization(seconds),
-            method,
-            path,
-            None if body is None else to_json(body),
-            seconds,
-        )
-        try:
-            return await self.send(*request)
-        except URLError as error:
-            if path != REPEATABLE or not is_hang_up(error.__cause__):
-                raise
-        return await self.send(*request)
+        authorization = await self.authorization(seconds)
+        text = None if body is None else to_json(body)
+        return await self.send(self.prepare(authorization, method, path, text, seconds))
 
-    async def send(
+    def prepare(
         self,
         authorization: str | None,
         method: str,
         path: str,
         text: str | None,
         seconds: float = REQUEST_SECONDS,
-    ) -> Any:
-        """Like `request`, for a caller that has the header and the JSON already."""
+    ) -> Request:
         headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
         if authorization:
             headers["Authorization"] = authorization
+        content = text.encode() if text else None
+        return Request(method, self._url, API + path, headers, content, seconds)
+
+    async def send(self, request: Request) -> Any:
+        """Like `request`, for one that is prepared."""
         try:
-            request = Request(
-                method,
-                self._url,
-                f"/api/v1/{path}",
-                headers,
-                text.encode() if text else None,
-                seconds,
-            )
-            response = await send(request, blocks=self.blocks)
+            response = await self._send_or_repeat(request)
         except httpx.InvalidURL:
             if "@" not in self._url:
                 raise
+            # httpx would quote a part of the password.
             raise httpx.InvalidURL(
                 "Queen's URL is not valid; percent-encode its password"
-            ) from None  # httpx would quote a part of it.
+            ) from None
         except httpx.ReadTimeout as error:
-            raise TimeoutError(f"Queen did not answer within {seconds} seconds") from error
+            raise TimeoutError(f"Queen did not answer within {request.seconds} seconds") from error
         except httpx.RequestError as error:
-            raise URLError(
-                f"no answer from Queen at {httpx.URL(self._url).netloc.decode()}: {error!r}"
-            ) from error
-        if warning := response.headers.get("Queen-Warning"):
-            log.warning("Queen warns: %s", warning)
-        if not response.is_success:
-            raise QueenError(response.status_code, without_secret(response.text, authorization))
-        return None if response.status_code == 204 else response.json()
+            host = httpx.URL(self._url).netloc.decode()
+            raise URLError(f"no answer from Queen at {host}: {error!r}") from error
+        return _content_of(response, request)
+
+    async def _send_or_repeat(self, request: Request) -> httpx.Response:
+        """Repeats a harmless request once after a hang-up."""
+        try:
+            return await send(request, blocks=self.blocks)
+        except httpx.RequestError as error:
+            may_repeat = is_hang_up(error) and request.path == REPEATABLE_WRITE
+            if not may_repeat:
+                raise
+        return await send(request, blocks=self.blocks)
+
+
+def _content_of(response: httpx.Response, request: Request) -> Any:
+    warning = response.headers.get("Queen-Warning")
+    if warning:
+        log.warning("Queen warns: %s", warning)
+    if not response.is_success:
+        text = without_secret(response.text, request.headers.get("Authorization"))
+        raise QueenError(response.status_code, text)
+    return None if response.status_code == 204 else response.json()

@@ -1,4 +1,7 @@
-"""The clients and settings that all instances share. Connections survive neither a fork nor their event loop."""
+"""The clients and settings that all instances share.
+
+Connections survive neither a fork nor their event loop.
+"""
 
 import asyncio
 import functools
@@ -43,29 +46,32 @@ class _LoopClient(httpx.AsyncClient):
         self.sockets: WeakSet[socket.socket] = WeakSet()
 
     async def _note_socket(self, response: httpx.Response) -> None:
-        with suppress(
-            KeyError, AttributeError
-        ):  # uvloop closes its sockets itself, and a mock has none.
-            self.sockets.add(response.extensions["network_stream"].get_extra_info("socket")._sock)
+        note_socket(self.sockets, response.extensions.get("network_stream"))
 
 
-_async_clients: dict[
-    tuple[asyncio.AbstractEventLoop, str, object], tuple[Any, AsyncIterator[None]]
-] = {}
+class _OpenClient(NamedTuple):
+    client: Any
+    lifetime: AsyncIterator[None]  # The event loop holds only a weak reference to it.
+
+
+# By event loop, URL and class.
+_async_clients: dict[tuple[asyncio.AbstractEventLoop, str, object], _OpenClient] = {}
+
+
+def note_socket(sockets: WeakSet[socket.socket], transport: Any) -> None:
+    """Keeps the socket itself, because asyncio's public wrapper has no close()."""
+    with suppress(AttributeError):  # uvloop closes its sockets itself, and a mock has none.
+        sockets.add(transport.get_extra_info("socket")._sock)  # noqa: SLF001
 
 
 def response_of(status: int, header: Callable[[str], str | None], content: bytes) -> httpx.Response:
     """httpx decompresses and decodes the content."""
-    names = "Content-Encoding", "Content-Type", "Queen-Warning"
-    return httpx.Response(
-        status,
-        headers=[
-            (name.encode(), value.encode(errors="replace"))
-            for name in names
-            if (value := header(name))
-        ],
-        content=content,
-    )
+    headers = []
+    for name in ("Content-Encoding", "Content-Type", "Queen-Warning"):
+        value = header(name)
+        if value:
+            headers.append((name.encode(), value.encode(errors="replace")))
+    return httpx.Response(status, headers=headers, content=content)
 
 
 def blocking_client(url: str) -> httpx.Client:
@@ -84,22 +90,25 @@ async def client_of_loop(kind: Callable[[str], Client], url: str) -> Client:
         try:
             yield
         finally:
-            if entry := _async_clients.pop(key, None):
-                await entry[0].aclose()
+            entry = _async_clients.pop(key, None)
+            if entry:
+                await entry.client.aclose()
 
     if key not in _async_clients:
         _drop_clients_of_closed_loops()
-        _async_clients[key] = kind(url), lifetime()
-        await anext(_async_clients[key][1])
-    client: Client = _async_clients[key][0]
+        _async_clients[key] = _OpenClient(kind(url), lifetime())
+        await anext(_async_clients[key].lifetime)
+    client: Client = _async_clients[key].client
     return client
 
 
 def _drop_clients_of_closed_loops() -> None:
-    """A bare loop.close() ends no generator, and after it asyncio has no way to close a connection."""
+    """A bare loop.close() ends no generator, and after it asyncio cannot close a connection."""
     for key in list(_async_clients):
-        if key[0].is_closed() and (entry := _async_clients.pop(key, None)):
-            for each in entry[0].sockets:
+        loop, *_ = key
+        entry = _async_clients.pop(key, None) if loop.is_closed() else None
+        if entry:
+            for each in entry.client.sockets:
                 each.close()
 
 
@@ -126,19 +135,16 @@ def tls_context(url: str) -> ssl.SSLContext:
 @functools.cache
 def proxy_for(url: str) -> str | None:
     parts = urlsplit(url)
-    proxy = (
-        None
-        if _is_this_host(parts.hostname or "") or proxy_bypass(parts.netloc)
-        else getproxies().get(parts.scheme)
-    )
-    return f"http://{proxy}" if proxy and "://" not in proxy else proxy
+    is_exempt = _is_this_host(parts.hostname or "") or proxy_bypass(parts.netloc)
+    proxy = None if is_exempt else getproxies().get(parts.scheme)
+    if not proxy:
+        return None
+    return proxy if "://" in proxy else f"http://{proxy}"
 
 
 def _is_this_host(host: str) -> bool:
-    with suppress(OSError):
-        host = socket.inet_ntoa(
-            socket.inet_aton(host.removeprefix("::ffff:"))
-        )  # Expands forms such as 127.1.
+    with suppress(OSError):  # Expands forms such as 127.1.
+        host = socket.inet_ntoa(socket.inet_aton(host.removeprefix("::ffff:")))
     try:
         address = ipaddress.ip_address(host)
     except ValueError:

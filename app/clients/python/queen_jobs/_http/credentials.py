@@ -11,14 +11,19 @@ from .threads import in_thread, off_loop
 
 Token = str | Callable[[], str | None | Awaitable[str | None]] | None
 
+MIN_SECRET_LENGTH = 8  # A shorter token, such as "x", also occurs in an answer's own words.
+URL_WITH_USER = re.compile(
+    r"(?P<scheme>\w+://)(?P<user>[^:/?#]*)(?::(?P<password>[^/?#]*))?@(?P<rest>[^@/]*(?:/.*)?)"
+)
+
 
 def split_url(url: str) -> tuple[str, str | None]:
     """Moves a user and a password into a header, because httpx logs each URL."""
-    if parts := re.fullmatch(r"(\w+://)([^:/?#]*)(?::([^/?#]*))?@([^@/]*(?:/.*)?)", url):
-        return parts[1] + parts[4], "Basic " + base64.b64encode(
-            unquote_to_bytes(f"{parts[2]}:{parts[3] or ''}")
-        ).decode()
-    return url, None
+    parts = URL_WITH_USER.fullmatch(url)
+    if not parts:
+        return url, None
+    credentials = unquote_to_bytes(f"{parts['user']}:{parts['password'] or ''}")
+    return parts["scheme"] + parts["rest"], f"Basic {base64.b64encode(credentials).decode()}"
 
 
 async def bearer(
@@ -29,28 +34,35 @@ async def bearer(
     if callable(token):
         value = token() if blocks else await _within(seconds, off_loop(token))
     if inspect.isawaitable(value):
-        rest = _within(seconds, value)
-        if loop:
-            future = asyncio.run_coroutine_threadsafe(rest, loop)
-            value = (
-                future.result(seconds)
-                if blocks
-                else await _within(seconds, asyncio.wrap_future(future))
-            )
-        else:
-            value = in_thread(lambda: asyncio.run(rest)).result() if blocks else await rest
-    text = (
-        value.decode(errors="replace") if isinstance(value, bytes) else str(value or "")
-    ).strip()
-    if not (text.isascii() and text.isprintable()):
+        value = await _await_token(value, seconds, blocks=blocks, loop=loop)
+    if isinstance(value, bytes):
+        value = value.decode(errors="replace")
+
+    text = str(value or "").strip()
+    fits_header = text.isascii() and text.isprintable()
+    if not fits_header:
         raise ValueError("the token has a character that a header cannot hold")
     return f"Bearer {text}" if text else None
 
 
 def without_secret(text: str, authorization: str | None) -> str:
-    """A proxy's error page may repeat the header. A very short token could match ordinary words."""
-    secret = (authorization or "").partition(" ")[2]
-    return text.replace(secret, "[token]") if len(secret) >= 8 else text
+    """A proxy's error page may repeat the request's headers."""
+    _scheme, _, secret = (authorization or "").partition(" ")
+    return text.replace(secret, "[token]") if len(secret) >= MIN_SECRET_LENGTH else text
+
+
+async def _await_token(
+    pending: Awaitable[object],
+    seconds: float,
+    *,
+    blocks: bool,
+    loop: asyncio.AbstractEventLoop | None,
+) -> object:
+    limited = _within(seconds, pending)
+    if loop is None:
+        return in_thread(lambda: asyncio.run(limited)).result() if blocks else await limited
+    future = asyncio.run_coroutine_threadsafe(limited, loop)
+    return future.result(seconds) if blocks else await _within(seconds, asyncio.wrap_future(future))
 
 
 async def _within(seconds: float, call: Awaitable[object]) -> object:

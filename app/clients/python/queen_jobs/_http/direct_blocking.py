@@ -28,44 +28,46 @@ async def send(request: Request) -> httpx.Response:
         if not isinstance(error, (OSError, HTTPException)):
             raise
         _close(idle)  # A server closes its idle connections together.
-        kind = httpx.RemoteProtocolError if isinstance(error, HTTPException) else httpx.ReadError
-        raise (httpx.ReadTimeout if isinstance(error, TimeoutError) else kind)(
-            str(error)
-        ) from error
-    if connection.sock and len(idle) < MAX_IDLE:
+        raise _error_of(error) from error
+    is_worth_keeping = connection.sock is not None and len(idle) < MAX_IDLE
+    if is_worth_keeping:
         idle.append((connection, time.monotonic()))
     else:
         connection.close()
     return response
 
 
+def _error_of(error: Exception) -> httpx.RequestError:
+    if isinstance(error, TimeoutError):
+        return httpx.ReadTimeout(str(error))
+    if isinstance(error, HTTPException):
+        return httpx.RemoteProtocolError(str(error))
+    return httpx.ReadError(str(error))
+
+
 def _exchange(connection: HTTPConnection, request: Request) -> httpx.Response:
+    path = urlsplit(request.url).path + request.path
     connection.sock.settimeout(request.seconds)
     with suppress(ConnectionError):  # The server may have refused the body, with an answer.
-        connection.request(
-            request.method,
-            urlsplit(request.url).path + request.path,
-            request.content,
-            request.headers,
-        )
+        connection.request(request.method, path, request.content, request.headers)
     with connection.getresponse() as answer:
         return response_of(answer.status, answer.getheader, answer.read())
 
 
 def _connect(request: Request) -> HTTPConnection:
     parts = urlsplit(request.url)
-    connection = (
-        HTTPSConnection(parts.netloc, timeout=request.seconds, context=tls_context(request.url))
-        if parts.scheme == "https"
-        else HTTPConnection(parts.netloc, timeout=request.seconds)
-    )
+    connection: HTTPConnection
+    if parts.scheme == "https":
+        tls = tls_context(request.url)
+        connection = HTTPSConnection(parts.netloc, timeout=request.seconds, context=tls)
+    else:
+        connection = HTTPConnection(parts.netloc, timeout=request.seconds)
     try:
         connection.connect()
     except OSError as error:
         connection.close()
-        raise (httpx.ConnectTimeout if isinstance(error, TimeoutError) else httpx.ConnectError)(
-            str(error)
-        ) from error
+        kind = httpx.ConnectTimeout if isinstance(error, TimeoutError) else httpx.ConnectError
+        raise kind(str(error)) from error
     return connection
 
 
@@ -75,14 +77,16 @@ def _take(idle: deque[tuple[HTTPConnection, float]]) -> HTTPConnection | None:
             connection, since = idle.pop()
         except IndexError:
             return None
-        if time.monotonic() - since < IDLE_SECONDS and not _has_ended(connection):
+        is_usable = time.monotonic() - since < IDLE_SECONDS and not _has_ended(connection)
+        if is_usable:
             return connection
         connection.close()
 
 
 def _has_ended(connection: HTTPConnection) -> bool:
     if not hasattr(select, "poll"):  # On Windows, and under eventlet.
-        return bool(select.select([connection.sock], [], [], 0)[0])
+        readable, _, _ = select.select([connection.sock], [], [], 0)
+        return bool(readable)
     poll = select.poll()
     poll.register(connection.sock, select.POLLIN)
     return bool(poll.poll(0))
@@ -92,7 +96,8 @@ def _close(*stacks: deque[tuple[HTTPConnection, float]]) -> None:
     for idle in stacks:
         with suppress(IndexError):
             while True:
-                idle.pop()[0].close()
+                connection, _ = idle.pop()
+                connection.close()
 
 
 atexit.register(lambda: _close(*_idle.values()))

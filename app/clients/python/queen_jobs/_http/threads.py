@@ -1,4 +1,7 @@
-"""Threads for blocking handlers. Unlike those of ThreadPoolExecutor, one that hangs does not keep the process from ending."""
+"""Threads for blocking calls.
+
+Unlike those of ThreadPoolExecutor, one that hangs does not keep the process from ending.
+"""
 
 import asyncio
 import contextvars
@@ -29,7 +32,10 @@ def in_thread(call: Callable[[], T]) -> Future[T]:
 
 
 async def off_loop(call: Callable[[], T]) -> T:
-    """For a call that a request needs. If no thread can start, as at the exit of some versions of Python, it blocks the loop."""
+    """For a call that a request needs.
+
+    If no thread can start, as at the exit of some versions of Python, it blocks the loop.
+    """
     try:
         future = in_thread(call)
     except RuntimeError:
@@ -49,8 +55,7 @@ def _serve(inbox: Inbox, idle: list[Inbox]) -> None:
             finish = functools.partial(future.set_result, call())
         except BaseException as error:
             finish = functools.partial(future.set_exception, error)
-        idle.append(
-            inbox
-        )  # Before the caller learns of the end, so that its next call finds this thread.
+        # The caller learns of the end after this, so that its next call finds this thread.
+        idle.append(inbox)
         finish()
         del call, future, finish  # An idle thread must not keep a job's data.
