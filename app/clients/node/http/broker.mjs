@@ -1,17 +1,19 @@
 // HTTP requests to the broker.
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { QueenError } from '../errors.mjs';
 import { cleanToken, withoutPassword, withoutToken } from './credentials.mjs';
-import { mayBypassFetch } from './global_fetch.mjs';
+import { isFetchMocked } from './global_fetch.mjs';
 import { fromJson, toJson } from './json.mjs';
-import { isHangUp, isPlainUrl, sendDirectly } from './transport.mjs';
+import { sleep } from './timers.mjs';
+import { isHangUp, sendRequest } from './transport.mjs';
+import { untraced } from './untraced.mjs';
 
 /** @import { Answer, Request } from './transport.mjs' */
 
 export const POLL_SECONDS = 30;
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
 const REPEATABLE_WRITE = 'definitions/create'; // It leaves an existing queue as it is.
+const REPEAT_WITHIN_MS = 9000; // A later repeat of a poll would not end within REQUEST_SECONDS.
 
 /** @typedef {string | (() => string | undefined | Promise<string | undefined>)} Token */
 /** @typedef {{ seconds?: number, controller?: AbortController }} Limits */
@@ -35,7 +37,7 @@ export class Broker {
     #url;
     #token;
     #fetch;
-    #hasPlainUrl;
+    #isTraced = true;
     /** @type {Set<AbortController>} */
     #requests = new Set();
     #closing = new AbortController();
@@ -49,21 +51,22 @@ export class Broker {
         this.#url = url.replace(/\/+$/, '');
         this.#token = token;
         this.#fetch = send;
-        this.#hasPlainUrl = isPlainUrl(this.#url);
     }
 
     get url() {
         return this.#url;
     }
 
-    /** Whether requests bypass fetch, which they do only if the application cannot tell. */
-    get isDirect() {
-        return !this.#fetch && this.#hasPlainUrl && mayBypassFetch();
+    /** A mock must see each job, and a passed fetch may add the credentials of each caller. */
+    get sharesAdds() {
+        return !this.#fetch && !isFetchMocked();
     }
 
-    /** The copy can be closed by itself. */
+    /** For background work. The copy can be closed by itself, and its requests have no spans. */
     copy() {
-        return new Broker(this.#url, this.#token, this.#fetch);
+        const copy = new Broker(this.#url, this.#token, this.#fetch);
+        copy.#isTraced = false;
+        return copy;
     }
 
     /** Fails the open requests, and all later ones. */
@@ -114,7 +117,9 @@ export class Broker {
             const headers = { 'Content-Type': 'application/json' };
             if (token) headers.Authorization = `Bearer ${token}`;
 
-            const answer = await this.#sendOrRepeat(path, { method, headers, body: json, signal });
+            /** @type {Request} */
+            const request = { method, headers, body: json, signal, cache: 'no-store' };
+            const answer = await this.#sendOrRepeat(path, request);
             return this.#read(answer, token);
         });
     }
@@ -125,10 +130,13 @@ export class Broker {
      * @param {Request} request
      */
     async #sendOrRepeat(path, request) {
+        const sentAt = performance.now();
         try {
             return await this.#send(path, request);
         } catch (error) {
-            const mayRepeat = path === REPEATABLE_WRITE && isHangUp(error);
+            const isHarmless = request.method === 'GET' || path === REPEATABLE_WRITE;
+            const hasTime = performance.now() - sentAt < REPEAT_WITHIN_MS;
+            const mayRepeat = isHangUp(error) && isHarmless && hasTime;
             if (!mayRepeat) throw error;
             return this.#send(path, request);
         }
@@ -140,8 +148,9 @@ export class Broker {
      * @returns {Promise<Answer>}
      */
     #send(path, request) {
-        const send = this.isDirect ? sendDirectly : (this.#fetch ?? fetch);
-        return send(`${this.#url}/api/v1/${path}`, request);
+        const send = this.#fetch ?? sendRequest;
+        const url = `${this.#url}/api/v1/${path}`;
+        return this.#isTraced ? send(url, request) : untraced(() => send(url, request));
     }
 
     /**

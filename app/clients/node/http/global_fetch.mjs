@@ -6,6 +6,8 @@ const DISPATCHER_KEYS = [1, 2].map((version) => Symbol.for(`undici.globalDispatc
 const BUILT_IN_SOURCE = /lazyUndici\(\)|'internal\/deps\/undici\/undici'/;
 
 const fetchTracing = channel('undici:request:create');
+/** @type {WeakMap<typeof fetch, boolean>} */
+const reachesServer = new WeakMap();
 
 /**
  * Returns a form of the check that examines each object only once.
@@ -43,7 +45,7 @@ function globalDispatchers() {
     return DISPATCHER_KEYS.map((key) => Reflect.get(globalThis, key)).filter(Boolean);
 }
 
-export function isFetchBuiltIn() {
+function isFetchBuiltIn() {
     return typeof fetch === 'function' && isBuiltIn(fetch);
 }
 
@@ -52,4 +54,24 @@ export function mayBypassFetch() {
     const isConfigured = !globalDispatchers().every(isDefaultDispatcher);
     const isHttpMocked = http.ClientRequest.name !== 'ClientRequest';
     return isFetchBuiltIn() && !isConfigured && !fetchTracing.hasSubscribers && !isHttpMocked;
+}
+
+/** A replacement of fetch counts as a mock until it has brought an answer from a server. */
+export function isFetchMocked() {
+    const hasMockAgent = globalDispatchers().some((dispatcher) => dispatcher.isMockActive);
+    const isReal = isFetchBuiltIn() || reachesServer.get(globalThis.fetch);
+    return hasMockAgent || !isReal;
+}
+
+/**
+ * Calls fetch, and notes whether a server has answered. HTTP demands a Date header of a server,
+ * and mocks do not add one.
+ * @param {string} url
+ * @param {RequestInit} request
+ */
+export async function sendByFetch(url, request) {
+    const send = fetch;
+    const response = await send(url, request);
+    if (response.ok) reachesServer.set(send, Boolean(response.headers.get('Date')));
+    return response;
 }

@@ -1,6 +1,7 @@
 // Gathers concurrent adds into batches. The README of app/clients has the rules.
-import { nextTick } from 'node:process';
 import { hasStatus } from '../errors.mjs';
+import { nextTurn } from './timers.mjs';
+import { untraced } from './untraced.mjs';
 
 const OPEN_REQUESTS = 2; // With this many, further adds gather.
 const GATHER_MS = 100; // Then they are sent, however many requests are open.
@@ -95,7 +96,7 @@ export class Lane {
         const { adds } = this.#batch;
         this.#batch = undefined;
         clearTimeout(this.#timer);
-        void this.#send(adds);
+        void untraced(() => this.#send(adds));
     }
 
     /**
@@ -115,7 +116,8 @@ export class Lane {
         const isBatchDue = this.#batch !== undefined && this.#openRequests < OPEN_REQUESTS;
         if (isBatchDue) {
             // The callers resume first, so that their next adds join the batch.
-            nextTick(() => this.#flush());
+            await nextTurn();
+            this.#flush();
         } else if (this.#openRequests === 0) {
             this.#onIdle();
         }

@@ -3,6 +3,7 @@ import { isNotFound } from '../errors.mjs';
 import { toJson } from './json.mjs';
 import { Lane } from './lane.mjs';
 import { pathOf } from './paths.mjs';
+import { wholeTurn } from './timers.mjs';
 import { isHangUp } from './transport.mjs';
 
 const LOOKUP_SECONDS = 10;
@@ -36,12 +37,13 @@ const lanes = new Map();
  * @returns {Promise<Result[]>} the broker's result for each item
  */
 export async function push(broker, queue, items) {
-    if (!broker.isDirect) return broker.request('POST', 'push', { items });
     const json = String(toJson(items)).slice(1, -1); // Before the caller can change a payload.
     const kinds = items.map(kindOf);
-    const token = await broker.token();
+    const given = broker.token();
+    const token = typeof given === 'string' ? given : await given;
     const target = { broker, queue, token, plain: kinds.every((kind) => kind === 'plain') };
-    if (items.length !== 1) return post(target, json);
+    const mayShare = items.length === 1 && broker.sharesAdds;
+    if (!mayShare) return post(target, json);
 
     const [{ transactionId, uniqueKey }] = items;
     const names = [transactionId, uniqueKey ?? transactionId].map(String);
@@ -89,6 +91,7 @@ async function post(target, json) {
     } catch (error) {
         const mayRepeat = isHangUp(error) && (await dropsRepeats(target));
         if (!mayRepeat) throw error;
+        await wholeTurn(); // fetch then reuses the look-up's connection, which is known to work.
         return send();
     }
 }

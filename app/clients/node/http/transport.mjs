@@ -1,11 +1,12 @@
-// Requests over node:http, which cost a fraction of fetch's CPU time.
-// Answers and errors look like those of fetch.
+// Sends a request. If the application cannot tell, it uses node:http, which costs a fraction of
+// fetch's CPU time. Answers and errors then look like those of fetch.
 import http from 'node:http';
 import https from 'node:https';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
+import { isFetchMocked, mayBypassFetch, sendByFetch } from './global_fetch.mjs';
+import { wholeTurn } from './timers.mjs';
 
 const IDLE_MS = 4000; // Less than most servers keep an idle connection.
 const CONNECT_SECONDS = 10;
@@ -26,6 +27,7 @@ const DECODERS = new Map([
  * @property {Record<string, string>} headers
  * @property {string} [body]
  * @property {AbortSignal} signal
+ * @property {'no-store'} cache Next.js would answer from its cache, even for a POST
  *
  * @typedef {object} Answer The part of fetch's Response that the package uses.
  * @property {boolean} ok
@@ -42,15 +44,16 @@ const agents = new Map([
 let answeredAt = 0;
 
 /**
- * Any other URL goes to fetch, which refuses it.
+ * Returns undefined for a URL that fetch would refuse, so that the error is fetch's own.
  * @param {string} text
  */
-export function isPlainUrl(text) {
+function plainUrlOf(text) {
     try {
-        const { protocol, username, password } = new URL(text);
-        return agents.has(protocol) && !username && !password;
+        const url = new URL(text);
+        const isPlain = agents.has(url.protocol) && !url.username && !url.password;
+        return isPlain ? url : undefined;
     } catch {
-        return false;
+        return undefined;
     }
 }
 
@@ -67,12 +70,22 @@ export function isHangUp(error) {
  * @param {Request} request
  * @returns {Promise<Answer>}
  */
-export async function sendDirectly(address, request) {
+export async function sendRequest(address, request) {
+    if (isFetchMocked()) return sendByFetch(address, request);
     await noticeClosedConnections();
-    const url = new URL(address);
-    const { response, content } = await exchange(url, request);
+    const url = mayBypassFetch() && plainUrlOf(address);
+    const answer = await (url ? sendDirectly(url, request) : sendByFetch(address, request));
     answeredAt = performance.now();
+    return answer;
+}
 
+/**
+ * @param {URL} url
+ * @param {Request} request
+ * @returns {Promise<Answer>}
+ */
+async function sendDirectly(url, request) {
+    const { response, content } = await exchange(url, request);
     const { statusCode: status = 0, headers } = response;
     const location = REDIRECTS.includes(status) && headers.location;
     if (location) return follow(url, new URL(location, url), status, request);
@@ -87,8 +100,7 @@ export async function sendDirectly(address, request) {
 /** An event loop that was blocked has not seen which connections the server has closed. */
 async function noticeClosedConnections() {
     if (performance.now() - answeredAt <= FRESH_MS) return;
-    await nextTurn();
-    await nextTurn(); // Between two turns, the loop polls its sockets.
+    await wholeTurn();
     for (const socket of idleSockets()) {
         if (socket.readableEnded) socket.destroy();
     }

@@ -1,0 +1,288 @@
+// The rules of the Node package's requests. No broker runs.
+import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
+import net from 'node:net';
+import { describe, it } from 'node:test';
+import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
+import { Broker } from '../../app/clients/node/http/broker.mjs';
+import { fromJson, toJson } from '../../app/clients/node/http/json.mjs';
+import { Jobs } from '../../app/clients/node/index.mjs';
+import { resultsOf, startStub } from './stub_broker.mjs';
+
+const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+const builtInFetch = fetch;
+
+const times = (length, call) => Promise.all(Array.from({ length }, (_, index) => call(index)));
+const hangUp = ({ response }) => response.destroy();
+const read = (url) => new Broker(url).request('GET', 'jobs/mail');
+
+function replace(t, owner, key, value) {
+    const original = owner[key];
+    owner[key] = value;
+    t.after(() => {
+        owner[key] = original;
+    });
+}
+
+const TRANSPORTS = {
+    'node:http'() {},
+    'a traced fetch'(t) {
+        const trace = () => {};
+        subscribe('undici:request:create', trace);
+        t.after(() => unsubscribe('undici:request:create', trace));
+    },
+    'a wrapped fetch'(t) {
+        replace(t, globalThis, 'fetch', (...request) => builtInFetch(...request));
+    },
+    async 'a dispatcher with options'(t) {
+        await fetch('data:,'); // Installs the default dispatcher.
+        const Agent = globalThis[DISPATCHER].constructor;
+        replace(t, globalThis, DISPATCHER, new Agent({ connect: { timeout: 60000 } }));
+    },
+};
+
+for (const [name, install] of Object.entries(TRANSPORTS)) {
+    describe(`over ${name}`, () => {
+        async function setUp(t) {
+            await install(t);
+            const stub = await startStub(t);
+            const jobs = new Jobs({ url: stub.url });
+            await times(4, () => read(stub.url)); // Leaves several idle connections.
+            stub.requests = [];
+            return { stub, add: (payload) => jobs.add('mail', payload) };
+        }
+
+        it('concurrent adds share a request', async (t) => {
+            const { stub, add } = await setUp(t);
+            const ids = await times(8, add);
+            assert.deepEqual(stub.sizes(), [1, 1, 6]);
+            assert.equal(new Set(ids).size, 8);
+        });
+
+        it('an add outlasts connections that end as they are used', async (t) => {
+            const { stub, add } = await setUp(t);
+            stub.doomConnections();
+            await add(1);
+            assert.deepEqual(stub.sizes(), [1]);
+        });
+
+        it('a read outlasts them too', async (t) => {
+            const { stub } = await setUp(t);
+            t.mock.method(performance, 'now', () => 0);
+            stub.doomConnections();
+            assert.deepEqual(await read(stub.url), { options: stub.options });
+        });
+
+        it('a write avoids connections that were closed while the loop was blocked', async (t) => {
+            const { stub } = await setUp(t);
+            stub.server.closeAllConnections();
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+            await new Broker(stub.url).request('POST', 'timers', []);
+            assert.equal(stub.requests.length, 1);
+        });
+    });
+}
+
+describe('after a hang-up', () => {
+    it('a read is repeated once, and a write is not', async (t) => {
+        const stub = await startStub(t);
+        t.mock.method(performance, 'now', () => 0);
+        stub.onRequest = hangUp;
+        for (const method of ['GET', 'POST', 'PUT', 'DELETE']) {
+            await assert.rejects(
+                new Broker(stub.url).request(method, 'schedules/a/b'),
+                /fetch failed/,
+            );
+        }
+        assert.deepEqual(
+            stub.requests.map(({ method }) => method),
+            ['GET', 'GET', 'POST', 'PUT', 'DELETE'],
+        );
+    });
+
+    it('a read that has waited for long does not wait again', async (t) => {
+        const stub = await startStub(t);
+        t.mock.method(performance, 'now', () => stub.requests.length * 20000);
+        stub.onRequest = hangUp;
+        await assert.rejects(read(stub.url), /fetch failed/);
+        assert.equal(stub.requests.length, 1);
+    });
+
+    const withOptions = (options) => [200, { options: { dedupWindowSeconds: 120, ...options } }];
+    const postponing = withOptions({ postponeByPush: true });
+    for (const [name, [status, content], job, pushes] of [
+        ['a dedup window of 120 s', withOptions({}), { delaySeconds: 5 }, 2],
+        ['a shorter window', withOptions({ dedupWindowSeconds: 119 }), {}, 1],
+        ['postponeByPush and a plain job', postponing, {}, 2],
+        ['postponeByPush and a delayed job', postponing, { delaySeconds: 5 }, 1],
+        ['a missing queue', [404, { error: 'no such queue' }], {}, 2],
+        ['options that the token may not read', [403, { error: 'forbidden' }], {}, 1],
+    ]) {
+        it(`a push is ${pushes === 2 ? '' : 'not '}repeated with ${name}`, async (t) => {
+            const stub = await startStub(t);
+            stub.onRequest = ({ method, response }) => {
+                if (method === 'GET') response.writeHead(status).end(JSON.stringify(content));
+                else response.destroy();
+            };
+            await assert.rejects(new Jobs({ url: stub.url }).add('mail', 1, job), /fetch failed/);
+            assert.equal(stub.sizes().length, pushes);
+        });
+    }
+});
+
+describe("the application's own fetch", () => {
+    it('gets a call for each job if it is a mock', async (t) => {
+        const payloads = [];
+        replace(t, globalThis, 'fetch', async (_url, { body = '{}' }) => {
+            const { items } = JSON.parse(body);
+            if (!items) return Response.json({ options: { leaseScope: 'message' } });
+            payloads.push(items[0].payload);
+            return Response.json(resultsOf(items));
+        });
+        const jobs = new Jobs({ url: (await startStub(t)).url });
+        await jobs.add('mail', 'first');
+        await times(5, (n) => jobs.add('mail', n));
+        assert.deepEqual(payloads, ['first', 0, 1, 2, 3, 4]);
+    });
+
+    it("runs in each caller's context if it is passed, also for a repeat", async (t) => {
+        const stub = await startStub(t);
+        const users = new AsyncLocalStorage();
+        const signing = (url, request) =>
+            fetch(url, { ...request, headers: { user: users.getStore() } });
+        const jobs = new Jobs({ url: stub.url, fetch: signing });
+        const addAs = (user) => users.run(user, () => jobs.add('mail', user));
+        await times(5, addAs);
+        stub.doomConnections();
+        await addAs(5);
+        const pushes = stub.requests.filter(({ items }) => items);
+        const senders = pushes.map(({ items, headers }) => `${items[0].payload}:${headers.user}`);
+        assert.deepEqual(senders.sort(), ['0:0', '1:1', '2:2', '3:3', '4:4', '5:5']);
+    });
+
+    it('is told to cache nothing', async (t) => {
+        const send = t.mock.fn(async () => Response.json({}));
+        const broker = new Broker('http://127.0.0.1', '', send);
+        await broker.request('POST', 'timers', []);
+        await broker.request('GET', 'jobs/mail');
+        assert.deepEqual(
+            send.mock.calls.map((call) => call.arguments[1].cache),
+            ['no-store', 'no-store'],
+        );
+    });
+});
+
+it('only jobs of one kind share a request', async (t) => {
+    const stub = await startStub(t);
+    const jobs = new Jobs({ url: stub.url });
+    const kinds = [
+        {},
+        { runAt: new Date(0) },
+        { runAt: new Date('2100-01-01') },
+        { flow: { key: 'f' } },
+    ];
+    await times(16, (n) => jobs.add('mail', n % 4, kinds[n % 4]).catch(() => {}));
+    const batches = stub.requests.filter(({ items }) => items?.length > 1);
+    const payloads = batches.map(({ items }) => items.map(({ payload }) => payload).join(''));
+    assert.deepEqual(payloads.sort(), ['00', '11', '22', '33']);
+});
+
+describe('the ten seconds for connecting', () => {
+    /* Returns a function that lets seconds pass for setInterval. Node 18 cannot mock timers. */
+    function controlIntervals(t) {
+        const intervals = new Set();
+        t.mock.method(globalThis, 'setInterval', (tick, ms) => {
+            assert.equal(ms, 1000);
+            intervals.add(tick);
+            return tick;
+        });
+        t.mock.method(globalThis, 'clearInterval', (tick) => intervals.delete(tick));
+        return (seconds) => times(seconds, () => intervals.forEach((tick) => tick()));
+    }
+
+    it('do not limit the wait for an answer', async (t) => {
+        const stub = await startStub(t);
+        const pass = controlIntervals(t);
+        stub.onRequest = ({ answer }) => pass(30).then(answer);
+        assert.deepEqual(await read(stub.url), { options: stub.options });
+    });
+
+    it('include the TLS handshake', async (t) => {
+        const silent = net.createServer().listen(0, '127.0.0.1');
+        t.after(() => silent.close());
+        await once(silent, 'listening');
+        const pass = controlIntervals(t);
+        const failure = read(`https://127.0.0.1:${silent.address().port}`).catch((error) => error);
+        const [socket] = await once(silent, 'connection');
+        await once(socket, 'data');
+        await pass(10);
+        socket.end('This is not TLS.');
+        assert.equal((await failure).cause.code, 'UND_ERR_CONNECT_TIMEOUT');
+    });
+});
+
+describe('an answer', () => {
+    it('is decoded in each encoding of fetch', async (t) => {
+        const stub = await startStub(t);
+        const readEncoded = (encoding, content, status = 200) => {
+            stub.onRequest = ({ response }) =>
+                response.writeHead(status, { 'Content-Encoding': encoding }).end(content);
+            return read(stub.url);
+        };
+        assert.equal(await readEncoded('deflate', deflateSync('7')), 7);
+        assert.equal(await readEncoded('GZIP, br', brotliCompressSync(gzipSync('7'))), 7);
+        assert.equal(await readEncoded('identity', '7'), 7);
+        assert.equal(await readEncoded('gzip', '', 204), null);
+        await assert.rejects(readEncoded('gzip', 'not gzip'), /TypeError: terminated/);
+    });
+
+    it('redirects by the rules of fetch, and keeps the token within the origin', async (t) => {
+        const stub = await startStub(t);
+        for (const [status, sent, arrived] of [
+            [302, 'POST', 'GET'],
+            [302, 'PUT', 'PUT'],
+            [303, 'PUT', 'GET'],
+            [308, 'POST', 'POST'],
+        ]) {
+            stub.onRequest = ({ url, response, answer }) => {
+                if (url === '/moved') answer();
+                else response.writeHead(status, { Location: '/moved' }).end();
+            };
+            await new Broker(stub.url, 'secret').request(sent, 'timers', {});
+            const { method, headers } = stub.requests.at(-1);
+            assert.deepEqual([method, headers.authorization], [arrived, 'Bearer secret']);
+        }
+    });
+
+    it('loses the token if it is an error, unless the token could be a word', async (t) => {
+        const stub = await startStub(t);
+        stub.onRequest = ({ response }) => response.writeHead(401).end('12345678 has expired');
+        const readWith = (token) => new Broker(stub.url, token).request('GET', 'jobs/mail');
+        await assert.rejects(readWith('12345678'), /: \[token\] has expired/);
+        await assert.rejects(readWith('has'), /: 12345678 has expired/);
+    });
+});
+
+it("a token function that hangs meets the request's time limit", async (t) => {
+    const broker = new Broker((await startStub(t)).url, () => new Promise(() => {}));
+    const request = broker.request('GET', 'jobs/mail', undefined, { seconds: 0.001 });
+    await assert.rejects(request, { name: 'TimeoutError' });
+});
+
+it('JSON reports the first value that it changes', () => {
+    const lossesOf = (convert, value) => {
+        const losses = [];
+        convert(value, (loss) => losses.push(loss));
+        return losses;
+    };
+    assert.deepEqual(lossesOf(toJson, { a: new Set(), b: NaN }), [
+        'the field "a" of a job is a Set, which JSON turns into {}',
+    ]);
+    assert.deepEqual(lossesOf(toJson, NaN), [
+        'a value of a job is NaN, which JSON turns into null',
+    ]);
+    assert.deepEqual(lossesOf(fromJson, '[9007199254740991]'), []);
+    assert.match(lossesOf(fromJson, '[-9007199254740993]')[0], /beyond 2\^53/);
+});
