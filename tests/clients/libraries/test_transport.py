@@ -88,12 +88,12 @@ class Blocking(RelayCase):
                 each.doomed = True
         self.assertEqual(self.stored(), 3)
 
-    def test_repeats_no_other_request(self):
-        id = self.push()
+    def test_repeats_no_other_write(self):
+        self.push()
         for each in self.relay.connections:
             each.doomed = True
         with self.assertRaisesRegex(URLError, "RemoteProtocolError"):
-            self.finish(self.client(self.relay.url).get(self.queue, id))
+            self.finish(self.client(self.relay.url).debounce(self.queue, "key", 1, delay_seconds=0))
 
     def test_repeats_once_and_only_if_the_queue_drops_repeats(self):
         self.relay.on_push = lambda push: push.forward()

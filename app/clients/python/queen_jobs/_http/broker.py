@@ -9,6 +9,7 @@ import copy
 import random
 import time
 from collections.abc import Coroutine
+from contextlib import nullcontext
 from typing import Any, TypeVar, cast
 from urllib.error import URLError
 
@@ -18,12 +19,15 @@ from .._errors import QueenError, log
 from .connections import Request
 from .credentials import Token, bearer, split_url, without_secret
 from .encoding import to_json
-from .transport import is_direct, is_hang_up, send
+from .patches import HTTPX, Patch, patch_of
+from .transport import is_hang_up, send
+from .untraced import untraced
 
 POLL_SECONDS = 30
 REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit.
 API = "/api/v1/"
 REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as it is.
+REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
 
 T = TypeVar("T")
 
@@ -52,10 +56,17 @@ class Broker:
         # Where an async token function runs, if not in the caller's loop.
         self.token_loop: asyncio.AbstractEventLoop | None = None
         self.blocks = blocks
+        self.is_traced = True
 
     def with_mode(self, *, blocks: bool) -> "Broker":
         other = copy.copy(self)
         other.blocks = blocks
+        return other
+
+    def in_background(self, *, blocks: bool = False) -> "Broker":
+        """Returns a copy whose requests have no spans."""
+        other = self.with_mode(blocks=blocks)
+        other.is_traced = False
         return other
 
     async def sleep(self, seconds: float) -> None:
@@ -68,8 +79,9 @@ class Broker:
     def url(self) -> str:
         return self._url
 
-    def is_direct(self) -> bool:
-        return is_direct(self._url)
+    def is_mocked(self) -> bool:
+        """Whether a test answers the requests. The fake has no URL."""
+        return not self._url or patch_of(HTTPX) is Patch.MOCK
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
         if self._basic:
@@ -101,7 +113,8 @@ class Broker:
     async def send(self, request: Request) -> Any:
         """Like `request`, for one that is prepared."""
         try:
-            response = await self._send_or_repeat(request)
+            with nullcontext() if self.is_traced else untraced():
+                response = await self._send_or_repeat(request)
         except httpx.InvalidURL:
             if "@" not in self._url:
                 raise
@@ -118,13 +131,16 @@ class Broker:
 
     async def _send_or_repeat(self, request: Request) -> httpx.Response:
         """Repeats a harmless request once after a hang-up."""
+        sent_at = time.monotonic()
         try:
             return await send(request, blocks=self.blocks)
         except httpx.RequestError as error:
-            may_repeat = is_hang_up(error) and request.path == REPEATABLE_WRITE
+            is_harmless = request.is_read or request.path == REPEATABLE_WRITE
+            has_time = time.monotonic() - sent_at < REPEAT_WITHIN_SECONDS
+            may_repeat = is_hang_up(error) and is_harmless and has_time
             if not may_repeat:
                 raise
-        return await send(request, blocks=self.blocks)
+        return await send(request.repeated(), blocks=self.blocks)
 
 
 def _content_of(response: httpx.Response, request: Request) -> Any:

@@ -29,6 +29,14 @@ class Request(NamedTuple):
     headers: dict[str, str]
     content: bytes | None
     seconds: float
+    is_repeat: bool = False  # If so, it avoids the idle connections, which may all be closed.
+
+    @property
+    def is_read(self) -> bool:
+        return self.method == "GET"
+
+    def repeated(self) -> "Request":
+        return self._replace(is_repeat=True)
 
 
 class _Closable(Protocol):
@@ -42,7 +50,7 @@ Client = TypeVar("Client", bound=_Closable)
 
 class _LoopClient(httpx.AsyncClient):
     def __init__(self, url: str) -> None:
-        super().__init__(**_settings(url), event_hooks={"response": [self._note_socket]})
+        super().__init__(**settings_for(url), event_hooks={"response": [self._note_socket]})
         self.sockets: WeakSet[socket.socket] = WeakSet()
 
     async def _note_socket(self, response: httpx.Response) -> None:
@@ -114,10 +122,10 @@ def _drop_clients_of_closed_loops() -> None:
 
 @functools.cache
 def _client_of_process(pid: int, url: str) -> httpx.Client:
-    return httpx.Client(**_settings(url))
+    return httpx.Client(**settings_for(url))
 
 
-def _settings(url: str) -> dict[str, Any]:
+def settings_for(url: str) -> dict[str, Any]:
     return {
         "proxy": proxy_for(url),
         "trust_env": False,
@@ -126,9 +134,14 @@ def _settings(url: str) -> dict[str, Any]:
     }
 
 
-@functools.cache
 def tls_context(url: str) -> ssl.SSLContext:
     """Reads SSL_CERT_FILE at the first request to each URL."""
+    return _tls_context_of_process(os.getpid(), url)
+
+
+@functools.cache
+def _tls_context_of_process(pid: int, url: str) -> ssl.SSLContext:
+    """gevent may patch ssl after a fork, and its sockets do not work with an older context."""
     return ssl.create_default_context()
 
 

@@ -15,6 +15,7 @@ from urllib.error import URLError
 from .._errors import has_status
 from .broker import complete
 from .threads import in_thread
+from .untraced import untraced
 
 OPEN_REQUESTS = 2  # With this many, further adds gather.
 GATHER_SECONDS = 0.1  # Then they are sent, however many requests are open.
@@ -153,7 +154,8 @@ class _Lanes:
                 return
             self._count_requests(batch.lane, +1)
         try:
-            results = await batch.post(",".join(texts.values()))
+            with untraced():
+                results = await batch.post(",".join(texts.values()))
             self._settle({waiter: [result] for waiter, result in zip(texts, results, strict=True)})
         except Exception as error:
             may_pass_alone = len(texts) > 1 and has_status(error, *REFUSALS)

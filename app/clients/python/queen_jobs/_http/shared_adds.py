@@ -18,7 +18,7 @@ SAFE_WINDOW_SECONDS = 120  # Covers a push, the look-up and the repeat.
 
 async def push(broker: Broker, queue: str, items: list[dict[str, Any]]) -> Results:
     """Returns the broker's result for each item."""
-    if not broker.is_direct():
+    if broker.is_mocked():  # A mock must see each job.
         return list(await broker.request("POST", "push", {"items": items}))
     text = to_json(items)[1:-1]  # Before the caller can change a payload.
     kinds = {_kind_of(item) for item in items}
@@ -45,7 +45,7 @@ def _kind_of(item: dict[str, Any]) -> str:
     return "plain" if is_immediate else "delayed"
 
 
-@dataclass(repr=False)  # An error tracker shows local variables, and must not see the token.
+@dataclass(repr=False)  # It would show the token.
 class _Target:
     """Where jobs go, and in whose name."""
 
@@ -64,7 +64,7 @@ class _Target:
             may_repeat = is_hang_up(error.__cause__) and await self._drops_repeats()
             if not may_repeat:
                 raise
-        return list(await self.broker.send(request))
+        return list(await self.broker.send(request.repeated()))
 
     async def _drops_repeats(self) -> bool:
         """Whether the queue would drop the repeat of a stored job."""

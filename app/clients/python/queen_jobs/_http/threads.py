@@ -7,14 +7,15 @@ import asyncio
 import contextvars
 import functools
 import os
+import queue
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from queue import SimpleQueue
 from typing import Any, TypeVar
 
 T = TypeVar("T")
-Inbox = SimpleQueue[tuple[Callable[[], Any], Future[Any]]]
+# A SimpleQueue that was imported before gevent's patches would block all greenlets.
+Inbox = queue.Queue[tuple[Callable[[], Any], Future[Any]]]
 
 
 def in_thread(call: Callable[[], T]) -> Future[T]:
@@ -23,7 +24,7 @@ def in_thread(call: Callable[[], T]) -> Future[T]:
     try:
         inbox = idle.pop()
     except IndexError:
-        inbox = SimpleQueue()
+        inbox = queue.Queue()
         threading.Thread(target=_serve, args=(inbox, idle), name="queen_jobs", daemon=True).start()
     future: Future[T] = Future()
     future.set_running_or_notify_cancel()

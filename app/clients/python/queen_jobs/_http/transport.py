@@ -1,50 +1,26 @@
-"""Chooses how a request is sent. Anything unusual goes through httpx, which costs several times the CPU time."""
+"""Chooses how a request is sent.
+
+Anything unusual goes through httpx, which costs several times the CPU time.
+"""
 
 import functools
 import logging
 import re
-import sys
 from collections.abc import Awaitable, Callable
-from types import FunctionType
 
 import httpx
 
 from . import direct_blocking
-from .connections import Request, async_client, blocking_client, proxy_for
+from .connections import Request, async_client, blocking_client, proxy_for, settings_for
+from .patches import AIOHTTP, HTTP_CLIENT, HTTPX, Patch, patch_of
 
 MAX_DIRECT_BYTES = 1 << 20  # httpx gives each part of a long upload its own timeout.
 PLAIN_URL = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?(/[\w-][\w.-]*)*", re.ASCII)
 PLAIN_PATH = re.compile(r"[\w%/?&=+.~-]{1,8000}", re.ASCII)
-OWN_PACKAGES = {"httpx", "httpx._transports", "httpcore._sync", "httpcore._async"}
-# What mocks and tracers replace.
-HOOKS = [
-    ("httpx", "Client", "send"),
-    ("httpx", "AsyncClient", "send"),
-    ("httpx", "Client", "_send_single_request"),
-    ("httpx", "AsyncClient", "_send_single_request"),
-    ("httpx", "Client", "_transport_for_url"),
-    ("httpx", "AsyncClient", "_transport_for_url"),
-    ("httpx", "HTTPTransport", "handle_request"),
-    ("httpx", "AsyncHTTPTransport", "handle_async_request"),
-    ("httpcore", "ConnectionPool", "handle_request"),
-    ("httpcore", "AsyncConnectionPool", "handle_async_request"),
-]
+
+Sender = Callable[[Request], Awaitable[httpx.Response]]
 
 _httpx_log = logging.getLogger("httpx")
-
-
-def is_direct(url: str) -> bool:
-    """False with a proxy, or if the application has patched httpx or asked for its log by name."""
-    if not _is_plain(url) or logging.NOTSET < _httpx_log.level <= logging.INFO:
-        return False
-    for package, owner, name in HOOKS:
-        method = getattr(getattr(sys.modules.get(package), owner, None), name, None)
-        if method is not None and (
-            type(method) is not FunctionType
-            or method.__globals__.get("__package__") not in OWN_PACKAGES
-        ):
-            return False
-    return True
 
 
 def is_hang_up(error: BaseException | None) -> bool:
@@ -54,46 +30,72 @@ def is_hang_up(error: BaseException | None) -> bool:
 
 async def send(request: Request, *, blocks: bool) -> httpx.Response:
     """Raises the exceptions of httpx, whichever way it takes."""
-    method, url, path, headers, content, seconds = request
-    follows = method == "GET"
-    if (
-        len(content or b"") <= MAX_DIRECT_BYTES
-        and PLAIN_PATH.fullmatch(path)
-        and is_direct(url)
-        and (direct := direct_blocking.send if blocks else _async_sender())
-    ):
+    direct = _direct_sender(blocks=blocks) if _may_bypass_httpx(request) else None
+    if direct:
         response = await direct(request)
-        if not (follows and response.is_redirect):
+        must_follow = request.is_read and response.is_redirect
+        if not must_follow:
             return response
-    full = httpx.Request(
-        method,
-        url + path,
-        content=content,
-        headers=headers,
-        extensions={"timeout": httpx.Timeout(seconds).as_dict()},
-    )
-    if blocks:
-        return blocking_client(url).send(full, follow_redirects=follows)
-    return await (await async_client(url)).send(full, follow_redirects=follows)
+    return _send_by_blocking_httpx(request) if blocks else await _send_by_async_httpx(request)
+
+
+def _may_bypass_httpx(request: Request) -> bool:
+    is_small = len(request.content or b"") <= MAX_DIRECT_BYTES
+    is_plain = _is_plain(request.url) and PLAIN_PATH.fullmatch(request.path) is not None
+    is_logged = logging.NOTSET < _httpx_log.level <= logging.INFO
+    return is_small and is_plain and not is_logged and patch_of(HTTPX) is Patch.NONE
 
 
 @functools.cache
 def _is_plain(url: str) -> bool:
+    if not PLAIN_URL.fullmatch(url):
+        return False
     try:
-        return (
-            bool(PLAIN_URL.fullmatch(url))
-            and 0 < (httpx.URL(url).port or 80) < 1 << 16
-            and not proxy_for(url)
-        )
+        port = httpx.URL(url).port or 80
     except httpx.InvalidURL:
         return False
+    return port < 1 << 16 and not proxy_for(url)
+
+
+def _direct_sender(*, blocks: bool) -> Sender | None:
+    """A mock of http.client or aiohttp is meant for the application's own requests."""
+    if patch_of(HTTP_CLIENT if blocks else AIOHTTP) is Patch.MOCK:
+        return None
+    return direct_blocking.send if blocks else _aiohttp_sender()
 
 
 @functools.cache
-def _async_sender() -> Callable[[Request], Awaitable[httpx.Response]] | None:
-    """aiohttp is slow to import, and a program that runs from a checkout may lack it, or have an old one."""
+def _aiohttp_sender() -> Sender | None:
+    """aiohttp is slow to import. Beside a checkout, it may also be missing or too old."""
     try:
         from . import direct_async
     except ImportError:
         return None
     return direct_async.send
+
+
+def _send_by_blocking_httpx(request: Request) -> httpx.Response:
+    outgoing = _for_httpx(request)
+    if request.is_repeat:
+        with httpx.Client(**settings_for(request.url)) as fresh:
+            return fresh.send(outgoing, follow_redirects=request.is_read)
+    return blocking_client(request.url).send(outgoing, follow_redirects=request.is_read)
+
+
+async def _send_by_async_httpx(request: Request) -> httpx.Response:
+    outgoing = _for_httpx(request)
+    if request.is_repeat:
+        async with httpx.AsyncClient(**settings_for(request.url)) as fresh:
+            return await fresh.send(outgoing, follow_redirects=request.is_read)
+    client = await async_client(request.url)
+    return await client.send(outgoing, follow_redirects=request.is_read)
+
+
+def _for_httpx(request: Request) -> httpx.Request:
+    return httpx.Request(
+        request.method,
+        request.url + request.path,
+        content=request.content,
+        headers=request.headers,
+        extensions={"timeout": httpx.Timeout(request.seconds).as_dict()},
+    )
