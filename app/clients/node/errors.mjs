@@ -98,6 +98,14 @@ export function isNotFound(error) {
 }
 
 /**
+ * Whether the broker has refused a task's request because its queue must be created first.
+ * @param {unknown} error
+ */
+export function isQueueMissing(error) {
+    return hasStatus(error, 404) && error.answer.code === 'no_such_queue';
+}
+
+/**
  * Describes a failed request in one line. fetch puts the reason into the error's cause.
  * @param {any} error
  */

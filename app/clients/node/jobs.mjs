@@ -1,15 +1,20 @@
 // The calls that an application makes.
-import { addJobs, changeJob, readFlow, readJob, waitForJob } from './client/calls.mjs';
+import { Callers } from './client/callers.mjs';
+import {
+    addJobs,
+    changeJob,
+    readFlow,
+    readJob,
+    waitForJob,
+    writeAndCheck,
+} from './client/calls.mjs';
 import { warnOfPool } from './client/database.mjs';
-import { Groups } from './client/groups.mjs';
 import { checkId, checkOptions } from './client/input.mjs';
 import { itemOf, requiredTimeOf, splitJob, timerOf } from './client/items.mjs';
-import { Queues } from './client/queues.mjs';
 import { pushInTransaction } from './client/transactions.mjs';
 import { endpoint } from './execution/endpoint.mjs';
 import { Broker } from './http/broker.mjs';
 import { pathOf } from './http/paths.mjs';
-import { FirstUses } from './tasks/definitions.mjs';
 import { Task } from './tasks/task.mjs';
 import { workOf } from './tasks/task_handlers.mjs';
 import { FakeBroker } from './testing/fake_broker.mjs';
@@ -31,8 +36,8 @@ const DEFAULT_URL = 'http://127.0.0.1:6632';
  * @typedef {object} JobsOptions
  * @property {string | undefined} [url] The broker's address. The default is `QUEEN_URL`, or else
  *     `http://127.0.0.1:6632`.
- * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is called for
- *     each request, and may be async.
+ * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is asked for
+ *     the token of each call, and may be async.
  * @property {string | undefined} [group] The consumer group. The default is each queue's oldest.
  * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, if it is given.
  */
@@ -45,13 +50,7 @@ const DEFAULT_URL = 'http://127.0.0.1:6632';
  * @param {{ group?: string, fake?: Fake }} options
  */
 function partsOf(broker, { group, fake }) {
-    return {
-        broker,
-        queues: new Queues(broker),
-        groups: new Groups(broker, group),
-        firstUses: new FirstUses(broker),
-        fake,
-    };
+    return { broker, callers: new Callers(broker, group), fake };
 }
 
 /**
@@ -132,8 +131,10 @@ export class Jobs {
      * @throws `QueenError` if the broker refuses the request.
      * @throws `Error` if the queue cannot become a job queue, as when it is protected.
      */
-    createQueue(queue, options) {
-        return this.#parts.queues.create(queue, options);
+    async createQueue(queue, options) {
+        const wanted = { ...options };
+        const { queues } = await this.#parts.callers.current();
+        await queues.create(queue, wanted);
     }
 
     /**
@@ -149,7 +150,7 @@ export class Jobs {
      */
     work(handlers, options = {}) {
         if (this.#parts.fake) return this.#parts.fake.work(handlers, options);
-        return new Worker(this.#parts, ...workOf(handlers, options));
+        return new Worker(this.#parts.callers.forWorker(), ...workOf(handlers, options));
     }
 
     /**
@@ -180,7 +181,9 @@ export class Jobs {
      */
     async addOrFind(queue, payload, options = {}) {
         const item = itemOf(queue, payload, options);
-        const [added] = await addJobs(this.#parts, queue, [item]);
+        const [added] = await writeAndCheck(this.#parts, queue, (broker) =>
+            addJobs(broker, queue, [item]),
+        );
         return added;
     }
 
@@ -194,7 +197,7 @@ export class Jobs {
     async addMany(queue, jobs) {
         const items = [...jobs].map(splitJob).map((job) => itemOf(queue, job.payload, job.options));
         if (items.length === 0) return [];
-        return addJobs(this.#parts, queue, items);
+        return writeAndCheck(this.#parts, queue, (broker) => addJobs(broker, queue, items));
     }
 
     /**
@@ -213,7 +216,7 @@ export class Jobs {
         warnOfPool('addInTransaction', client);
         await pushInTransaction(client, item);
         // The caller's transaction must not wait for the broker.
-        void this.#parts.queues.check(queue);
+        void this.#parts.callers.current().then(({ queues }) => queues.check(queue));
         return item.transactionId;
     }
 
@@ -227,9 +230,9 @@ export class Jobs {
      * @throws The errors of `add`.
      */
     async debounce(queue, key, payload, when) {
-        const { broker, queues } = this.#parts;
-        await broker.request('POST', 'timers', [timerOf(queue, key, payload, when)]);
-        await queues.check(queue);
+        await writeAndCheck(this.#parts, queue, (broker) =>
+            broker.request('POST', 'timers', [timerOf(queue, key, payload, when)]),
+        );
         return key;
     }
 
@@ -259,9 +262,9 @@ export class Jobs {
      */
     async schedule(queue, key, payload, options) {
         checkOptions(options, 'cron', 'timezone', 'everySeconds', 'overlap');
-        const { broker, queues } = this.#parts;
-        await broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options });
-        await queues.check(queue);
+        await writeAndCheck(this.#parts, queue, (broker) =>
+            broker.request('PUT', pathOf('schedules', queue, key), { payload, ...options }),
+        );
     }
 
     /**
@@ -355,6 +358,6 @@ export class Jobs {
      * app.post('/jobs/mail', jobs.handler(send));
      */
     handler(work, secret = process.env.QUEENCTL_WORK_SECRET) {
-        return endpoint(this.#parts.broker, this.#parts.queues, work, secret);
+        return endpoint(this.#parts.broker, this.#parts.callers, work, secret);
     }
 }

@@ -8,14 +8,13 @@ import { push } from '../http/shared_adds.mjs';
 /**
  * @import { Broker } from '../http/broker.mjs'
  * @import { Added, FlowStatus, Job, JobState, PageOptions } from '../types.mjs'
- * @import { Groups } from './groups.mjs'
+ * @import { Callers } from './callers.mjs'
  * @import { Item } from './items.mjs'
- * @import { Queues } from './queues.mjs'
  */
 
 /**
  * A broker, and what the client knows of it.
- * @typedef {{ broker: Broker, queues: Queues, groups: Groups }} Connection
+ * @typedef {{ broker: Broker, callers: Callers }} Connection
  */
 
 /** The pause between the polls of a wait. The broker answers at once if the queue is missing. */
@@ -30,12 +29,28 @@ const TOO_LATE = {
 };
 
 /**
+ * Makes a call that writes to a queue by its name, and warns unless that is a job queue.
+ * @template Result
  * @param {Connection} connection
+ * @param {string} queue
+ * @param {(broker: Broker) => Promise<Result>} write
+ * @returns {Promise<Result>}
+ */
+export async function writeAndCheck(connection, queue, write) {
+    const broker = connection.broker.forCall();
+    const result = await write(broker);
+    const { queues } = await connection.callers.current(broker);
+    await queues.check(queue);
+    return result;
+}
+
+/**
+ * @param {Broker} broker
  * @param {string} queue
  * @param {Item[]} items
  * @returns {Promise<Added[]>}
  */
-export async function addJobs({ broker, queues }, queue, items) {
+export async function addJobs(broker, queue, items) {
     if (!items.every(hasTextId)) throw new TypeError('id must be a string');
     const results = await push(broker, queue, items);
 
@@ -48,7 +63,6 @@ export async function addJobs({ broker, queues }, queue, items) {
         );
     }
 
-    await queues.check(queue);
     return results.map((result) => ({
         id: result.transaction_id,
         duplicate: result.status === 'duplicate',
@@ -71,8 +85,9 @@ function hasTextId({ transactionId }) {
  * @param {Record<string, string>} [parameters] Further parameters of the query string.
  * @returns {Promise<Job | null>}
  */
-export async function readJob({ broker, groups }, queue, id, parameters) {
+export async function readJob({ callers }, queue, id, parameters) {
     const path = pathOf('jobs', queue, String(id));
+    const { broker, groups } = await callers.current();
     try {
         return await groups.within(queue, (consumerGroup = '') => {
             const query = new URLSearchParams({ consumerGroup, ...parameters });
@@ -122,8 +137,9 @@ export async function waitForJob(connection, queue, id, seconds) {
  * @param {object} [body]
  * @returns {Promise<boolean>} False if the job is unknown, or if it is too late.
  */
-export async function changeJob({ broker, groups }, queue, id, action, body) {
+export async function changeJob({ callers }, queue, id, action, body) {
     const path = pathOf('jobs', queue, String(id), action);
+    const { broker, groups } = await callers.current();
     try {
         await groups.within(queue, (consumerGroup) =>
             broker.request('POST', path, { ...body, consumerGroup }),
@@ -143,7 +159,8 @@ export async function changeJob({ broker, groups }, queue, id, action, body) {
  * @param {PageOptions<JobState>} page
  * @returns {Promise<{ jobs: Omit<Job, 'queue'>[], nextAfter: string | null }>}
  */
-export async function listJobs({ broker, groups }, queue, page) {
+export async function listJobs({ callers }, queue, page) {
+    const { broker, groups } = await callers.current();
     try {
         return await groups.within(queue, (consumerGroup) => {
             const query = queryOf({ ...page, consumerGroup });

@@ -2,7 +2,10 @@
 // A group that someone creates later by mistake therefore changes nothing.
 import { hasStatus } from '../errors.mjs';
 
-/** @import { Broker } from '../http/broker.mjs' */
+/**
+ * @import { Broker } from '../http/broker.mjs'
+ * @import { Memory } from './memory.mjs'
+ */
 
 /** @typedef {{ name: string, subscriptionCreatedAt: string | null }} Group */
 
@@ -11,16 +14,18 @@ const DEFAULT_GROUP = '__QUEUE_MODE__';
 export class Groups {
     #broker;
     #given;
-    /** @type {Map<string, string>} */
-    #chosen = new Map();
+    /** @type {Memory<string>} */
+    #chosen;
 
     /**
      * @param {Broker} broker
-     * @param {string} [given] The option `group`.
+     * @param {string | undefined} given The option `group`.
+     * @param {Memory} memory
      */
-    constructor(broker, given) {
+    constructor(broker, given, memory) {
         this.#broker = broker;
         this.#given = given;
+        this.#chosen = memory.section('groups');
     }
 
     /**

@@ -6,6 +6,7 @@ import { checkNames } from './input.mjs';
 /**
  * @import { Broker } from '../http/broker.mjs'
  * @import { Delivery } from '../types.mjs'
+ * @import { Memory } from './memory.mjs'
  */
 
 /** How long the client trusts what it has learned of a queue. */
@@ -71,18 +72,23 @@ async function readQueue(broker, queue, limits) {
 export class Queues {
     #broker;
 
-    /** @type {Map<string, { until: number, knowledge: Promise<Knowledge> }>} */
-    #known = new Map();
+    /** @type {Memory<{ until: number, knowledge: Promise<Knowledge> }>} */
+    #known;
 
     /**
      * Each queue's options as they were last read, for a caller that cannot wait.
-     * @type {Map<string, QueueOptions | undefined>}
+     * @type {Memory<QueueOptions | undefined>}
      */
-    latestOptions = new Map();
+    latestOptions;
 
-    /** @param {Broker} broker */
-    constructor(broker) {
+    /**
+     * @param {Broker} broker
+     * @param {Memory} memory
+     */
+    constructor(broker, memory) {
         this.#broker = broker;
+        this.#known = memory.section('queues');
+        this.latestOptions = memory.section('options');
     }
 
     /**

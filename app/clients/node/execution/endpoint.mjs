@@ -10,12 +10,12 @@ const MAX_PAYLOAD_BYTES = 64 << 20;
 
 /**
  * @param {import('../http/broker.mjs').Broker} broker
- * @param {import('../client/queues.mjs').Queues} queues
+ * @param {import('../client/callers.mjs').Callers} callers
  * @param {import('../types.mjs').Handler} work
  * @param {string} [secret]
  * @returns {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse) => Promise<void>}
  */
-export function endpoint(broker, queues, work, secret) {
+export function endpoint(broker, callers, work, secret) {
     // During a rotation there are two secrets, and the runner signs with both.
     const key = Buffer.from(/^\s*whsec_(\S+)/.exec(secret ?? '')?.[1] ?? '', 'base64');
     if (key.length === 0)
@@ -43,6 +43,7 @@ export function endpoint(broker, queues, work, secret) {
         guarded = true;
         const attempt = new Attempt(broker, delivery);
         response.on('close', () => attempt.stop('the runner has closed the request'));
+        const { queues } = await callers.current();
         const {
             status,
             resultJson,

@@ -34,6 +34,11 @@ export class Broker {
      * @param {string} text
      */
     warn = (text) => console.warn(text);
+    /**
+     * Marks all requests as those of a task, so that none creates an ordered queue.
+     * @type {'plain' | 'encrypted' | undefined}
+     */
+    task;
     #url;
     #token;
     #fetch;
@@ -67,6 +72,30 @@ export class Broker {
         const copy = new Broker(this.#url, this.#token, this.#fetch);
         copy.#isTraced = false;
         return copy;
+    }
+
+    get hasTokenFunction() {
+        return typeof this.#token === 'function';
+    }
+
+    /**
+     * A broker for the requests of one call. It calls a token function only once.
+     * @param {Broker['task']} [task]
+     * @returns {Broker}
+     */
+    forCall(task) {
+        if (!task && !this.hasTokenFunction) return this;
+        /** @type {string | Promise<string>} */
+        let token;
+        const sameToken = () => {
+            token ??= this.token();
+            return token;
+        };
+        const source = this.hasTokenFunction ? sameToken : this.#token;
+        const broker = new Broker(this.#url, source, this.#fetch);
+        broker.warn = this.warn;
+        broker.task = task;
+        return broker;
     }
 
     /** Fails the open requests, and all later ones. */
@@ -116,6 +145,7 @@ export class Broker {
             /** @type {Record<string, string>} */
             const headers = { 'Content-Type': 'application/json' };
             if (token) headers.Authorization = `Bearer ${token}`;
+            if (this.task) headers['Queen-Task'] = this.task;
 
             /** @type {Request} */
             const request = { method, headers, body: json, signal, cache: 'no-store' };

@@ -65,7 +65,9 @@ function kindOf({ flow, delaySeconds, deliverAt }) {
  * @param {string} kind
  */
 function laneOf(target, kind) {
-    const key = [target.broker.url, target.token, kind, target.queue].join('\n');
+    const key = [target.broker.url, target.broker.task, target.token, kind, target.queue].join(
+        '\n',
+    );
     let lane = lanes.get(key);
     if (!lane) {
         lane = new Lane(

@@ -10,14 +10,15 @@ import { pathOf } from '../http/paths.mjs';
 import { sendDefinitions } from './definitions.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
+import { TaskQueue } from './task_queue.mjs';
 import { traceHeaders } from './tracing.mjs';
 
 /**
  * @import { Connection } from '../client/calls.mjs'
  * @import { Item } from '../client/items.mjs'
+ * @import { Broker } from '../http/broker.mjs'
  * @import { Added, AddOptions, Handler, Job, JobState, PageOptions } from '../types.mjs'
  * @import { RunningJob, Transaction, When } from '../types.mjs'
- * @import { FirstUses } from './definitions.mjs'
  * @import { TaskHandler } from './task_handlers.mjs'
  * @import { Recurrence, TaskOptions } from './task_options.mjs'
  */
@@ -65,7 +66,7 @@ import { traceHeaders } from './tracing.mjs';
  * What a task needs of its Jobs.
  * @typedef {object} Client
  * @property {CallsByQueue} jobs
- * @property {() => Connection & { firstUses: FirstUses, fake?: object }} parts A function, because
+ * @property {() => Connection & { fake?: object }} parts A function, because
  *     `jobs.fake()` replaces them.
  */
 
@@ -357,10 +358,24 @@ export class Task {
      * @param {string} path
      * @param {object} body
      */
-    async #request(method, path, body) {
-        const { broker, firstUses } = this.#client.parts();
-        await firstUses.create(this.name, this.#definition.options);
-        return broker.request(method, path, body);
+    #request(method, path, body) {
+        return this.#withQueue(this.#client.parts(), (broker) =>
+            broker.request(method, path, body),
+        );
+    }
+
+    /**
+     * @template Result
+     * @param {Connection} connection
+     * @param {(broker: Broker) => Promise<Result>} call
+     * @returns {Promise<Result>}
+     */
+    async #withQueue(connection, call) {
+        const kind = this.#options.encryptionEnabled ? 'encrypted' : 'plain';
+        const broker = connection.broker.forCall(kind);
+        const caller = await connection.callers.current(broker);
+        const queue = new TaskQueue(caller, this.name, this.#definition.options);
+        return queue.use(() => call(broker));
     }
 
     /**
@@ -398,8 +413,7 @@ export class Task {
             await addAllInTransaction(tx, this.name, items);
             return items.map((item) => ({ id: item.transactionId, duplicate: false }));
         }
-        await parts.firstUses.create(this.name, this.#definition.options);
-        return addJobs(parts, this.name, items);
+        return this.#withQueue(parts, (broker) => addJobs(broker, this.name, items));
     }
 }
 
