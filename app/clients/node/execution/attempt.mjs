@@ -15,14 +15,20 @@ const LEASE_LOST = 'the job was cancelled, or its lease has expired';
 const MAX_POSTPONE_SECONDS = 31_536_000;
 
 /**
- * @typedef {{ status: 'completed' | 'failed' | 'dlq' | 'retry', resultJson?: string, thrown?: unknown, delaySeconds?: number }} Outcome
+ * @typedef {object} Outcome
+ * @property {'completed' | 'failed' | 'dlq' | 'retry'} status
+ * @property {string} [resultJson]
+ * @property {unknown} [thrown]
+ * @property {boolean} [timedOut]
+ * @property {number} [delaySeconds] of a retry
  */
 
 export class Attempt {
     #broker;
     #delivery;
     #owner;
-    #context = new AsyncResource('QueenJob'); // a copy of the creator's, which the handler may change
+    /** A copy of the creator's context, which the handler may change. */
+    #context = new AsyncResource('QueenJob');
     #controller = new AbortController();
     #ended = false;
     /** @type {(outcome: Outcome) => void} */
@@ -31,14 +37,22 @@ export class Attempt {
     #outcome = new Promise((resolve) => {
         this.#resolve = resolve;
     });
-    /** @type {Outcome | undefined} of postpone() or process.exit(), even if the handler catches what they throw */
+    /**
+     * The outcome of postpone() or process.exit(), even if the handler catches what they throw.
+     * @type {Outcome | undefined}
+     */
     #verdict;
     /** @type {unknown[]} the latest progress, until it is sent */
     #unsent = [];
     #reports = Promise.resolve();
     stopped = false;
     lostLease = false;
-    /** @type {Promise<void> | undefined} the handler's end, while it runs; that can be long after the outcome */
+    /** @type {RunningJob | undefined} from the call of the handler */
+    job;
+    /**
+     * The handler's end, while it runs. That can be long after the outcome.
+     * @type {Promise<void> | undefined}
+     */
     running;
 
     /**
@@ -52,44 +66,15 @@ export class Attempt {
         this.#owner = contain ? { onError: this.#onStray, onExit: this.#onExit } : undefined;
     }
 
-    /** Never rejects. @type {(work: Handler, lastAttempt: boolean, onBadResult?: (loss: string) => void) => Promise<Outcome>} */
+    /**
+     * Calls the handler, unless the attempt is stopped already.
+     * @param {Handler} work
+     * @param {boolean} lastAttempt
+     * @param {(loss: string) => void} [onBadResult] is told if JSON cannot hold the result
+     * @returns {Promise<Outcome>} never rejects
+     */
     run(work, lastAttempt, onBadResult = this.#broker.warn) {
-        const { transactionId: id, queue, deliveryAttempt: attempt, data } = this.#delivery;
-        /** @type {{ signal: AbortSignal }} Node makes the signal at its first use, which is costly. */
-        let holder = this.#controller;
-        /** @type {() => Promise<Outcome>} */
-        const call = async () => {
-            try {
-                if (this.stopped) holder.signal.throwIfAborted();
-                const result = await work(data, {
-                    id,
-                    queue,
-                    attempt,
-                    lastAttempt,
-                    progress: this.#progress,
-                    postpone: this.#postpone,
-                    get signal() {
-                        return holder.signal;
-                    },
-                    set signal(signal) {
-                        holder = { signal };
-                    },
-                    payload: data,
-                    headers: this.#delivery.headers ?? {},
-                    once: this.once,
-                });
-                if (types.isGeneratorObject(result))
-                    throw new TypeError(
-                        'a handler cannot be a generator, because its body would not run',
-                    );
-                return {
-                    status: 'completed',
-                    resultJson: resultJson(this.#delivery, result, onBadResult),
-                };
-            } catch (thrown) {
-                return failureOf(thrown);
-            }
-        };
+        const call = () => this.#call(work, lastAttempt, onBadResult);
         this.running = this.#asJob(call).then((outcome) => {
             this.running = undefined;
             this.#end(outcome);
@@ -97,7 +82,11 @@ export class Attempt {
         return this.#outcome;
     }
 
-    /** Tells the handler to stop. With an outcome, the attempt ends without waiting for it. @type {(reason: string, outcome?: Outcome) => void} */
+    /**
+     * Tells the handler to stop.
+     * @param {string} reason
+     * @param {Outcome} [outcome] ends the attempt without waiting for the handler
+     */
     stop(reason, outcome) {
         if (this.#ended) return;
         this.stopped = true;
@@ -105,23 +94,88 @@ export class Attempt {
         this.#asJob(() => this.#controller.abort(new Error(reason)));
     }
 
-    /** @param {'expired' | 'refused'} how by the local deadline, or by the broker, which also refuses a cancelled job */
+    /**
+     * @param {'expired' | 'refused'} how by the local deadline, or by the broker, which also
+     *     refuses a cancelled job
+     */
     async loseLease(how) {
         if (this.#ended || this.lostLease) return;
         this.lostLease = true;
         this.stop(LEASE_LOST);
-        if (
-            how === 'refused' &&
-            (await lookUpJob(this.#broker, this.#delivery))?.state === 'cancelled'
-        )
-            return;
-        this.#broker.warn(
-            `The job ${this.#delivery.transactionId} of ${this.#delivery.queue} has lost its lease, and may run again elsewhere`,
-        );
+        if (how === 'refused') {
+            const job = await lookUpJob(this.#broker, this.#delivery);
+            if (job?.state === 'cancelled') return;
+        }
+        this.#warn('has lost its lease, and may run again elsewhere');
     }
 
-    /** @type {<Result>(call: () => Result) => Result} */
-    #asJob = (call) => this.#context.runInAsyncScope(() => catchingStrays(this.#owner, call));
+    /**
+     * @param {Handler} work
+     * @param {boolean} lastAttempt
+     * @param {(loss: string) => void} onBadResult
+     * @returns {Promise<Outcome>}
+     */
+    async #call(work, lastAttempt, onBadResult) {
+        try {
+            if (this.stopped) this.#controller.signal.throwIfAborted();
+            this.job = this.#newJob(lastAttempt);
+            const result = await work(this.#delivery.data, this.job);
+            if (types.isGeneratorObject(result)) {
+                throw new TypeError(
+                    'a handler cannot be a generator, because its body would not run',
+                );
+            }
+            return {
+                status: 'completed',
+                resultJson: resultJson(this.#delivery, result, onBadResult),
+            };
+        } catch (thrown) {
+            return failureOf(thrown);
+        }
+    }
+
+    /**
+     * @param {boolean} lastAttempt
+     * @returns {RunningJob}
+     */
+    #newJob(lastAttempt) {
+        const delivery = this.#delivery;
+        /** @type {{ signal: AbortSignal }} A signal is costly, so Node makes it at first use. */
+        let holder = this.#controller;
+        return {
+            id: delivery.transactionId,
+            queue: delivery.queue,
+            attempt: delivery.deliveryAttempt,
+            lastAttempt,
+            progress: this.#progress,
+            postpone: this.#postpone,
+            get signal() {
+                return holder.signal;
+            },
+            set signal(signal) {
+                holder = { signal };
+            },
+            payload: delivery.data,
+            headers: delivery.headers ?? {},
+            once: this.once,
+        };
+    }
+
+    /**
+     * Runs the application's code in the job's context, and under its guards.
+     * @template Result
+     * @param {() => Result} call
+     * @returns {Result}
+     */
+    #asJob(call) {
+        return this.#context.runInAsyncScope(() => catchingStrays(this.#owner, call));
+    }
+
+    /** @param {string} event what has happened to the job */
+    #warn(event) {
+        const { transactionId, queue } = this.#delivery;
+        this.#broker.warn(`The job ${transactionId} of ${queue} ${event}`);
+    }
 
     /** @param {Outcome} outcome */
     #end(outcome) {
@@ -131,14 +185,15 @@ export class Attempt {
 
     /** @param {unknown} thrown */
     #onStray = (thrown) => {
-        if (this.#ended)
-            this.#broker.warn(
-                `The job ${this.#delivery.transactionId} of ${this.#delivery.queue} threw after its end: ${errorText(thrown)}`,
-            );
+        if (this.#ended) this.#warn(`threw after its end: ${errorText(thrown)}`);
         this.stop('the job has failed', failureOf(thrown));
     };
 
-    /** A connection that a job opened keeps its context after the job, and may serve the application's shutdown. @param {Error} error */
+    /**
+     * An exit after the job is allowed. A connection that the job opened keeps its context, and may
+     * serve the application's shutdown.
+     * @param {Error} error
+     */
     #onExit = (error) => {
         if (this.#ended) return;
         this.#verdict ??= failureOf(error);
@@ -151,15 +206,19 @@ export class Attempt {
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {
         checkRange('seconds', seconds, 0, MAX_POSTPONE_SECONDS);
-        if (this.#verdict?.status !== 'failed')
-            this.#verdict = { status: 'retry', delaySeconds: seconds };
+        const hasExited = this.#verdict?.status === 'failed';
+        if (!hasExited) this.#verdict = { status: 'retry', delaySeconds: seconds };
         throw new JobPostponed('the job is postponed');
     };
 
-    /** Reports go one at a time, so that a handler need not await them. @type {RunningJob['progress']} */
+    /**
+     * Reports go one at a time, so that a handler need not await them.
+     * @param {unknown} value
+     */
     #progress = (value) => {
-        if (this.#unsent.length === 0)
+        if (this.#unsent.length === 0) {
             this.#reports = this.#reports.then(() => this.#report(this.#unsent.pop()));
+        }
         this.#unsent = [value];
         const reported = this.#reports.then(() => this.#controller.signal.throwIfAborted());
         reported.catch(() => {});
@@ -183,22 +242,43 @@ export class Attempt {
     }
 }
 
-/** @type {(thrown: unknown) => Outcome} */
-const failureOf = (thrown) => ({
-    status: types.isNativeError(thrown) && thrown instanceof PermanentError ? 'dlq' : 'failed',
-    thrown,
-});
+/**
+ * @param {unknown} thrown
+ * @returns {Outcome}
+ */
+function failureOf(thrown) {
+    const isPermanent = types.isNativeError(thrown) && thrown instanceof PermanentError;
+    return { status: isPermanent ? 'dlq' : 'failed', thrown };
+}
 
-/** @type {(job: Delivery, text: string) => string} */
-const about = ({ transactionId, queue }, text) => `${text} (job ${transactionId} of ${queue})`;
+/**
+ * @param {Delivery} job
+ * @param {string} text
+ */
+function about({ transactionId, queue }, text) {
+    return `${text} (job ${transactionId} of ${queue})`;
+}
 
-/** Neither loss fails the job, whose work would then be repeated. @type {(what: 'progress' | 'result', job: Delivery, error: unknown) => string} */
-export const notStored = (what, job, error) =>
-    about(job, `The ${what} of a job was not stored: ${errorText(error).split('\n')[0]}`);
+/**
+ * The text of a warning. Neither loss fails the job, whose work would then be repeated.
+ * @param {'progress' | 'result'} what
+ * @param {Delivery} job
+ * @param {unknown} error
+ */
+export function notStored(what, job, error) {
+    const [firstLine] = errorText(error).split('\n');
+    return about(job, `The ${what} of a job was not stored: ${firstLine}`);
+}
 
-/** @type {(job: Delivery, result: unknown, report: (loss: string) => void) => string | undefined} */
+/**
+ * @param {Delivery} job
+ * @param {unknown} result
+ * @param {(loss: string) => void} report may throw
+ * @returns {string | undefined}
+ */
 function resultJson(job, result, report) {
-    let json, warning;
+    let json;
+    let warning;
     try {
         json = toJson(result, (loss) => {
             warning = about(job, `Queen warns: ${loss}`);

@@ -1,9 +1,14 @@
-// Keeps a handler from ending the process: by process.exit, or by an error in a timer, a listener or a promise that it does not await.
+// Keeps a handler from ending the process: by process.exit, or by an error in a timer,
+// a listener or a promise that it does not await.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import { processWide } from './process_wide.mjs';
 
-/** @typedef {{ onError: (error: unknown) => void, onExit: (error: Error) => void }} Owner `onExit` throws to prevent the exit. */
+/**
+ * @typedef {object} Owner
+ * @property {(error: unknown) => void} onError
+ * @property {(error: Error) => void} onExit throws to prevent the exit
+ */
 
 /** @type {AsyncLocalStorage<Owner | undefined>} */
 const owners = new AsyncLocalStorage();
@@ -12,8 +17,12 @@ let users = 0;
 let restores = [];
 
 /**
- * Returns what undoes it. A patch that someone else has wrapped since stays, and passes all calls on.
- * @type {<Host, Name extends keyof Host>(host: Host, name: Name, replacement: Host[Name]) => () => void}
+ * @template Host
+ * @template {keyof Host} Name
+ * @param {Host} host
+ * @param {Name} name
+ * @param {Host[Name]} replacement
+ * @returns {() => void} undoes the patch, unless other code has wrapped it since
  */
 function patch(host, name, replacement) {
     const original = host[name];
@@ -23,11 +32,15 @@ function patch(host, name, replacement) {
     };
 }
 
-/** Node forgets a microtask's context before it reports its error, so a handler's is thrown again in a tick. */
+/**
+ * Node forgets a microtask's context before it reports its error. So the error of a handler's
+ * microtask is thrown again in a tick, which keeps the context.
+ */
 function watchMicrotasks() {
     const enqueue = globalThis.queueMicrotask;
     return patch(globalThis, 'queueMicrotask', (callback) => {
-        if (!owners.getStore() || typeof callback !== 'function') return enqueue(callback);
+        const needsGuard = owners.getStore() && typeof callback === 'function';
+        if (!needsGuard) return enqueue(callback);
         return enqueue(() => {
             try {
                 callback();
@@ -48,25 +61,27 @@ function watchExits() {
     });
 }
 
-/** The application's own listener decides instead, and is no part of the job. */
+/** If the application has its own listener, that decides instead, outside the job's context. */
 function claimError() {
     const owner = owners.getStore();
     if (!owner) return;
-    if (process.listenerCount('uncaughtException') === 0)
-        process.once('uncaughtException', owner.onError);
-    else owners.enterWith(undefined);
+    const hasListener = process.listenerCount('uncaughtException') > 0;
+    if (hasListener) owners.enterWith(undefined);
+    else process.once('uncaughtException', owner.onError);
 }
 
 /** The guards stay until each call has had its remove(). */
 function install() {
-    if (users++ > 0) return;
+    users++;
+    if (users > 1) return;
     restores = [watchMicrotasks(), watchExits()];
     syncBuiltinESMExports();
     process.on('uncaughtExceptionMonitor', claimError);
 }
 
 function remove() {
-    if (--users > 0) return;
+    users--;
+    if (users > 0) return;
     for (const restore of restores) restore();
     syncBuiltinESMExports();
     process.off('uncaughtExceptionMonitor', claimError);
@@ -74,12 +89,18 @@ function remove() {
 }
 
 /**
- * While the guards are installed, the owner gets the errors of `call` that would end the process. The application's other errors still end it.
- * @type {<Result>(owner: Owner | undefined, call: () => Result) => Result}
+ * While the guards are installed, the owner gets the errors of `call` that would end the process.
+ * The application's other errors still end it.
+ * @template Result
+ * @param {Owner | undefined} owner
+ * @param {() => Result} call
+ * @returns {Result}
  */
-const catching = (owner, call) => (users > 0 ? owners.run(owner, call) : call());
+function catching(owner, call) {
+    return users > 0 ? owners.run(owner, call) : call();
+}
 
 const guards = processWide('guards', () => ({ install, remove, catching }));
-export const installGuards = guards.install,
-    removeGuards = guards.remove,
-    catchingStrays = guards.catching;
+export const installGuards = guards.install;
+export const removeGuards = guards.remove;
+export const catchingStrays = guards.catching;

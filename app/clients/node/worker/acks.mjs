@@ -3,87 +3,108 @@ import { errorText, hasStatus, requestFailure } from '../errors.mjs';
 import { notStored } from '../execution/attempt.mjs';
 import { backoffMs } from '../http/broker.mjs';
 
+/**
+ * @import { Outcome } from '../execution/attempt.mjs'
+ * @import { Broker } from '../http/broker.mjs'
+ * @import { Delivery } from '../types.mjs'
+ */
+
 const MAX_ERROR_LENGTH = 8000;
 
 /**
- * @typedef {import('../types.mjs').Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
- * @typedef {{ transactionId: string, partitionId: string, leaseId: string, status: string, error?: string, delaySeconds?: number, result?: unknown }} Ack
- * @typedef {{ results: { success: boolean, error?: string, leaseReleased?: boolean }[], next?: { messages: Message[] } | null }} AckAnswer
+ * @typedef {Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
+ *
+ * @typedef {object} Ack
+ * @property {string} transactionId
+ * @property {string} partitionId
+ * @property {string} leaseId
+ * @property {string} status
+ * @property {string} [error]
+ * @property {number} [delaySeconds]
+ * @property {unknown} [result]
+ *
+ * @typedef {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} AckRequest
+ * @typedef {{ success: boolean, error?: string, leaseReleased?: boolean }} AckResult
+ * @typedef {{ results: AckResult[], next?: { messages: Message[] } | null }} AckAnswer
  */
 
-/** @type {(message: Message, outcome: import('../execution/attempt.mjs').Outcome) => Ack} */
-export function ackOf(
-    { transactionId, partitionId, leaseId },
-    { status, resultJson, thrown, delaySeconds },
-) {
-    // The Buffer replaces half a surrogate pair. PostgreSQL can store neither that nor NUL.
-    const error = ['failed', 'dlq'].includes(status)
-        ? Buffer.from(errorText(thrown).slice(0, MAX_ERROR_LENGTH)).toString().replaceAll('\0', ' ')
-        : undefined;
+/**
+ * @param {Message} message
+ * @param {Outcome} outcome
+ * @returns {Ack}
+ */
+export function ackOf(message, { status, resultJson, thrown, delaySeconds }) {
+    const hasFailed = status === 'failed' || status === 'dlq';
     return {
-        transactionId,
-        partitionId,
-        leaseId,
+        transactionId: message.transactionId,
+        partitionId: message.partitionId,
+        leaseId: message.leaseId,
         status,
-        error,
+        error: hasFailed ? storableText(thrown) : undefined,
         delaySeconds,
         result: resultJson && JSON.parse(resultJson),
     };
 }
 
 /**
+ * PostgreSQL can store neither NUL nor half a surrogate pair, which the Buffer replaces.
+ * @param {unknown} thrown
+ */
+function storableText(thrown) {
+    const text = errorText(thrown).slice(0, MAX_ERROR_LENGTH);
+    return Buffer.from(text).toString().replaceAll('\0', ' ');
+}
+
+/**
  * Never rejects.
- * @param {import('../http/broker.mjs').Broker} broker
- * @param {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} request
+ * @param {Broker} broker
+ * @param {AckRequest} request
  * @param {Message[]} messages one for each ack
  * @param {() => boolean} mayRepeat called after each failure
  * @returns {Promise<AckAnswer>}
  */
-export async function sendAcks(
-    broker,
-    { consumerGroup, acknowledgments, next },
-    messages,
-    mayRepeat,
-) {
+export async function sendAcks(broker, request, messages, mayRepeat) {
+    const { acknowledgments } = request;
     for (let failures = 0; ; failures++) {
         try {
-            // A repeat asks for no jobs: those of each lost answer have to wait for the end of their lease.
-            const answer = await broker.request('POST', 'ack/batch', {
-                consumerGroup,
-                acknowledgments,
-                next: failures === 0 ? next : undefined,
-            });
+            // A repeat asks for no jobs. Those in a lost answer wait for the end of their lease.
+            const body = failures === 0 ? request : { ...request, next: undefined };
+            const answer = await broker.request('POST', 'ack/batch', body);
             return answer.results ? answer : { results: [...answer] };
         } catch (error) {
-            if (
-                hasStatus(error, 400, 413) &&
-                acknowledgments.some(({ result }) => result !== undefined)
-            ) {
-                // A result is too large or too deep. Single acks find it.
-                const alone = acknowledgments.length === 1,
-                    results = [];
-                if (alone) broker.warn(notStored('result', messages[0], error));
-                for (const [i, ack] of acknowledgments.entries()) {
-                    const single = {
-                        consumerGroup,
-                        acknowledgments: [alone ? { ...ack, result: undefined } : ack],
-                    };
-                    results.push(
-                        ...(await sendAcks(broker, single, [messages[i]], mayRepeat)).results,
-                    );
-                }
-                return { results };
+            const hasResults = acknowledgments.some(({ result }) => result !== undefined);
+            if (hasResults && hasStatus(error, 400, 413)) {
+                if (messages.length === 1) broker.warn(notStored('result', messages[0], error));
+                return sendWithoutBadResults(broker, request, messages, mayRepeat);
             }
-            if (!mayRepeat())
-                return {
-                    results: acknowledgments.map(() => ({
-                        success: false,
-                        error: requestFailure(error),
-                    })),
-                };
-            if (failures === 0)
-                broker.warn(`The worker cannot ack, and will try again: ${requestFailure(error)}`);
+            const reason = requestFailure(error);
+            if (!mayRepeat()) {
+                return { results: acknowledgments.map(() => ({ success: false, error: reason })) };
+            }
+            if (failures === 0) broker.warn(`The worker cannot ack, and will try again: ${reason}`);
             await broker.pause(backoffMs(failures));
         }
     }
+}
+
+/**
+ * A result was too large or too deep. Single acks find it, and its ack is then sent without it.
+ * @param {Broker} broker
+ * @param {AckRequest} refused
+ * @param {Message[]} messages
+ * @param {() => boolean} mayRepeat
+ * @returns {Promise<AckAnswer>}
+ */
+async function sendWithoutBadResults(broker, refused, messages, mayRepeat) {
+    const wasAlone = messages.length === 1;
+    const results = [];
+    for (const [i, ack] of refused.acknowledgments.entries()) {
+        const single = {
+            consumerGroup: refused.consumerGroup,
+            acknowledgments: [wasAlone ? { ...ack, result: undefined } : ack],
+        };
+        const answer = await sendAcks(broker, single, [messages[i]], mayRepeat);
+        results.push(...answer.results);
+    }
+    return { results };
 }

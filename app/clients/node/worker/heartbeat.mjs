@@ -6,12 +6,23 @@ import { QueenError } from '../errors.mjs';
 const CHECK_SECONDS = 2;
 const INTERVAL_SECONDS = 10; // The longest time between heartbeats.
 const GOODBYE_SECONDS = 2;
-const QUICK_REPEATS = 5;
+const QUICK_REPEATS = 5; // After so many failures in a row, a repeat waits for the interval.
 
-/** @typedef {() => { queues: object[], concurrency: number, leases: string[], stopping: boolean }} Describe `leases` has one for each job. */
+/**
+ * @typedef {object} Description
+ * @property {object[]} queues
+ * @property {number} concurrency
+ * @property {string[]} leases one for each job
+ * @property {boolean} stopping
+ *
+ * @typedef {() => Description} Describe
+ */
 
 export class Heartbeat {
-    /** The latest heartbeat got a server error or no answer. Polls wait through an outage of the database, and so hide it. */
+    /**
+     * Whether the latest heartbeat got a server error or no answer. Polls wait through an outage
+     * of the database, and so hide it.
+     */
     seesOutage = false;
     #broker;
     #describe;
@@ -61,17 +72,25 @@ export class Heartbeat {
     }
 
     #check() {
-        const body = this.#body(),
-            text = JSON.stringify(body),
-            at = performance.now();
-        const hasNews =
-            this.#failures > 0 ? this.#failures < QUICK_REPEATS : text !== this.#sent.text;
-        if (this.#request || !(hasNews || at - this.#sent.at >= INTERVAL_SECONDS * 1000)) return;
-        this.#sent = { text, at };
+        if (this.#request) return;
+        const body = this.#body();
+        const text = JSON.stringify(body);
+        if (!this.#isDue(text)) return;
+        this.#sent = { text, at: performance.now() };
         this.#send(body, INTERVAL_SECONDS);
     }
 
-    /** @type {(body: object, seconds: number) => Promise<void>} */
+    /** @param {string} text of the heartbeat that would be sent */
+    #isDue(text) {
+        if (performance.now() - this.#sent.at >= INTERVAL_SECONDS * 1000) return true;
+        if (this.#failures > 0) return this.#failures < QUICK_REPEATS;
+        return text !== this.#sent.text;
+    }
+
+    /**
+     * @param {object} body
+     * @param {number} seconds to wait for the answer
+     */
     async #send(body, seconds) {
         this.#request = new AbortController();
         try {
@@ -83,7 +102,8 @@ export class Heartbeat {
             this.seesOutage = false;
         } catch (error) {
             this.#failures++;
-            this.seesOutage = !(error instanceof QueenError && error.status < 500);
+            const wasRefused = error instanceof QueenError && error.status < 500;
+            this.seesOutage = !wasRefused;
         }
         this.#request = undefined;
     }

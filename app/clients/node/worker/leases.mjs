@@ -5,7 +5,9 @@ import { pathOf } from '../http/paths.mjs';
 const RENEWALS_PER_LEASE = 6; // A renewal also finds cancelled jobs.
 
 /**
- * @typedef {{ message: import('./acks.mjs').Message, attempt: import('../execution/attempt.mjs').Attempt }} Job
+ * @typedef {object} Job
+ * @property {import('./acks.mjs').Message} message
+ * @property {import('../execution/attempt.mjs').Attempt} attempt
  *
  * @typedef {object} Lease
  * @property {Set<Job>} jobs
@@ -31,11 +33,7 @@ export class Leases {
         this.#broker = broker;
         this.#seconds = seconds;
         this.intervalMs = (seconds * 1000) / RENEWALS_PER_LEASE;
-        this.#timer = setInterval(() => {
-            this.renewed = Promise.all(
-                [...this.#leases].map(([id, lease]) => this.#renew(id, lease)),
-            );
-        }, this.intervalMs);
+        this.#timer = setInterval(() => this.#renewAll(), this.intervalMs);
     }
 
     get areHeld() {
@@ -46,10 +44,8 @@ export class Leases {
     add(job) {
         let lease = this.#leases.get(job.message.leaseId);
         if (!lease) {
-            this.#leases.set(
-                job.message.leaseId,
-                (lease = { jobs: new Set(), since: performance.now(), state: 'held' }),
-            );
+            lease = { jobs: new Set(), since: performance.now(), state: 'held' };
+            this.#leases.set(job.message.leaseId, lease);
             this.#setDeadline(lease);
         }
         lease.jobs.add(job);
@@ -59,7 +55,9 @@ export class Leases {
     /** @param {Job} job */
     remove(job) {
         const lease = this.#leases.get(job.message.leaseId);
-        if (!lease?.jobs.delete(job) || lease.jobs.size > 0) return;
+        if (!lease) return;
+        lease.jobs.delete(job);
+        if (lease.jobs.size > 0) return;
         clearTimeout(lease.deadline);
         this.#leases.delete(job.message.leaseId);
     }
@@ -70,42 +68,55 @@ export class Leases {
 
     /** @param {Lease} lease */
     #setDeadline(lease) {
+        const expire = () => {
+            lease.state = 'expired';
+            for (const { attempt } of lease.jobs) attempt.loseLease('expired');
+        };
+        const leftMs = Math.ceil(lease.since + this.#seconds * 1000 - performance.now());
         clearTimeout(lease.deadline);
-        lease.deadline = setTimeout(
-            () => {
-                lease.state = 'expired';
-                for (const { attempt } of lease.jobs) attempt.loseLease('expired');
-            },
-            Math.max(Math.ceil(lease.since + this.#seconds * 1000 - performance.now()), 0),
-        );
+        lease.deadline = setTimeout(expire, Math.max(leftMs, 0));
     }
 
-    /** @type {(id: string, lease: Lease) => Promise<void>} */
+    #renewAll() {
+        const renewals = [...this.#leases].map(([id, lease]) => this.#renew(id, lease));
+        this.renewed = Promise.all(renewals);
+    }
+
+    /**
+     * @param {string} id
+     * @param {Lease} lease
+     */
     async #renew(id, lease) {
-        const sent = performance.now(),
-            isNews = () => lease.jobs.size > 0 && sent >= lease.since;
+        const sent = performance.now();
+        // The jobs may end, or a later renewal may succeed, before this one is answered.
+        const isOutdated = () => lease.jobs.size === 0 || sent < lease.since;
         try {
-            const { success, jobs } = await this.#broker.request(
-                'POST',
-                `${pathOf('lease', id)}/extend`,
-                { seconds: this.#seconds },
-            );
-            if (!isNews()) return;
-            // After a refusal too: the broker answers, and the jobs are stopped already when this deadline passes.
-            this.#setDeadline(Object.assign(lease, { since: sent, state: 'held' }));
+            const path = `${pathOf('lease', id)}/extend`;
+            const answer = await this.#broker.request('POST', path, { seconds: this.#seconds });
+            if (isOutdated()) return;
             for (const { message, attempt } of lease.jobs) {
-                if (
-                    !success ||
-                    (jobs && message.partition === 'Default' && !jobs.includes(message.partitionId))
-                )
-                    attempt.loseLease('refused');
+                if (!isRenewed(message, answer)) attempt.loseLease('refused');
             }
+            // A refusal counts too: the broker answers, so the worker is healthy.
+            lease.since = sent;
+            lease.state = 'held';
+            this.#setDeadline(lease);
         } catch (error) {
-            if (!isNews()) return;
+            if (isOutdated()) return;
             if (lease.state === 'held') lease.state = 'failing';
-            this.#broker.warn(
-                `The worker cannot renew a lease, and will try again: ${requestFailure(error)}`,
-            );
+            const reason = requestFailure(error);
+            this.#broker.warn(`The worker cannot renew a lease, and will try again: ${reason}`);
         }
     }
+}
+
+/**
+ * The answer lists the jobs that the lease still has, but no messages of named partitions.
+ * @param {Job['message']} message
+ * @param {{ success: boolean, jobs?: string[] }} answer
+ */
+function isRenewed(message, { success, jobs }) {
+    if (!success) return false;
+    const wouldBeListed = jobs && message.partition === 'Default';
+    return !wouldBeListed || jobs.includes(message.partitionId);
 }

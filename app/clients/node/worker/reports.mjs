@@ -1,4 +1,5 @@
-// Tells the application of a worker's warnings and failed jobs. Nothing that its logger or onError does can harm the worker.
+// Tells the application of a worker's warnings and failed jobs.
+// Nothing that its logger or onError does can harm the worker.
 import { errorText } from '../errors.mjs';
 
 /** @typedef {import('../types.mjs').RunningJob} RunningJob */
@@ -13,16 +14,25 @@ export class Reports {
         this.#onError = onError;
     }
 
-    /** @type {(text: string, fields?: object) => Promise<void>} */
+    /**
+     * @param {string} text
+     * @param {object} [fields] for a structured logger
+     */
     warn = async (text, fields = {}) => {
         try {
-            await (this.#logger ? this.#logger.warn(fields, text) : console.warn(text));
+            if (this.#logger) await this.#logger.warn(fields, text);
+            else console.warn(text);
         } catch {
             console.warn(text);
         }
     };
 
-    /** Resolves when onError has ended, and never rejects. @type {(job: RunningJob, error: unknown, text: string) => Promise<void>} */
+    /**
+     * Resolves when onError has ended, and never rejects.
+     * @param {RunningJob} job
+     * @param {unknown} error
+     * @param {string} text the error as the broker stores it
+     */
     async failure(job, error, text) {
         const fields = { queue: job.queue, jobId: job.id, attempt: job.attempt };
         this.warn(

@@ -1,4 +1,5 @@
-// Starts handlers one after another. Handlers that block the event loop would otherwise keep it from the worker until the last has ended.
+// Starts handlers one after another. Handlers that block the event loop would otherwise keep
+// it from the worker until the last has ended.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 // From a microtask, this waits for all other microtasks, but for no turn of the loop.
@@ -22,21 +23,29 @@ export class Starts {
         this.#catchUp = catchUp;
     }
 
-    /** The caller must start its handler as soon as this resolves. @returns {Promise<void>} */
+    /**
+     * The caller must start its handler as soon as this resolves.
+     * @returns {Promise<void>}
+     */
     next() {
         return new Promise((resolve) => {
-            if (this.#waiting.push(resolve) === 1) this.#startAll();
+            this.#waiting.push(resolve);
+            if (this.#waiting.length === 1) this.#startAll();
         });
     }
 
     async #startAll() {
-        for (let since = performance.now(); this.#waiting.length > 0; this.#waiting.shift()) {
-            this.#waiting[0]();
+        let since = performance.now();
+        while (this.#waiting.length > 0) {
+            const [start] = this.#waiting;
+            start();
             await microtasksEnd();
-            if (performance.now() - since < this.#blockedMs) continue;
-            await sleep(1); // Overdue timers run first.
-            await this.#catchUp();
-            since = performance.now();
+            if (performance.now() - since >= this.#blockedMs) {
+                await sleep(1); // Overdue timers run first.
+                await this.#catchUp();
+                since = performance.now();
+            }
+            this.#waiting.shift(); // Only now, so that next() starts no second loop meanwhile.
         }
     }
 }

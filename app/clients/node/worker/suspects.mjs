@@ -1,4 +1,5 @@
-// Keeps jobs that may have killed a worker apart from each other. ../README.md has the rules.
+// Keeps jobs that may have killed a worker apart from each other.
+// app/clients/README.md has the rules.
 
 const SUSPECT_EXPIRIES = 2;
 const PAUSE_MS = 5000;
@@ -6,8 +7,11 @@ const MAX_DELAY_SECONDS = 60;
 
 /** @typedef {import('./acks.mjs').Message} Message */
 
-/** @type {(ms: number) => number} */
-const delayOf = (ms) => Math.min(Math.max(Math.ceil(ms / 1000), 1), MAX_DELAY_SECONDS);
+/** @param {number} ms */
+function delayOf(ms) {
+    const seconds = Math.ceil(ms / 1000);
+    return Math.min(Math.max(seconds, 1), MAX_DELAY_SECONDS);
+}
 
 export class Suspects {
     /** @type {Map<Message, number>} when each job with an expired lease was admitted */
@@ -17,7 +21,8 @@ export class Suspects {
     /** @type {Message | undefined} the admitted suspect */
     current;
     pausesFetching = false;
-    #pauses = { start: 0, end: -Infinity }; // the latest series
+    /** The latest series of pauses. A gap of PAUSE_MS ends a series. */
+    #pauses = { start: 0, end: -Infinity };
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     #onResume;
@@ -35,17 +40,20 @@ export class Suspects {
     admit(message, maxDeliveries) {
         if (!message.leaseExpiries) return 0;
         this.#expired.add(message);
-        const isSuspect =
-            message.leaseExpiries >= SUSPECT_EXPIRIES ||
-            message.leaseExpiries + 1 === maxDeliveries;
-        const now = performance.now(),
-            [blockedSince] = this.#admitted.values();
-        if (blockedSince !== undefined && (isSuspect || this.current))
-            return delayOf((now - blockedSince) / 2);
+        const isLastDelivery = message.leaseExpiries + 1 === maxDeliveries;
+        const isSuspect = message.leaseExpiries >= SUSPECT_EXPIRIES || isLastDelivery;
+        const now = performance.now();
+        const mustRunApart = isSuspect || this.current !== undefined;
+        if (mustRunApart && this.#admitted.size > 0) {
+            const [earliest] = this.#admitted.values();
+            return delayOf((now - earliest) / 2);
+        }
         if (isSuspect) {
             const { start, end } = this.#pauses;
-            if (now >= end + PAUSE_MS) this.#pauses.start = now;
-            else if (end - start >= PAUSE_MS) return delayOf(end + PAUSE_MS - now);
+            const nextSeries = end + PAUSE_MS;
+            const isSeriesFull = end - start >= PAUSE_MS;
+            if (now >= nextSeries) this.#pauses.start = now;
+            else if (isSeriesFull) return delayOf(nextSeries - now);
             this.current = message;
             this.pausesFetching = true;
         }

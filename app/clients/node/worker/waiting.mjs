@@ -1,14 +1,16 @@
 // Waits for a condition, or for a limited time.
 
-/** Resolves when the promise does, or after `ms`. @type {(ms: number, promise: Promise<unknown>) => Promise<void>} */
+/**
+ * Resolves when the promise does, or after `ms`.
+ * @param {number} ms
+ * @param {Promise<unknown>} promise
+ */
 export async function atMost(ms, promise) {
     let timer;
-    await Promise.race([
-        promise,
-        new Promise((resolve) => {
-            timer = setTimeout(resolve, ms);
-        }),
-    ]);
+    const timeout = new Promise((resolve) => {
+        timer = setTimeout(resolve, ms);
+    });
+    await Promise.race([promise, timeout]);
     clearTimeout(timer);
 }
 
@@ -21,9 +23,10 @@ export class Changes {
 
     /** @param {() => boolean} condition */
     async until(condition) {
-        while (!condition())
+        while (!condition()) {
             await new Promise((resolve) => {
                 this.#waiting.push(resolve);
             });
+        }
     }
 }

@@ -1,0 +1,153 @@
+// Takes each job of a worker from the wait for its turn, through its handler, to its ack.
+import { ackOf } from './acks.mjs';
+import { changes, suspects } from './process_state.mjs';
+import { atMost } from './waiting.mjs';
+
+/**
+ * @import { Queues } from '../client/queues.mjs'
+ * @import { Outcome } from '../execution/attempt.mjs'
+ * @import { AckBatches } from './ack_batches.mjs'
+ * @import { Demand } from './demand.mjs'
+ * @import { Reports } from './reports.mjs'
+ * @import { Slot } from './slot.mjs'
+ * @import { Starts } from './starts.mjs'
+ * @import { Turns } from './turns.mjs'
+ */
+
+/** A stop waits this long for the handlers that it has interrupted, and for their acks. */
+export const CLEAN_UP_MS = 2000;
+
+export class Runner {
+    #parts;
+    /** @type {Set<Promise<void>>} */
+    #cleanUps = new Set();
+
+    /**
+     * @param {object} parts
+     * @param {{ timeoutSeconds: number, holdSlots: boolean }} parts.options
+     * @param {Queues} parts.queues
+     * @param {Demand} parts.demand
+     * @param {Turns} parts.turns
+     * @param {Starts} parts.starts
+     * @param {AckBatches} parts.acks
+     * @param {Reports} parts.reports
+     * @param {Set<Slot>} parts.hung
+     * @param {() => boolean} parts.isStopping
+     */
+    constructor(parts) {
+        this.#parts = parts;
+    }
+
+    /**
+     * A job that may not start is given back. Its attempt then ends without calling the handler.
+     * @param {Slot} slot
+     */
+    async run(slot) {
+        const { queues, turns, starts, isStopping } = this.#parts;
+        const { message, attempt } = slot;
+        this.#admit(slot);
+        const wantsTurn = !attempt.stopped && !isStopping();
+        const hasTurn = wantsTurn && (await turns.take(slot));
+        const turnStart = performance.now();
+
+        let lastAttempt = false;
+        if (hasTurn) {
+            if (message === suspects.current) await this.#isolate();
+            if (!isStopping()) lastAttempt = await queues.isLastAttempt(message);
+            await starts.next();
+        }
+        const mayStart = hasTurn && !isStopping();
+        if (!mayStart) slot.giveBack();
+
+        const timer = this.#startTimeout(slot);
+        const outcome = await attempt.run(slot.source.work.handler, lastAttempt);
+        clearTimeout(timer);
+        if (hasTurn) this.#endTurn(slot, turnStart);
+        this.#finish(slot, outcome);
+    }
+
+    /** Waits briefly for the handlers that were told to stop just now, and for onError. */
+    cleanUp() {
+        return Promise.all(this.#cleanUps);
+    }
+
+    /** @param {Slot} slot */
+    #admit({ message, attempt }) {
+        const queueOptions = this.#parts.queues.latestOptions.get(message.queue);
+        const delaySeconds = suspects.admit(message, queueOptions?.maxDeliveries);
+        if (delaySeconds === 0) return;
+        attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
+    }
+
+    /** If the suspect kills the process, the leases of jobs on their way in or out expire too. */
+    async #isolate() {
+        const { demand, isStopping } = this.#parts;
+        const isAlone = () => !demand.isFetching && !suspects.endangersOthers;
+        await changes.until(() => isStopping() || isAlone());
+        suspects.start();
+    }
+
+    /** @param {Slot} slot */
+    #startTimeout({ source, attempt }) {
+        const seconds = source.work.timeoutSeconds ?? this.#parts.options.timeoutSeconds;
+        const expire = () => {
+            const reason = `the job ran longer than timeoutSeconds, ${seconds}`;
+            attempt.stop(reason, { status: 'failed', thrown: reason, timedOut: true });
+        };
+        return setTimeout(expire, seconds * 1000);
+    }
+
+    /**
+     * With holdSlots, a handler that has outlasted its attempt keeps the turn until it ends.
+     * @param {Slot} slot
+     * @param {number} turnStart
+     */
+    async #endTurn(slot, turnStart) {
+        const { options, turns, hung } = this.#parts;
+        const { source } = slot;
+        const { running } = slot.attempt;
+        source.noteEnd(performance.now() - turnStart);
+        if (running) this.#awaitAtStop(running);
+        if (running && options.holdSlots) {
+            source.streak = 0;
+            slot.hold();
+            hung.add(slot);
+            await running;
+            hung.delete(slot);
+            slot.letGo();
+            changes.notify();
+        }
+        turns.end(source);
+    }
+
+    /**
+     * @param {Slot} slot
+     * @param {Outcome} outcome
+     */
+    #finish(slot, outcome) {
+        const { acks, reports } = this.#parts;
+        const { job, lostLease } = slot.attempt;
+        // A handler that was told to stop has neither failed nor finished its work.
+        const ack = ackOf(slot.message, lostLease ? { status: 'retry' } : outcome);
+        if (job && ack.error !== undefined) {
+            this.#awaitAtStop(reports.failure(job, errorOf(outcome), ack.error));
+        }
+        acks.add(slot, ack);
+    }
+
+    /** @param {Promise<void>} end */
+    #awaitAtStop(end) {
+        const cleanUp = atMost(CLEAN_UP_MS, end);
+        this.#cleanUps.add(cleanUp);
+        cleanUp.then(() => this.#cleanUps.delete(cleanUp));
+    }
+}
+
+/**
+ * What onError gets. The broker stores a timeout as plain text, because its stack says nothing.
+ * @param {Outcome} outcome
+ */
+function errorOf({ thrown, timedOut }) {
+    if (!timedOut) return thrown;
+    return Object.assign(new Error(String(thrown)), { name: 'TimeoutError' });
+}
