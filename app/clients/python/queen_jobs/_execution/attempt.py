@@ -16,7 +16,7 @@ from .._errors import JobCancelled, PermanentError, has_status, log
 from .._http.broker import Broker, complete
 from .._http.encoding import path_of, to_json
 from .._http.threads import in_thread
-from .._types import Delivery, Handler, RunningJob
+from .._types import Delivery, Handler, RunningJob, postponement_of
 from .django_connections import fresh_shared_connections, with_fresh_connections
 from .loop_guard import LoopGuard
 from .loops import HandlerLoop, run_in_own_loop
@@ -33,8 +33,12 @@ class Outcome:
     delay_seconds: float | None = None
 
     def take_error(self) -> BaseException | None:
-        """A traceback leads back to the outcome. That cycle would keep the handler's locals until a full garbage collection."""
-        error, self.error = self.error, None
+        """Removes the error, whose traceback leads back to this outcome.
+
+        That cycle would keep the handler's locals until a full garbage collection.
+        """
+        error = self.error
+        self.error = None
         return error
 
 
@@ -51,24 +55,23 @@ class Attempt:
     def __init__(
         self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False
     ) -> None:
-        self._fake = fake  # In a unit test, a result that is not JSON fails the job, and the test keeps its connections.
+        """With `fake`, a result that is not JSON fails the job, and no connection is closed."""
+        self._fake = fake
         self._broker = broker
         self._delivery = delivery
         self._work = work
-        self._job = RunningJob(
-            delivery["transactionId"],
-            delivery["deliveryAttempt"],
-            self._progress,
-            delivery["queue"],
-            last,
+        self.job = RunningJob(
+            id=delivery["transactionId"],
+            attempt=delivery["deliveryAttempt"],
+            progress=self._progress,
+            queue=delivery["queue"],
+            last_attempt=last,
             payload=delivery["data"],
             headers=cast("dict[str, str]", delivery.get("headers") or {}),
             _once=None if fake else partial(once, delivery=delivery),
         )
         self.stop_reason: str | None = None
-        self.started_at: float | None = (
-            None  # An async handler has to wait while its loop is blocked.
-        )
+        self.started_at: float | None = None  # A blocked loop delays an async handler's start.
         self.ended = False
         self._request_loop: asyncio.AbstractEventLoop | None = None  # The worker's.
         self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
@@ -77,7 +80,10 @@ class Attempt:
         self._reports: asyncio.Task[None] | None = None
 
     async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
-        """Returns any exception in the outcome. With a blocking broker, a plain handler runs in the caller's thread."""
+        """Returns any exception in the outcome.
+
+        With a blocking broker, a plain handler runs in the caller's thread.
+        """
         if self._broker.blocks:
             begun = self._call()
         elif inspect.iscoroutinefunction(self._work):
@@ -92,19 +98,18 @@ class Attempt:
             self._request_loop = asyncio.get_running_loop()
             return await handler_loop.start(lambda: self._run_in_worker(begun, handler_loop))
         rest = self._run_guarded(begun)
-        return (
-            in_thread(lambda: run_in_own_loop(rest)).result()
-            if self._broker.blocks
-            else await asyncio.create_task(rest)
-        )
+        if self._broker.blocks:
+            return in_thread(lambda: run_in_own_loop(rest)).result()
+        return await asyncio.create_task(rest)
 
     def stop(self, reason: str) -> None:
         """Tells the handler to stop. Any thread may call it."""
         if self.ended or self.stop_reason:
             return
         self.stop_reason = reason
-        self._job.signal.set()
-        if task := self._task:
+        self.job.signal.set()
+        task = self._task  # The handler's thread may reset it.
+        if task:
             with suppress(RuntimeError):  # The loop is closed.
                 task.get_loop().call_soon_threadsafe(task.cancel, reason)
 
@@ -113,23 +118,22 @@ class Attempt:
         try:
             self._raise_if_stopped()
             self.started_at = time.monotonic()
-            result = self._work(
-                self._delivery["data"], *([self._job] if takes_job(self._work) else [])
-            )
+            payload = self._delivery["data"]
+            result = self._work(payload, self.job) if takes_job(self._work) else self._work(payload)
             return result if _is_pending(result) else self._end(self._success_of(result))
         except BaseException as error:
-            if (
-                isinstance(error, KeyboardInterrupt)
-                and threading.current_thread() is threading.main_thread()
-                and not self._task
-            ):
-                raise  # The user's Ctrl-C.
+            in_main_thread = threading.current_thread() is threading.main_thread()
+            is_ctrl_c = isinstance(error, KeyboardInterrupt) and in_main_thread and not self._task
+            if is_ctrl_c:
+                raise
             return self._end(_failure_of(error))
 
     async def _run_in_worker(self, begun: object, handler_loop: HandlerLoop) -> Outcome:
         """A loop that shuts down cancels every task, so what a handler does then is no outcome."""
-        outcome = None if handler_loop.is_closing() else await self._run_in_task(begun)
-        return outcome if outcome and not handler_loop.is_closing() else Outcome("retry")
+        if handler_loop.is_closing():
+            return Outcome("retry")
+        outcome = await self._run_in_task(begun)
+        return Outcome("retry") if handler_loop.is_closing() else outcome
 
     async def _run_guarded(self, begun: object) -> Outcome:
         with closing(LoopGuard(asyncio.get_running_loop(), enabled=True)) as guard:
@@ -138,11 +142,13 @@ class Attempt:
 
     async def _run_in_task(self, begun: object) -> Outcome:
         """`begun` is what the handler has returned, or None if it is yet to be called."""
-        self._task, self._task_thread = asyncio.current_task(), threading.get_ident()
+        self._task = asyncio.current_task()
+        self._task_thread = threading.get_ident()
         outcome = None
         try:
             async with nullcontext() if self._fake else fresh_shared_connections():
-                begun = self._call() if begun is None else begun
+                if begun is None:
+                    begun = self._call()
                 outcome = begun if isinstance(begun, Outcome) else await self._await(begun)
         except asyncio.CancelledError as error:
             return outcome or self._end(_failure_of(error))
@@ -152,9 +158,9 @@ class Attempt:
         try:
             while _is_pending(result):
                 self._raise_if_stopped()
-                result = await (
-                    asyncio.wrap_future(result) if isinstance(result, Future) else result
-                )
+                if isinstance(result, Future):
+                    result = asyncio.wrap_future(result)
+                result = await result
             return self._end(self._success_of(result))
         except BaseException as error:
             return self._end(_failure_of(error))
@@ -165,18 +171,18 @@ class Attempt:
         try:
             return Outcome("completed", None if result is None else to_json(result))
         except Exception as error:
+            loss = not_stored("result", self._delivery, error)
             if self._fake:
-                raise TypeError(not_stored("result", self._delivery, error)) from error
-            log.warning(
-                not_stored("result", self._delivery, error)
-            )  # The work is done, so it must not run again.
-            return Outcome("completed")
+                raise TypeError(loss) from error
+            log.warning(loss)
+            return Outcome("completed")  # The work is done, so it must not run again.
 
     def _end(self, outcome: Outcome) -> Outcome:
-        self.ended, self._task = True, None
-        return (
-            Outcome("retry", delay_seconds=self._job._delays[-1]) if self._job._delays else outcome
-        )
+        """A postponement stands even if the handler has caught its exception."""
+        self.ended = True
+        self._task = None
+        delay = postponement_of(self.job)
+        return outcome if delay is None else Outcome("retry", delay_seconds=delay)
 
     def _raise_if_stopped(self) -> None:
         if self.stop_reason:
@@ -196,15 +202,12 @@ class Attempt:
     async def _report_unsent(self) -> None:
         """Reports go one at a time, so that a handler need not await them."""
         while self._unsent and not self.ended and not self.stop_reason:
-            report, loop = (
-                self._report(self._broker.with_mode(blocks=False), self._unsent.pop()),
-                self._request_loop,
-            )
-            await (
-                asyncio.wrap_future(asyncio.run_coroutine_threadsafe(report, loop))
-                if loop
-                else report
-            )
+            report = self._report(self._broker.with_mode(blocks=False), self._unsent.pop())
+            if self._request_loop:
+                sending = asyncio.run_coroutine_threadsafe(report, self._request_loop)
+                await asyncio.wrap_future(sending)
+            else:
+                await report
 
     async def _report(self, broker: Broker, value: object) -> None:
         job = self._delivery
@@ -222,9 +225,7 @@ class Attempt:
             if has_status(error, 409):
                 self.stop(LEASE_LOST)
             else:
-                log.warning(
-                    not_stored("progress", job, error)
-                )  # A lost report must not fail the job.
+                log.warning(not_stored("progress", job, error))  # It must not fail the job.
 
 
 def _is_pending(result: object) -> bool:
@@ -232,7 +233,8 @@ def _is_pending(result: object) -> bool:
 
 
 def not_stored(what: str, job: Delivery, error: Exception) -> str:
-    return f"The {what} of a job was not stored: {error} (job {job['transactionId']} of {job['queue']})"
+    name = f"job {job['transactionId']} of {job['queue']}"
+    return f"The {what} of a job was not stored: {error} ({name})"
 
 
 def _failure_of(error: BaseException) -> Outcome:

@@ -1,4 +1,7 @@
-"""Closes Django's old database connections around a job, as Django does around a request. It never imports Django."""
+"""Closes Django's old database connections around a job, as Django does around a request.
+
+It never imports Django.
+"""
 
 import asyncio
 import sys
@@ -9,12 +12,13 @@ from typing import Any
 from .._errors import log
 from .._http.threads import T
 
-SHARED_THREAD_SECONDS = 0.05  # Another job's query may occupy that thread. It keeps the order of calls, so a job need not wait longer.
+# How long a job waits for the shared thread, which another job's query may occupy. The thread keeps
+# the order of calls, so the clean-up still comes before this job's queries.
+SHARED_THREAD_SECONDS = 0.05
 
 _async_jobs: set[object] = set()
-_cleanups: dict[
-    asyncio.AbstractEventLoop, asyncio.Task[None]
-] = {}  # Those that wait for the thread, which later jobs can share.
+# The clean-ups that wait for the thread. Later jobs can share them.
+_cleanups: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}
 
 
 def with_fresh_connections(call: Callable[[], T]) -> T:
@@ -28,9 +32,10 @@ def with_fresh_connections(call: Callable[[], T]) -> T:
 
 @asynccontextmanager
 async def fresh_shared_connections() -> AsyncIterator[None]:
-    """For an async handler. All of them send their queries through the one thread of sync_to_async."""
+    """For async handlers, whose queries all go through the one thread of sync_to_async."""
     await _clean_shared_thread()
-    _async_jobs.add(job := object())
+    job = object()
+    _async_jobs.add(job)
     try:
         yield
     finally:
@@ -40,26 +45,29 @@ async def fresh_shared_connections() -> AsyncIterator[None]:
 
 def _connections() -> Any:
     connections = getattr(sys.modules.get("django.db"), "connections", None)
-    return (
-        connections
-        if connections is not None and sys.modules["django.conf"].settings.configured
-        else None
-    )
+    is_in_use = connections is not None and sys.modules["django.conf"].settings.configured
+    return connections if is_in_use else None
 
 
 def _close_old(*, shared: bool) -> None:
     try:
-        for connection in connections.all() if (connections := _connections()) else ():
-            if connection.connection is None or (shared and connection.in_atomic_block):
-                continue
-            if not (shared and _async_jobs):
-                connection.close_if_unusable_or_obsolete()
-            elif (
-                not connection.is_usable()
-            ):  # A running job may have a cursor in it, so its age does not count.
-                connection.close()
+        connections = _connections()
+        if connections:
+            for connection in connections.all():
+                _close_if_old(connection, shared=shared)
     except Exception as error:
         log.warning("Django's old connections were not closed: %s", error)
+
+
+def _close_if_old(connection: Any, *, shared: bool) -> None:
+    in_shared_transaction = shared and connection.in_atomic_block
+    if connection.connection is None or in_shared_transaction:
+        return
+    may_have_cursor = shared and _async_jobs  # Of a running job. Then its age does not count.
+    if not may_have_cursor:
+        connection.close_if_unusable_or_obsolete()
+    elif not connection.is_usable():
+        connection.close()
 
 
 async def _clean_shared_thread() -> None:
@@ -71,14 +79,16 @@ async def _clean_shared_thread() -> None:
         with suppress(RuntimeError):  # The thread takes no calls while the interpreter shuts down.
             await sys.modules["asgiref.sync"].sync_to_async(close)()
 
+    def forget(task: asyncio.Task[None]) -> None:
+        if _cleanups.get(loop) is task:
+            _cleanups.pop(loop, None)
+
     if not _connections():
         return
     loop = asyncio.get_running_loop()
-    if not (cleanup := _cleanups.get(loop)):
-        cleanup = _cleanups[loop] = asyncio.Task(
-            clean()
-        )  # The loop's factory might start it before it is listed.
-        cleanup.add_done_callback(
-            lambda task: _cleanups.get(loop) is task and _cleanups.pop(loop, None)
-        )
+    cleanup = _cleanups.get(loop)
+    if not cleanup:
+        cleanup = asyncio.Task(clean())  # The loop's factory might start it before it is listed.
+        _cleanups[loop] = cleanup
+        cleanup.add_done_callback(forget)
     await asyncio.wait([cleanup], timeout=SHARED_THREAD_SECONDS)

@@ -1,4 +1,7 @@
-"""Keeps what an async handler starts from ending the process or blocking its exit. Other code in the event loop is not affected."""
+"""Keeps what an async handler starts from ending the process or blocking its exit.
+
+Other code in the event loop is not affected.
+"""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -10,9 +13,8 @@ from .django_connections import with_fresh_connections
 
 THREADS_PER_JOB = 32  # The most that asyncio's default executor has.
 
-_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar(
-    "job_threads", default=None
-)  # None outside a guarded handler.
+# None outside a guarded handler.
+_job_threads: ContextVar[asyncio.Semaphore | None] = ContextVar("job_threads", default=None)
 
 
 class _TaskFactory:
@@ -23,23 +25,26 @@ class _TaskFactory:
         self.users: set[object] = set()
 
     def __call__(self, loop: asyncio.AbstractEventLoop, call: Any, **options: Any) -> Any:
-        create = self.previous or (
-            lambda loop, call, **options: asyncio.Task(call, loop=loop, **options)
-        )
-        if not (self.users and _job_threads.get() and asyncio.iscoroutine(call)):
+        create = self.previous or _plain_task
+        needs_guard = self.users and _job_threads.get() and asyncio.iscoroutine(call)
+        if not needs_guard:
             return create(loop, call, **options)
         task = create(loop, _contained(call), **options)
-        task.add_done_callback(
-            lambda _: call.close()
-        )  # A task that is cancelled before its start never awaits the call.
+        # A task that is cancelled before its start never awaits the call.
+        task.add_done_callback(lambda _: call.close())
         return task
 
 
+def _plain_task(loop: asyncio.AbstractEventLoop, call: Any, **options: Any) -> asyncio.Task[Any]:
+    return asyncio.Task(call, loop=loop, **options)
+
+
 class LoopGuard:
-    """Patches the loop for its first handler. The last guard of a loop to close removes the patch."""
+    """Patches the loop for its first handler. The loop's last guard to close undoes that."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, *, enabled: bool) -> None:
-        self._loop, self._enabled = loop, enabled
+        self._loop = loop
+        self._enabled = enabled
         self._factory: _TaskFactory | None = None
 
     def cover_current_task(self) -> None:
@@ -68,7 +73,10 @@ async def _contained(call: Coroutine[Any, Any, object]) -> object:
 
 
 def use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
-    """An exit waits for the threads of the default executor, which asyncio.to_thread uses. An application's loop must keep its own."""
+    """Keeps asyncio.to_thread of handlers out of the default executor, which an exit waits for.
+
+    This is only for the library's loops. An application's loop must keep its executor.
+    """
     original = loop.run_in_executor
 
     async def limited(threads: asyncio.Semaphore, call: Callable[[], object]) -> object:
@@ -78,8 +86,9 @@ def use_daemon_threads(loop: asyncio.AbstractEventLoop) -> None:
     def run_in_executor(
         executor: Any, func: Callable[..., object], *args: object
     ) -> asyncio.Future[object]:
-        if executor is None and (threads := _job_threads.get()):
+        threads = _job_threads.get()
+        if executor is None and threads:
             return loop.create_task(limited(threads, lambda: func(*args)))
         return original(executor, func, *args)
 
-    setattr(loop, "run_in_executor", run_in_executor)
+    loop.run_in_executor = run_in_executor  # type: ignore[method-assign, assignment]

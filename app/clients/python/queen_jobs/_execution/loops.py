@@ -1,4 +1,7 @@
-"""The two event loops of a worker. Async handlers run in the caller's, and requests in one that no handler can block."""
+"""The two event loops of a worker.
+
+Async handlers run in the caller's loop, and requests in one that no handler can block.
+"""
 
 import asyncio
 import contextvars
@@ -21,7 +24,7 @@ _handler_tasks: set[asyncio.Task[None]] = set()
 
 
 class HandlerLoop:
-    """Starts async handlers in the loop in which it was made, each in a copy of its maker's context."""
+    """Starts async handlers in its maker's loop, each in a copy of its maker's context."""
 
     def __init__(self, *, contain: bool) -> None:
         self.loop = asyncio.get_running_loop()
@@ -29,15 +32,14 @@ class HandlerLoop:
         self.seen_at = time.monotonic()  # When the loop last showed that it is not blocked.
         self._context = contextvars.copy_context()
         self._starts: list[Callable[[], Coroutine[Any, Any, None]]] = []
-        self._results: deque[tuple[asyncio.Future[Any], object]] = (
-            deque()
-        )  # On their way to the request loop.
+        # These are on their way to the request loop.
+        self._results: deque[tuple[asyncio.Future[Any], object]] = deque()
         self._is_announced = False
         self._open = self.loop.create_future()
         self._sentinel = self.loop.create_task(self._stay_open())
 
     async def _stay_open(self) -> None:
-        """A shutdown of the loop cancels this task, and with it the future, before any handler sees its own cancel."""
+        """A shutdown of the loop cancels this task and its future before any handler notices."""
         await self._open
 
     def is_closing(self) -> bool:
@@ -55,7 +57,10 @@ class HandlerLoop:
         future.result()
 
     def start(self, call: Callable[[], Coroutine[Any, Any, T]]) -> asyncio.Future[T]:
-        """For the request loop. The call must not raise. A batch crosses over at once, because each wake-up hands over the GIL."""
+        """Runs a call that must not raise. This method belongs to the request loop.
+
+        A batch of calls crosses over together, because each wake-up hands over the GIL.
+        """
         caller = asyncio.get_running_loop()
         result: asyncio.Future[T] = caller.create_future()
 
@@ -76,7 +81,7 @@ class HandlerLoop:
         return result
 
     def _send_back(self, result: asyncio.Future[T], value: T) -> None:
-        """Results share a wake-up too. It is sent at once, because the next handler may block this thread."""
+        """Results share a wake-up too. It is sent at once, because the next handler may block."""
         self._results.append((result, value))
         if not self._is_announced:
             self._is_announced = True
@@ -92,10 +97,12 @@ class HandlerLoop:
     def _hand_over(self) -> None:
         def create_tasks() -> None:
             for run in starts:
-                _handler_tasks.add(task := self.loop.create_task(run()))
+                task = self.loop.create_task(run())
+                _handler_tasks.add(task)
                 task.add_done_callback(_handler_tasks.discard)
 
-        starts, self._starts = self._starts, []
+        starts = self._starts
+        self._starts = []
         _post(self.loop, lambda: self._context.copy().run(create_tasks))
 
 
@@ -106,17 +113,17 @@ def _post(loop: asyncio.AbstractEventLoop, call: Callable[[], None]) -> None:
 
 class _RequestLoop(asyncio.SelectorEventLoop):
     async def getaddrinfo(self, host: Any, port: Any, **options: Any) -> Any:
-        """Avoids the default executor, which takes no calls once the interpreter has begun to exit."""
+        """Avoids the default executor, which takes no calls while the interpreter exits."""
         return await off_loop(lambda: socket.getaddrinfo(host, port, **options))
 
 
 def start_request_loop(call: Coroutine[Any, Any, None]) -> Future[None]:
-    caller, callers_loop = threading.get_native_id(), asyncio.get_running_loop()
+    callers_thread = threading.get_native_id()
+    callers_loop = asyncio.get_running_loop()
 
     def run() -> None:
-        if (
-            threading.get_native_id() == caller
-        ):  # gevent's threads share a real one, which can run only one loop.
+        # gevent's threads share a real one, which can run only one loop.
+        if threading.get_native_id() == callers_thread:
             return asyncio.run_coroutine_threadsafe(call, callers_loop).result()
         with closing(_RequestLoop()) as loop:
             try:

@@ -18,10 +18,11 @@ def job_parameter(work: Callable[..., object]) -> Parameter | None:
         own = _second(inspect.signature(work, follow_wrapped=False))
         if not own or own.kind is not Parameter.VAR_POSITIONAL:
             return own
-        if inner := getattr(work, "__wrapped__", None):
-            return job_parameter(
-                MethodType(inner, work.__self__) if inspect.ismethod(work) else inner
-            )
+        inner = getattr(work, "__wrapped__", None)
+        if inner and inspect.ismethod(work):
+            return job_parameter(MethodType(inner, work.__self__))
+        if inner:
+            return job_parameter(inner)
         return _second(inspect.signature(work))  # Looks into a partial or a callable object.
     except ValueError:  # Some built-in functions have no signature.
         return Parameter("args", Parameter.VAR_POSITIONAL)
@@ -39,14 +40,13 @@ def takes_job(work: Callable[..., object]) -> bool:
 
 def warn_of_lost_default(work: Callable[..., object], owner: str) -> None:
     second = job_parameter(work)
-    if (
-        second
-        and second.default is not Parameter.empty
-        and second.name.strip("_") != "job"
-        and "RunningJob" not in str(second.annotation)
-    ):
+    if not second or second.default is Parameter.empty:
+        return
+    expects_job = second.name.strip("_") == "job" or "RunningJob" in str(second.annotation)
+    if not expects_job:
         log.warning(
-            "Queen warns: the handler of %s gets the job as its second parameter, %s; name that parameter job, or put * before it",
+            "Queen warns: the handler of %s gets the job as its second parameter, %s; "
+            "name that parameter job, or put * before it",
             owner,
             second.name,
         )
@@ -59,10 +59,11 @@ def names_job(function: Callable[..., object]) -> bool:
     try:
         own = inspect.signature(function, follow_wrapped=False)
         passes_on = any(each.kind is Parameter.VAR_KEYWORD for each in own.parameters.values())
-        named = "job" in own.parameters or (
-            passes_on and "job" in inspect.signature(function).parameters
-        )
-        own.bind(None, **({"job": None} if named else {}))
+        named = "job" in own.parameters
+        if passes_on and not named:
+            named = "job" in inspect.signature(function).parameters
+        keywords = {"job": None} if named else {}
+        own.bind(None, **keywords)
     except ValueError:  # Some built-in functions have no signature.
         return False
     except TypeError as error:
@@ -74,18 +75,20 @@ def names_job(function: Callable[..., object]) -> bool:
 
 def is_async(function: object) -> bool:
     """Also looks into decorators, partials and callable objects."""
-    inner = getattr(function, "__wrapped__", None) or (
-        function.func if isinstance(function, partial) else None
-    )
-    return (
-        inspect.iscoroutinefunction(function)
-        or inspect.iscoroutinefunction(type(function).__call__)
-        or bool(inner and is_async(inner))
-    )
+    if inspect.iscoroutinefunction(function):
+        return True
+    if inspect.iscoroutinefunction(type(function).__call__):
+        return True
+    inner = getattr(function, "__wrapped__", None)
+    if not inner and isinstance(function, partial):
+        inner = function.func
+    return bool(inner) and is_async(inner)
 
 
 def _second(signature: inspect.Signature) -> Parameter | None:
+    """The parameter that a second positional argument would go to."""
     try:
-        return signature.parameters[list(signature.bind_partial(None, None).arguments)[-1]]
+        names = list(signature.bind_partial(None, None).arguments)
     except TypeError:
         return None
+    return signature.parameters[names[-1]]

@@ -59,7 +59,7 @@ class _Runner:
         text = None if error is None else error_text(error)
         self._channel.send(outcome=vars(outcome), error=text)
         if error is not None:
-            report = self._reports.call_on_error(attempt._job, error)
+            report = self._reports.call_on_error(attempt.job, error)
             if report:
                 await report
         self._channel.send(ready=True)

@@ -47,7 +47,7 @@ class ChildAttempt(Attempt):
             return self._end(Outcome("retry"))
         self._child = child
         self.started_at = time.monotonic()
-        answer = await child.ask(job=self._delivery, last=self._job.last_attempt)
+        answer = await child.ask(job=self._delivery, last=self.job.last_attempt)
         if answer:
             return self._end(_outcome_of(answer))
         self.stop_reason = self.stop_reason or child.stop_reason

@@ -3,7 +3,7 @@
 import asyncio
 import json
 from collections.abc import Callable
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 from .._errors import error_text, has_status, log
 from .._execution.attempt import Outcome, not_stored
@@ -14,6 +14,7 @@ from .._types import Delivery
 MAX_ERROR_LENGTH = 8000
 
 Ack = dict[str, Any]
+AckResult = dict[str, Any]
 
 
 class _Redelivery(TypedDict, total=False):
@@ -22,6 +23,11 @@ class _Redelivery(TypedDict, total=False):
 
 class Message(Delivery, _Redelivery):
     partitionId: str
+
+
+class AckAnswer(NamedTuple):
+    results: list[AckResult]  # One for each ack.
+    jobs: list[Message]  # The next ones.
 
 
 def ack_of(message: Message, outcome: Outcome) -> Ack:
@@ -34,14 +40,14 @@ def ack_of(message: Message, outcome: Outcome) -> Ack:
         result=outcome.result_json and json.loads(outcome.result_json),
     )
     if outcome.error is not None:
-        # PostgreSQL can store neither half a surrogate pair nor NUL.
-        ack["error"] = (
-            error_text(outcome.error)[:MAX_ERROR_LENGTH]
-            .encode(errors="replace")
-            .decode()
-            .replace("\0", " ")
-        )
+        ack["error"] = _storable_text(outcome.error)
     return ack
+
+
+def _storable_text(error: BaseException) -> str:
+    """PostgreSQL can store neither half a surrogate pair nor NUL."""
+    text = error_text(error)[:MAX_ERROR_LENGTH]
+    return text.encode(errors="replace").decode().replace("\0", " ")
 
 
 class Acks:
@@ -54,42 +60,56 @@ class Acks:
         group: str,
         acks: list[Ack],
         messages: list[Message],
-        next: object,
+        poll: object,
         may_repeat: Callable[[], bool],
-    ) -> tuple[list[dict[str, Any]], list[Message]]:
-        """Returns a result for each ack, and the jobs of `next`. It never raises."""
+    ) -> AckAnswer:
+        """Never raises. There is a message for each ack. `poll` asks for the next jobs."""
         failures = 0
         try:
             while True:
                 try:
-                    answer = await self._broker.request(
-                        "POST",
-                        "ack/batch",
-                        present(consumerGroup=group, acknowledgments=acks, next=next),
-                    )
-                    return (
-                        (answer["results"], (answer.get("next") or {}).get("messages", []))
-                        if next
-                        else (list(answer), [])
-                    )
+                    return await self._request(group, acks, poll)
                 except Exception as error:
-                    if has_status(error, 400, 413) and any("result" in ack for ack in acks):
-                        # A result is too large or too deep. Single acks find it.
-                        if len(acks) == 1:
-                            log.warning(not_stored("result", messages[0], error))
-                            del acks[0]["result"]
-                        singles = [
-                            await self.send(group, [ack], [message], None, may_repeat)
-                            for ack, message in zip(acks, messages)
-                        ]
-                        return [results[0] for results, _ in singles], []
+                    has_results = any("result" in ack for ack in acks)
+                    if has_results and has_status(error, 400, 413):
+                        return await self._drop_bad_results(
+                            group, acks, messages, error, may_repeat
+                        )
                     if not may_repeat():
-                        return [{"success": False, "error": str(error)}] * len(acks), []
+                        return AckAnswer([{"success": False, "error": str(error)}] * len(acks), [])
                     if failures == 0:
                         self.repeating += 1
                         log.warning("The worker cannot ack, and will try again: %s", error)
-                next = None  # The jobs of each lost answer have to wait for the end of their lease.
+                poll = None  # The jobs in each lost answer have to wait for the end of their lease.
+                pause = backoff_seconds(failures)
                 failures += 1
-                await asyncio.sleep(backoff_seconds(failures - 1))
+                await asyncio.sleep(pause)
         finally:
-            self.repeating -= bool(failures)
+            if failures:
+                self.repeating -= 1
+
+    async def _request(self, group: str, acks: list[Ack], poll: object) -> AckAnswer:
+        body = present(consumerGroup=group, acknowledgments=acks, next=poll)
+        answer = await self._broker.request("POST", "ack/batch", body)
+        if not poll:
+            return AckAnswer(list(answer), [])
+        polled = answer.get("next") or {}
+        return AckAnswer(answer["results"], polled.get("messages", []))
+
+    async def _drop_bad_results(
+        self,
+        group: str,
+        acks: list[Ack],
+        messages: list[Message],
+        refusal: Exception,
+        may_repeat: Callable[[], bool],
+    ) -> AckAnswer:
+        """A result was too large or too deep. Single acks find it, and its ack goes without it."""
+        if len(acks) == 1:
+            log.warning(not_stored("result", messages[0], refusal))
+            del acks[0]["result"]
+        results = []
+        for ack, message in zip(acks, messages, strict=True):
+            answer = await self.send(group, [ack], [message], None, may_repeat)
+            results.append(answer.results[0])
+        return AckAnswer(results, [])

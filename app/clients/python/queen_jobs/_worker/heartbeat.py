@@ -6,6 +6,7 @@ import socket
 import time
 import uuid
 from collections.abc import Callable
+from typing import NamedTuple
 
 from .._errors import QueenError, log
 from .._http.broker import Broker
@@ -13,63 +14,69 @@ from .._http.broker import Broker
 CHECK_SECONDS = 2
 INTERVAL_SECONDS = 10  # The longest time between heartbeats.
 GOODBYE_SECONDS = 2
-QUICK_REPEATS = 5
+QUICK_REPEATS = 5  # After so many failures in a row, a repeat waits for the interval.
+
+
+class Description(NamedTuple):
+    queues: list[dict[str, object]]
+    concurrency: int
+    leases: list[str]  # One for each job.
+    stopping: bool
 
 
 class Heartbeat:
-    def __init__(
-        self,
-        broker: Broker,
-        queues: list[dict[str, str]],
-        concurrency: int,
-        leases: Callable[[], list[str]],
-    ) -> None:
-        """`queues` grows as they are prepared. `leases` gives one for each job."""
-        self._broker, self._queues, self._concurrency, self._leases = (
-            broker,
-            queues,
-            concurrency,
-            leases,
-        )
+    def __init__(self, broker: Broker, describe: Callable[[], Description]) -> None:
+        self._broker = broker
+        self._describe = describe
         self._path = f"workers/{uuid.uuid4()}"
-        self._started = False
-        # The latest heartbeat got a server error or no answer. Polls wait through an outage of the database, and so hide it.
+        self._sent: object = None  # The latest body.
+        self._sent_at = 0.0
+        self._failures = 0
+        # Whether the latest heartbeat got a server error or no answer. Polls wait through an
+        # outage of the database, and so hide it.
         self.sees_outage = False
 
-    async def run(self, stopping: Callable[[], bool]) -> None:
-        self._started = True
-        sent, sent_at, failures = None, 0.0, 0
+    async def run(self) -> None:
         while True:
-            body = self._body("stopping" if stopping() else "working")
-            has_news = failures < QUICK_REPEATS if failures else body != sent
-            if has_news or time.monotonic() - sent_at >= INTERVAL_SECONDS:
-                sent, sent_at = body, time.monotonic()
-                failures = 0 if await self._send(body, INTERVAL_SECONDS) else failures + 1
+            body = self._body()
+            if self._is_due(body):
+                await self._send(body, INTERVAL_SECONDS)
             await asyncio.sleep(CHECK_SECONDS)
 
     async def say_goodbye(self) -> None:
-        if self._started:
-            await self._send(self._body("stopped"), GOODBYE_SECONDS)
+        if self._sent:
+            await self._send({**self._body(), "state": "stopped"}, GOODBYE_SECONDS)
 
-    def _body(self, state: str) -> dict[str, object]:
-        leases = self._leases()
+    def _body(self) -> dict[str, object]:
+        worker = self._describe()
         return {
             "kind": "python",
             "host": socket.gethostname() or "unknown",
             "pid": os.getpid(),
-            "state": state,
-            "queues": list(self._queues),
-            "concurrency": self._concurrency,
-            "running": min(len(leases), self._concurrency),
-            "leases": sorted(set(leases)),
+            "state": "stopping" if worker.stopping else "working",
+            "queues": worker.queues,
+            "concurrency": worker.concurrency,
+            "running": min(len(worker.leases), worker.concurrency),
+            "leases": sorted(set(worker.leases)),
         }
 
-    async def _send(self, body: object, seconds: float) -> bool:
+    def _is_due(self, body: object) -> bool:
+        if time.monotonic() - self._sent_at >= INTERVAL_SECONDS:
+            return True
+        if self._failures:
+            return self._failures < QUICK_REPEATS
+        return body != self._sent
+
+    async def _send(self, body: object, seconds: float) -> None:
+        self._sent = body
+        self._sent_at = time.monotonic()
         try:
             await asyncio.wait_for(self._broker.request("POST", self._path, body, seconds), seconds)
         except Exception as error:
             log.debug("The worker's heartbeat failed: %s", error)
-            self.sees_outage = not (isinstance(error, QueenError) and error.status < 500)
-            return False
-        self.sees_outage = False
-        return True
+            self._failures += 1
+            was_refused = isinstance(error, QueenError) and error.status < 500
+            self.sees_outage = not was_refused
+        else:
+            self._failures = 0
+            self.sees_outage = False

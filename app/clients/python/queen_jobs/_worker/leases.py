@@ -24,7 +24,10 @@ class Leases:
         slots: set[Slot],
         spawn: Callable[[Coroutine[Any, Any, None]], object],
     ) -> None:
-        self._broker, self._seconds, self._slots, self._spawn = broker, seconds, slots, spawn
+        self._broker = broker
+        self._seconds = seconds
+        self._slots = slots
+        self._spawn = spawn
         self.unlogged_losses = 0
 
     def are_sound(self) -> bool:
@@ -37,7 +40,7 @@ class Leases:
                 self._spawn(self._renew(lease))
 
     def check(self, slot: Slot) -> None:
-        """Notices a progress report that the broker has refused, and a deadline that has passed without a word from it."""
+        """Notices a refused progress report, and a deadline that has passed without a renewal."""
         if slot.lost:
             return
         if slot.attempt and slot.attempt.stop_reason == LEASE_LOST:
@@ -48,25 +51,24 @@ class Leases:
                 self._lose(slot, refused=False)
 
     async def _renew(self, lease: Lease) -> None:
-        sent_at = time.monotonic()
+        new_deadline = time.monotonic() + self._seconds
         try:
-            answer = await self._broker.request(
-                "POST", f"{path_of('lease', lease.id)}/extend", {"seconds": self._seconds}
-            )
+            path = f"{path_of('lease', lease.id)}/extend"
+            answer = await self._broker.request("POST", path, {"seconds": self._seconds})
             renewed = answer["success"]
         except Exception as error:
-            lease.failing |= (
-                lease.deadline <= sent_at + self._seconds
-            )  # A later renewal may have overtaken it.
-            return log.warning("The worker cannot renew a lease, and will try again: %s", error)
+            was_overtaken = lease.deadline > new_deadline  # By a later renewal.
+            if not was_overtaken:
+                lease.failing = True
+            log.warning("The worker cannot renew a lease, and will try again: %s", error)
+            return
         lease.failing = False
         if renewed:
-            lease.deadline = max(lease.deadline, sent_at + self._seconds)
+            lease.deadline = max(lease.deadline, new_deadline)
         for slot in self._slots:
-            if slot.lease is lease and slot.is_unfinished and not slot.lost:
-                is_job = "jobs" in answer and slot.message["partition"] == "Default"
-                if not renewed or (is_job and slot.message["partitionId"] not in answer["jobs"]):
-                    self._lose(slot, refused=True)
+            needs_lease = slot.lease is lease and slot.is_unfinished and not slot.lost
+            if needs_lease and not _is_renewed(slot, answer):
+                self._lose(slot, refused=True)
 
     def _lose(self, slot: Slot, *, refused: bool) -> None:
         slot.lost = True
@@ -80,14 +82,18 @@ class Leases:
     async def _log_loss(self, slot: Slot, refused: bool) -> None:
         """The broker also refuses the lease of a cancelled job, which is no trouble."""
         cancelled = False
-        with suppress(Exception):
-            cancelled = (
-                refused and (await read_job(self._broker, slot.message))["state"] == "cancelled"
-            )
+        if refused:
+            with suppress(Exception):
+                job = await read_job(self._broker, slot.message)
+                cancelled = job["state"] == "cancelled"
         self.unlogged_losses -= 1
         if not cancelled:
-            log.warning(
-                "The job %s of %s has lost its lease, and may run again elsewhere",
-                slot.message["transactionId"],
-                slot.message["queue"],
-            )
+            log.warning("The job %s has lost its lease, and may run again elsewhere", slot.name)
+
+
+def _is_renewed(slot: Slot, answer: dict[str, Any]) -> bool:
+    """The answer lists the jobs that the lease still has, but no messages of named partitions."""
+    if not answer["success"]:
+        return False
+    would_be_listed = "jobs" in answer and slot.message["partition"] == "Default"
+    return not would_be_listed or slot.message["partitionId"] in answer["jobs"]

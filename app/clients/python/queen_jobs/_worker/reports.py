@@ -3,6 +3,7 @@
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Coroutine
+from functools import partial
 from typing import Any
 
 from .._errors import log
@@ -22,7 +23,9 @@ class Reports:
         handler_loop: HandlerLoop,
         spawn: Callable[[Coroutine[Any, Any, None]], Awaitable[None]],
     ) -> None:
-        self._on_error, self._handler_loop, self._spawn = on_error, handler_loop, spawn
+        self._on_error = on_error
+        self._handler_loop = handler_loop
+        self._spawn = spawn
         self._threads = asyncio.Semaphore(MAX_THREADS)
         self.pending = 0  # Calls of on_error.
 
@@ -44,9 +47,9 @@ class Reports:
                 job.queue,
                 self.pending,
             )
-        elif on_error := self._on_error:
+        elif self._on_error:
             self.pending += 1
-            return self._spawn(self._call(lambda: on_error(error, job), job))
+            return self._spawn(self._call(partial(self._on_error, error, job), job))
         return None
 
     async def _call(self, on_error: Callable[[], object], job: RunningJob) -> None:

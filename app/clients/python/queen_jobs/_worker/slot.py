@@ -13,9 +13,8 @@ from .source import Source
 class Lease:
     id: str
     deadline: float  # On this process's monotonic clock.
-    failing: bool = (
-        False  # Whether its last renewal ended in an error, or its deadline has passed since.
-    )
+    # Whether its last renewal ended in an error, or its deadline has passed since.
+    failing: bool = False
 
 
 @dataclass(eq=False)
@@ -26,13 +25,18 @@ class Slot:
     lease: Lease
     alone: bool = False  # Whether it has its lease to itself, so that a crash counts against it.
     size: int = 0  # Its share of the answer's bytes.
-    holds: int = 1  # It counts in source.held until both its ack and a hung handler have let go.
+    holds: int = 0  # It counts in its source until both its ack and a hung handler have let go.
     task: asyncio.Task[None] | None = None  # From the start of its turn.
     timer: asyncio.TimerHandle | None = None
     attempt: Attempt | None = None
     lost: bool = False  # Whether the job was cancelled, or has lost its lease.
     arrived_at: float = field(default_factory=time.monotonic)
     outcome: asyncio.Future[Outcome] = field(default_factory=asyncio.Future)
+
+    @property
+    def name(self) -> str:
+        """For the log."""
+        return f"{self.message['transactionId']} of {self.message['queue']}"
 
     @property
     def started_at(self) -> float | None:
@@ -44,15 +48,21 @@ class Slot:
 
     @property
     def is_unfinished(self) -> bool:
-        return not (self.outcome.done() or (self.attempt and self.attempt.ended))
+        handler_has_ended = self.attempt is not None and self.attempt.ended
+        return not (self.outcome.done() or handler_has_ended)
 
     @property
     def is_between_threads(self) -> bool:
-        return (
-            self.attempt is not None
-            and not self.outcome.done()
-            and (self.attempt.ended or self.started_at is None)
-        )
+        """Whether the job is on its way to its handler, or its outcome is on the way back."""
+        if self.attempt is None or self.outcome.done():
+            return False
+        return self.attempt.ended or self.attempt.started_at is None
+
+    def hold(self) -> None:
+        if not self.holds:
+            self.source.held += 1
+            self.source.held_bytes += self.size
+        self.holds += 1
 
     def let_go(self) -> None:
         self.holds -= 1

@@ -15,8 +15,12 @@ class Event(Protocol):
 
 @contextmanager
 def stop_requests(event: Event | None) -> Iterator[Callable[[], int]]:
-    """Without an event, it counts SIGTERM and SIGINT, which only the main thread can do. The application's handlers still run."""
-    if event or threading.current_thread() is not threading.main_thread():
+    """Without an event, it counts SIGTERM and SIGINT, which only the main thread can do.
+
+    The application's own signal handlers still run.
+    """
+    in_main_thread = threading.current_thread() is threading.main_thread()
+    if event or not in_main_thread:
         yield event.is_set if event else lambda: 0
         return
     pid = os.getpid()
@@ -24,13 +28,14 @@ def stop_requests(event: Event | None) -> Iterator[Callable[[], int]]:
     previous = {int(number): signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
 
     def receive(number: int, frame: FrameType | None) -> None:
-        if (
-            os.getpid() != pid
-        ):  # A handler has forked, as multiprocessing does, and must be able to end its child.
-            signal.signal(number, previous[number] or signal.SIG_DFL)
-            return signal.raise_signal(number)
+        handler = previous[number]
+        if os.getpid() != pid:
+            # A job has forked, as multiprocessing does, and must be able to end its child.
+            signal.signal(number, handler or signal.SIG_DFL)
+            signal.raise_signal(number)
+            return
         received.append(number)
-        if callable(handler := previous[number]) and handler is not signal.default_int_handler:
+        if callable(handler) and handler is not signal.default_int_handler:
             handler(number, frame)
 
     for number in previous:

@@ -1,4 +1,7 @@
-"""Keeps a job that may kill its process apart from other jobs whose lease has expired. app/clients/README.md has the rules."""
+"""Keeps a job that may kill its process apart from other jobs whose lease has expired.
+
+app/clients/README.md has the rules.
+"""
 
 import math
 import threading
@@ -16,7 +19,9 @@ class Suspects:
         self._lock = threading.Lock()  # Each worker has a thread of its own.
         self.current: Slot | None = None  # The admitted suspect, until its ack is answered.
         self._expired: set[Slot] = set()  # Also those that are being given back.
-        self._pauses_start = self._pause_end = -math.inf
+        # The latest series of pauses. A gap of PAUSE_SECONDS ends a series.
+        self._series_start = -math.inf
+        self._series_end = -math.inf
 
     def admit(self, slot: Slot, max_deliveries: object) -> None:
         """Gives the job back if it must not run now."""
@@ -25,40 +30,44 @@ class Suspects:
                 self._admit_expired(slot, max_deliveries)
 
     def _admit_expired(self, slot: Slot, max_deliveries: object) -> None:
-        now, is_suspect = (
-            time.monotonic(),
-            slot.expiries >= SUSPECT_EXPIRIES or slot.expiries + 1 == max_deliveries,
-        )
-        blocker = next(
-            (
-                other
-                for other in self._expired
-                if other is self.current or (is_suspect and not other.outcome.done())
-            ),
-            None,
-        )
+        is_last_delivery = slot.expiries + 1 == max_deliveries
+        is_suspect = slot.expiries >= SUSPECT_EXPIRIES or is_last_delivery
+        blocker = self._blocker(is_suspect)
         self._expired.add(slot)
         if blocker:
-            slot.give_back(
-                min(max(math.ceil((now - blocker.arrived_at) / 2), 1), MAX_DELAY_SECONDS)
-            )
+            delay = math.ceil((time.monotonic() - blocker.arrived_at) / 2)
+            slot.give_back(min(max(delay, 1), MAX_DELAY_SECONDS))
         elif is_suspect:
-            if (rest := self._pause_end + PAUSE_SECONDS - now) <= 0:
-                self._pauses_start = now
-            elif self._pause_end - self._pauses_start >= PAUSE_SECONDS:
-                return slot.give_back(
-                    math.ceil(rest)
-                )  # The other jobs get as much time as the pauses took.
-            self.current = slot
+            self._admit_suspect(slot)
+
+    def _blocker(self, is_suspect: bool) -> Slot | None:
+        """The job beside which a new one with an expired lease must not run."""
+        if self.current or not is_suspect:
+            return self.current
+        return next((other for other in self._expired if not other.outcome.done()), None)
+
+    def _admit_suspect(self, slot: Slot) -> None:
+        """After a full series of pauses, the other jobs get as much time."""
+        now = time.monotonic()
+        next_series = self._series_end + PAUSE_SECONDS
+        is_series_full = self._series_end - self._series_start >= PAUSE_SECONDS
+        if now >= next_series:
+            self._series_start = now
+        elif is_series_full:
+            slot.give_back(math.ceil(next_series - now))
+            return
+        self.current = slot
 
     def remove(self, slot: Slot) -> None:
         with self._lock:
             self._expired.discard(slot)
             if slot is self.current:
-                self.current, self._pause_end = None, min(time.monotonic(), _end_of_pause(slot))
+                self.current = None
+                self._series_end = min(time.monotonic(), _end_of_pause(slot))
 
     def pauses_fetching(self) -> bool:
-        return (suspect := self.current) is not None and time.monotonic() < _end_of_pause(suspect)
+        suspect = self.current  # Another worker's thread may reset it.
+        return suspect is not None and time.monotonic() < _end_of_pause(suspect)
 
     def endangers_others(self) -> bool:
         return len(self._expired) > 1

@@ -50,36 +50,36 @@ class QueueWork:
     timeout_seconds: float | None = None  # The worker's by default.
     concurrency: int | None = None  # In this worker.
     priority: float = 0  # A higher one goes first, and equal ones take turns.
-    prepare: Callable[[Broker], Awaitable[object]] | None = (
-        None  # Repeated until it succeeds. Only then is the queue polled.
-    )
+    # Is repeated until it succeeds. Only then is the queue polled.
+    prepare: Callable[[Broker], Awaitable[object]] | None = None
     fetch_ahead: bool = True
 
 
 def records_of(work: Handlers | list[QueueWork]) -> list[QueueWork]:
     """Handlers by queue get falling priorities."""
-    if not (isinstance(work, list) and work and isinstance(work[0], QueueWork)):
-        check_handlers(handlers := cast(Handlers, work))
+    are_tasks = isinstance(work, list) and work and isinstance(work[0], QueueWork)
+    if not are_tasks:
+        handlers = cast(Handlers, work)
+        check_handlers(handlers)
         return [
             QueueWork(queue, handler, priority=-i, fetch_ahead=False)
             for i, (queue, handler) in enumerate(handlers.items())
         ]
-    check_range("the number of tasks", len(work), 1, MAX_QUEUES)
-    [(queue, count)] = Counter(record.queue for record in work).most_common(1)
+    records = cast("list[QueueWork]", work)
+    check_range("the number of tasks", len(records), 1, MAX_QUEUES)
+    [(queue, count)] = Counter(record.queue for record in records).most_common(1)
     if count > 1:
         raise ValueError(f"the task {queue} is listed twice")
-    return work
+    return records
 
 
 def check_handlers(handlers: Mapping[str, Any]) -> None:
-    if not (
-        isinstance(handlers, Mapping)
-        and handlers
-        and all(isinstance(queue, str) and callable(handlers[queue]) for queue in handlers)
-    ):
+    entries = list(handlers.items()) if isinstance(handlers, Mapping) else []
+    are_valid = all(isinstance(queue, str) and callable(work) for queue, work in entries)
+    if not entries or not are_valid:
         raise TypeError(
             'the handlers must be a dict with a function for each queue, such as {"mail": send}'
         )
-    for queue, work in handlers.items():
+    for queue, work in entries:
         name_of(queue)
         warn_of_lost_default(work, queue)

@@ -1,0 +1,142 @@
+"""Takes each job of a worker from the wait for its turn, through its handler, to its ack."""
+
+import asyncio
+import time
+from collections.abc import Callable
+
+from .._client.queues import Queues
+from .._errors import log
+from .._execution.attempt import Attempt, Outcome
+from .._types import Handler
+from .ack_batches import AckBatches
+from .acks import Message, ack_of
+from .demand import Demand
+from .leases import Leases
+from .reports import Reports
+from .slot import Slot
+from .source import Source
+from .state import State
+from .turns import Turns
+
+
+class Runner:
+    def __init__(
+        self,
+        state: State,
+        sources: list[Source],
+        *,
+        queues: Queues,
+        demand: Demand,
+        leases: Leases,
+        acks: AckBatches,
+        reports: Reports,
+        new_attempt: Callable[[Message, Handler, bool], Attempt],
+    ) -> None:
+        self._state = state
+        self._queues = queues
+        self._demand = demand
+        self._leases = leases
+        self._acks = acks
+        self._reports = reports
+        self._new_attempt = new_attempt
+        self.turns = Turns(sources, state.concurrency, self._begin_turn)
+
+    def start(self, slot: Slot) -> None:
+        """Whatever gives the job its outcome, `_finish` follows."""
+        self._state.slots.add(slot)
+        slot.hold()
+        slot.outcome.add_done_callback(lambda _: self._finish(slot))
+        if self._state.draining:
+            slot.give_back()  # It must not stay among the suspects, which outlast this worker.
+            return
+        max_deliveries = self._queues.known_option(slot.message["queue"], "maxDeliveries")
+        self._state.suspects.admit(slot, max_deliveries)
+        self.turns.take(slot)
+
+    def _begin_turn(self, slot: Slot) -> None:
+        slot.task = self._state.spawn(self._run(slot))
+        self._check_timeout(slot)
+
+    def _check_timeout(self, slot: Slot) -> None:
+        """The timeout counts from the handler's start, which a blocked loop can delay."""
+        limit = slot.source.work.timeout_seconds or self._state.options.timeout_seconds
+        used = 0 if slot.started_at is None else time.monotonic() - slot.started_at
+        if used < limit:
+            loop = asyncio.get_running_loop()
+            slot.timer = loop.call_later(limit - used, self._check_timeout, slot)
+        else:
+            reason = f"the job ran longer than timeout_seconds, {limit}"
+            slot.interrupt(Outcome("failed", error=TimeoutError(reason)), reason)
+
+    async def _run(self, slot: Slot) -> None:
+        if slot is self._state.suspects.current:
+            await self._isolate()
+        is_last = not slot.outcome.done() and await self._queues.is_last_attempt(slot.message)
+        self._leases.check(slot)
+        if self._state.is_stopping() or slot.outcome.done():
+            slot.give_back()
+            return
+        slot.attempt = self._new_attempt(slot.message, slot.source.work.handler, is_last)
+        try:
+            outcome = await slot.attempt.run(self._state.handler_loop)
+        except RuntimeError as error:  # The process has no thread left.
+            log.warning("The job %s cannot start, and is given back: %s", slot.name, error)
+            slot.give_back(delay_seconds=1)
+            return
+        self._leases.check(slot)
+        # A handler that was told to stop may have returned with its work half done.
+        if slot.attempt.stop_reason:
+            outcome.take_error()
+            outcome = Outcome("retry")
+        slot.end(outcome)
+
+    async def _isolate(self) -> None:
+        """If the suspect kills the process, the leases of jobs on their way here expire too."""
+
+        def is_alone() -> bool:
+            return not (self._demand.is_fetching() or self._state.suspects.endangers_others())
+
+        await self._state.until(lambda: self._state.draining or is_alone())
+
+    def _finish(self, slot: Slot) -> None:
+        if slot.timer:
+            slot.timer.cancel()
+        if slot.task:  # The job has had a turn.
+            if slot.task.done() or not slot.attempt:
+                self.turns.end(slot)
+            elif slot.attempt.ends_when_stopped:
+                slot.task.add_done_callback(lambda _: self._finish(slot))
+                return
+            else:
+                self._leave_running(slot, slot.task)
+        self._ack(slot, slot.outcome.result())
+
+    def _leave_running(self, slot: Slot, task: asyncio.Task[None]) -> None:
+        """With hold_slots, a handler that outlasts its outcome keeps the turn until it ends."""
+        keeps_turn = self._state.options.hold_slots
+
+        def on_end(_: object) -> None:
+            self._state.interrupted.remove(slot)
+            if keeps_turn:
+                self.turns.end(slot)
+                slot.let_go()
+                self._state.notify()
+
+        self._state.interrupted.add(slot)
+        task.add_done_callback(on_end)
+        if keeps_turn:
+            slot.hold()
+            slot.source.streak = 0
+        else:
+            self.turns.end(slot)
+
+    def _ack(self, slot: Slot, outcome: Outcome) -> None:
+        ran_at_shutdown = self._state.handler_loop.is_closing() and slot.started_at is not None
+        if ran_at_shutdown and outcome == Outcome("retry"):
+            # The job may have ended the loop. Its lease must expire, which counts as a crash.
+            self._state.remove(slot)
+            return
+        self._acks.add(slot, ack_of(slot.message, outcome))
+        error = outcome.take_error()
+        if error is not None and slot.attempt:
+            self._reports.failure(slot.attempt.job, error)
