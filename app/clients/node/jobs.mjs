@@ -11,6 +11,7 @@ import {
 import { warnOfPool } from './client/database.mjs';
 import { checkId, checkOptions } from './client/input.mjs';
 import { itemOf, requiredTimeOf, splitJob, timerOf } from './client/items.mjs';
+import { refuseTransactions } from './client/transaction_guard.mjs';
 import { pushInTransaction } from './client/transactions.mjs';
 import { endpoint } from './execution/endpoint.mjs';
 import { Broker } from './http/broker.mjs';
@@ -86,6 +87,7 @@ export class Jobs {
         }
         this.#realParts = partsOf(new Broker(url, token, fetch), { group });
         this.#parts = this.#realParts;
+        refuseTransactions(this, { get: 2 });
     }
 
     /**
@@ -361,3 +363,18 @@ export class Jobs {
         return endpoint(this.#parts.broker, this.#parts.callers, work, secret);
     }
 }
+
+refuseTransactions(Jobs.prototype, {
+    createQueue: 1,
+    add: 3,
+    addOrFind: 3,
+    addMany: 2,
+    debounce: 4,
+    move: 3,
+    schedule: 4,
+    unschedule: 2,
+    flow: 2,
+    wait: 2,
+    cancel: 2,
+    retry: 2,
+});

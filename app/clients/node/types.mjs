@@ -106,8 +106,9 @@
  * @typedef {object} TaskFields
  * @property {unknown} payload The payload as it was added, before any schema.
  * @property {Record<string, string>} headers The headers as they were added, by lower-case name.
- * @property {(tx: Transaction) => Promise<boolean>} once Stores a receipt in your transaction.
- *     It resolves to false if another attempt has committed one, and rejects outside a transaction.
+ * @property {(tx: Transaction, step?: string) => Promise<boolean>} once Stores a receipt in your
+ *     transaction. It resolves to false if the job has one for this step already, and rejects
+ *     outside a transaction. Give each of a handler's transactions its own `step`.
  */
 
 /**

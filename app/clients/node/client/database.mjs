@@ -23,6 +23,16 @@ const SENDERS = {
         drizzle.execute({ getSQL: () => ({ toQuery: () => ({ sql, params }) }) }),
 };
 
+/** @param {unknown} tx */
+function methodOf(tx) {
+    return Object.keys(SENDERS).find((name) => typeof Object(tx)[name] === 'function');
+}
+
+/** @param {unknown} value */
+export function isTransaction(value) {
+    return methodOf(value) !== undefined;
+}
+
 /**
  * Resolves to the first value of the first row.
  * @param {Transaction} tx
@@ -32,7 +42,7 @@ const SENDERS = {
  * @returns {Promise<unknown>}
  */
 export async function execute(tx, sql, values) {
-    const method = Object.keys(SENDERS).find((name) => typeof Object(tx)[name] === 'function');
+    const method = methodOf(tx);
     if (!method) {
         throw new TypeError(
             'the transaction must be of pg, postgres.js, Drizzle, Prisma, Kysely or Knex, ' +

@@ -3,7 +3,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
 import { checkRange } from '../client/input.mjs';
 import { lookUpJob } from '../client/queues.mjs';
-import { storeReceipt } from '../client/receipts.mjs';
+import { Receipts } from '../client/receipts.mjs';
 import { errorText, hasStatus, JobPostponed, PermanentError } from '../errors.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
@@ -26,6 +26,8 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
 export class Attempt {
     #broker;
     #delivery;
+    /** @type {Receipts | undefined} */
+    #receipts;
     #owner;
     /** A copy of the creator's context, which the handler may change. */
     #context = new AsyncResource('QueenJob');
@@ -201,7 +203,13 @@ export class Attempt {
     };
 
     /** The fake replaces it. @type {RunningJob['once']} */
-    once = (tx) => storeReceipt(tx, this.#delivery);
+    once = (tx, step) => this.receipts.once(tx, step);
+
+    /** Most handlers need none, so they are made at their first use. */
+    get receipts() {
+        this.#receipts ??= new Receipts(this.#delivery, this.#broker.warn);
+        return this.#receipts;
+    }
 
     /** @type {RunningJob['postpone']} */
     #postpone = (seconds) => {

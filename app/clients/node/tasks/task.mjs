@@ -4,6 +4,7 @@ import { warnOfPool } from '../client/database.mjs';
 import { headersOf } from '../client/headers.mjs';
 import { checkHandlers, checkOptions } from '../client/input.mjs';
 import { itemOf, JOB_OPTIONS, splitJob, timerOf } from '../client/items.mjs';
+import { refuseTransactions } from '../client/transaction_guard.mjs';
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
@@ -416,6 +417,23 @@ export class Task {
         return this.#withQueue(parts, (broker) => addJobs(broker, this.name, items));
     }
 }
+
+refuseTransactions(Task.prototype, {
+    add: 2,
+    addOrFind: 2,
+    addMany: 2,
+    debounce: 3,
+    get: 1,
+    wait: 1,
+    list: 1,
+    move: 2,
+    cancel: 1,
+    retry: 1,
+    schedule: 3,
+    unschedule: 1,
+    pause: 0,
+    resume: 0,
+});
 
 /**
  * @param {Job & WithHeaders} job

@@ -18,7 +18,7 @@ import { Attempt } from '../execution/attempt.mjs';
 export async function attemptJob(job, handler, { broker, retryLimit, contain }) {
     const isLast = job.failures >= retryLimit;
     const attempt = new Attempt(broker, deliver(job), contain);
-    attempt.once = async () => true; // The fake cannot see a commit.
+    attempt.once = (_tx, step) => attempt.receipts.pretend(step);
     const outcome = await attempt.run(handler, isLast, refuseResult);
     if (job.state !== 'cancelled') settle(job, outcome, isLast);
 }
