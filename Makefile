@@ -152,7 +152,7 @@ test:
 	@$(POOL) $@
 test-slow test-all test-extended: deps
 	@deploy/install-dependencies.sh libraries
-	@$(MAKE) -s $(JOBS) all test-tools $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
+	@$(MAKE) -s $(JOBS) all test-tools $(NODE_LINTERS) $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
 
 # test-slow, test-clients, test-failover and test-package in one pool, where each uses the time that the others wait.

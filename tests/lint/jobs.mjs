@@ -20,6 +20,8 @@ const FOLDERS = ['.ci', 'app', 'deploy', 'docs', 'nginx', 'sql', 'tests'];
 const EXEMPT = 'tests/lint/exempt.txt';
 const NPM_PACKAGES = 'tests/package-lock.json';
 const ESLINT_CONFIG = 'tests/lint/eslint.config.mjs';
+const NPM_LINTERS = 'tests/lint/package-lock.json';
+const NODE_IMPORTS_CONFIG = 'tests/lint/node_imports.config.mjs';
 const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
 const C_FLAGS = process.env.QUEEN_TEST_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
 const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
@@ -58,6 +60,16 @@ function linters(exempt) {
         options: (files) => ['--config', ESLINT_CONFIG, '--max-warnings', '0', ...files],
         inputs: (file) => [file, ESLINT_CONFIG, NPM_PACKAGES],
     }, {
+        program: 'prettier',
+        checks: named(/^app\/clients\/node\/.*\.mjs$/),
+        options: (files) => ['--check', ...files],
+        inputs: (file) => [file, ...configurationsAbove(file, '.prettierrc.json'), NPM_LINTERS],
+    }, {
+        program: 'depcruise',
+        checks: named(/^app\/clients\/node\/.*\.mjs$/),
+        options: (files) => ['--config', NODE_IMPORTS_CONFIG, ...files],
+        inputs: (file) => [file, NODE_IMPORTS_CONFIG, NPM_LINTERS],
+    }, {
         program: 'tsc',
         checks: named(/\/tsconfig\.json$/),
         options: ([file]) => ['--noEmit', '-p', file],
@@ -89,7 +101,7 @@ function linters(exempt) {
 }
 
 /** @type {(program: string) => string | undefined} */
-const findProgram = (program) => ['tests/node_modules/.bin', ...String(process.env.PATH).split(':')].map((folder) => path.join(folder, program)).find(fs.existsSync);
+const findProgram = (program) => ['tests/node_modules/.bin', 'tests/lint/node_modules/.bin', ...String(process.env.PATH).split(':')].map((folder) => path.join(folder, program)).find(fs.existsSync);
 
 /**
  * @param {string} name
@@ -116,6 +128,7 @@ function withoutProgram(program) {
  * @returns {import('../pool/pool.mjs').Job[]}
  */
 function jobsOf({ program, checks, options, inputs, singly }, files) {
+    if (!files.some(checks)) return [];
     const executable = findProgram(program);
     if (!executable) return withoutProgram(program);
     const { size, mtimeMs } = fs.statSync(executable);
