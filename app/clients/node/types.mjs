@@ -111,9 +111,18 @@
  *     outside a transaction. Give each of a handler's transactions its own `step`.
  */
 
+// TypeScript adds `undefined` to the type of an optional field, unless that type involves `void`.
+// No value has the type `X & void`, so the union means plain X.
 /**
- * The second argument of a handler.
- * @typedef {AttemptFields & TaskFields} RunningJob
+ * Fields that an object literal may omit, but that can be read without a check for `undefined`.
+ * @template Fields
+ * @typedef {{ [Name in keyof Partial<Fields>]: Fields[Name] | (Fields[Name] & void) }} Omittable
+ */
+
+/**
+ * The second argument of a handler. A worker passes all its fields. A test that builds its own
+ * may omit `payload`, `headers` and `once`.
+ * @typedef {AttemptFields & Omittable<TaskFields>} RunningJob
  */
 
 /**

@@ -100,8 +100,8 @@ export class Task {
 
     /**
      * Pairs the task with its function, for `jobs.work()`.
-     * @param {(payload: Output, job: RunningJob) => unknown} work Runs one job. What it
-     *     returns is the job's result, and what it throws is the job's error.
+     * @param {(payload: Output, job: Required<RunningJob>) => unknown} work Runs one job.
+     *     What it returns is the job's result, and what it throws is the job's error.
      * @returns {TaskHandler}
      * @throws `TypeError` if `work` is not a function.
      * @example
@@ -112,7 +112,8 @@ export class Task {
         if (typeof work !== 'function') {
             throw new TypeError(`the handler of ${queue} must be a function`);
         }
-        checkHandlers({ [queue]: work });
+        const handler = /** @type {Handler} */ (work);
+        checkHandlers({ [queue]: handler });
 
         const { timeoutSeconds, concurrency, priority } = this.#options;
         return {
@@ -120,7 +121,7 @@ export class Task {
             timeoutSeconds: timeoutSeconds ?? undefined,
             concurrency: concurrency ? Math.floor(concurrency) : undefined,
             priority: priority ?? 0,
-            handler: this.#withSchema(work),
+            handler: this.#withSchema(handler),
             prepare: (broker) =>
                 sendDefinitions(broker, 'definitions', { [queue]: this.#definition }),
         };
