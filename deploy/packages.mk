@@ -13,7 +13,7 @@ packages:
 	@ls $(NODE_PACKAGE) $(PYTHON_PACKAGE)
 
 # The folders are named because a removed file changes them. npm pack alone would ignore a failed build.
-$(NODE_PACKAGE): $(NODE_SOURCES) app/clients/node
+$(NODE_PACKAGE): $(NODE_SOURCES) $(sort $(dir $(NODE_SOURCES)))
 	mkdir -p $(@D)
 	cd app/clients/node && npm run --silent build && npm pack --loglevel=error --pack-destination ../../../$(@D) >/dev/null
 

@@ -1,46 +1,135 @@
-// Compiles the sources into dist/: CommonJS for require, and declarations, because TypeScript ignores JSDoc in node_modules.
-// npm runs it with --optional before it packs or installs this folder. `import` needs no dist/, so that install works read-only or offline.
+// Builds dist/ with tsc and Rollup: CommonJS for `require`, and type declarations, because
+// TypeScript ignores JSDoc in node_modules.
+//
+// npm runs it with --optional before it packs or installs this folder. `import` needs no dist/,
+// so an install also works from a read-only folder, or offline.
 import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
-const TESTS_TSC = '../../../tests/node_modules/typescript/bin/tsc';
-const TSC = fs.existsSync(TESTS_TSC)
-    ? `node ${TESTS_TSC}`
-    : 'npx --yes --fetch-retries=0 --fetch-timeout=60000 --package=typescript@5.9.3 tsc';
-const FLAGS =
-    '--allowJs --noCheck --strict --declaration --esModuleInterop --target es2022 --lib es2022,webworker --module commonjs';
+/** npx fetches these, unless the project's tests have installed them. */
+const TOOLS = ['typescript@5.9.3', 'rollup@3.30.0', 'rollup-plugin-dts@6.2.3'];
+const INSTALLED_TOOLS = '../../../tests/node_modules';
 
-const sources = fs
-    .readdirSync('.', { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.mjs'))
-    .map((name) => [name, fs.readFileSync(name, 'utf8')]);
-const manifest = JSON.stringify({
-    type: 'commonjs',
-    sources: createHash('sha256').update(JSON.stringify(sources)).digest('hex'),
-});
-const isCurrent = () =>
-    fs.existsSync('dist/package.json') && fs.readFileSync('dist/package.json', 'utf8') === manifest;
+/**
+ * Programs and their generated declarations import types from `queen-jobs/dist/NAME`.
+ * For each NAME that a release has used, these are the modules that now have its types.
+ */
+const TYPE_PATHS = {
+    attempt: ['execution/attempt', 'types'],
+    broker: ['http/broker'],
+    database: ['client/database', 'types'],
+    definitions: ['tasks/definitions', 'http/broker'],
+    endpoint: ['execution/endpoint'],
+    errors: ['errors'],
+    fake: ['index'],
+    fake_broker: ['testing/fake_broker'],
+    fake_run: ['testing/fake_run'],
+    groups: ['client/groups'],
+    index: ['index'],
+    input: ['client/input', 'client/items', 'types'],
+    jobs: ['jobs', 'types'],
+    queues: ['client/queues', 'http/broker'],
+    schema: ['tasks/schema'],
+    task: ['tasks/task', 'types'],
+    task_handlers: ['tasks/task_handlers'],
+    task_options: ['tasks/task_options'],
+    work_options: ['worker/work_options'],
+    worker: ['worker/worker', 'worker/work_options'],
+};
+
+/**
+ * @param {string} folder
+ * @param {string} ending
+ * @returns {string[]}
+ */
+function filesBelow(folder, ending) {
+    return fs.readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+        if (['dist', 'node_modules'].includes(entry.name)) return [];
+        const file = `${folder}/${entry.name}`;
+        if (entry.isDirectory()) return filesBelow(file, ending);
+        return file.endsWith(ending) ? [file] : [];
+    });
+}
+
+/**
+ * @param {'tsc' | 'rollup'} tool
+ * @param {string[]} args Parts of a shell command.
+ */
+function run(tool, args) {
+    const packages = TOOLS.map((name) => `--package=${name}`).join(' ');
+    const program = fs.existsSync(`${INSTALLED_TOOLS}/rollup-plugin-dts`)
+        ? `"${INSTALLED_TOOLS}/.bin/${tool}"`
+        : `npx --yes --fetch-retries=0 --fetch-timeout=60000 ${packages} ${tool}`;
+    execSync([program, ...args].join(' '), { stdio: 'inherit' });
+}
+
+/** @param {string} stage */
+function buildCommonJs(stage) {
+    run('rollup', [
+        'index.mjs --silent --format cjs --esModule',
+        `--file "${stage}/dist/index.js"`,
+    ]);
+}
+
+/**
+ * tsc writes declarations for ES modules, and Rollup turns them into ones that CommonJS can import.
+ * @param {string} stage
+ */
+function buildDeclarations(stage) {
+    run('tsc', [
+        'index.mjs --allowJs --noCheck --strict --declaration --emitDeclarationOnly',
+        '--target es2022 --lib es2022,webworker --module node16',
+        `--outDir "${stage}/esm"`,
+    ]);
+    const entries = filesBelow(`${stage}/esm`, '.d.mts').map((file) => {
+        const name = path.relative(`${stage}/esm`, file).slice(0, -'.d.mts'.length);
+        return `--input "${name}=${file}"`;
+    });
+    run('rollup', [
+        ...entries,
+        '--silent --plugin dts --preserveModules',
+        `--dir "${stage}/dist/types"`,
+    ]);
+}
+
+/** @param {string} stage */
+function writeTypePaths(stage) {
+    for (const [name, modules] of Object.entries(TYPE_PATHS)) {
+        const lines = modules.map((module) => `export * from './types/${module}.js';\n`);
+        fs.writeFileSync(`${stage}/dist/${name}.d.ts`, lines.join(''));
+    }
+    // `import` and `require` share their declarations, so that a Task of one fits the other.
+    fs.writeFileSync(`${stage}/dist/index.d.mts`, "export * from './index.js';\n");
+}
+
+/** Returns the text of dist/package.json, which also records what dist/ was built from. */
+function manifestOfSources() {
+    const hash = createHash('sha256');
+    for (const file of filesBelow('.', '.mjs')) hash.update(file).update(fs.readFileSync(file));
+    return JSON.stringify({ type: 'commonjs', sources: hash.digest('hex') });
+}
+
+/** @param {string} manifest */
+function isBuilt(manifest) {
+    if (!fs.existsSync('dist/package.json')) return false;
+    return fs.readFileSync('dist/package.json', 'utf8') === manifest;
+}
 
 function build() {
+    const manifest = manifestOfSources();
+    if (isBuilt(manifest)) return;
     fs.rmSync('dist', { recursive: true, force: true });
     fs.accessSync('.', fs.constants.W_OK);
+
     const stage = fs.mkdtempSync(`${os.tmpdir()}/queen-jobs-`);
     try {
-        for (const [name] of sources)
-            fs.mkdirSync(path.dirname(`${stage}/${name}`), { recursive: true });
-        // tsc never makes CommonJS of a file named .mjs.
-        for (const [name, text] of sources)
-            fs.writeFileSync(
-                `${stage}/${name.replace('.mjs', '.js')}`,
-                text.replaceAll(".mjs'", ".js'"),
-            );
-        execSync(`${TSC} ${FLAGS} --outDir "${stage}/dist" "${stage}/index.js"`, {
-            stdio: 'inherit',
-        });
-        if (isCurrent()) return; // Another install was faster.
+        buildCommonJs(stage);
+        buildDeclarations(stage);
+        writeTypePaths(stage);
+        if (isBuilt(manifest)) return; // Another install was faster.
         fs.cpSync(`${stage}/dist`, 'dist', { recursive: true });
         fs.writeFileSync('dist/package.json', manifest);
     } finally {
@@ -49,7 +138,7 @@ function build() {
 }
 
 try {
-    if (!isCurrent()) build();
+    build();
 } catch (error) {
     if (!process.argv.includes('--optional')) throw error;
     console.warn(

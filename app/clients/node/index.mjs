@@ -12,6 +12,8 @@ export { Task } from './tasks/task.mjs';
  * @typedef {import('./types.mjs').Job} Job
  * @typedef {import('./types.mjs').RunningJob} RunningJob
  * @typedef {import('./types.mjs').Handlers} Handlers
+ * @typedef {import('./types.mjs').OnError} OnError
+ * @typedef {import('./jobs.mjs').JobsOptions} JobsOptions
  * @typedef {import('./client/queues.mjs').QueueOptions} QueueOptions
  * @typedef {import('./tasks/task_handlers.mjs').Worker} Worker
  * @typedef {import('./tasks/task_handlers.mjs').WorkOptions} WorkOptions
