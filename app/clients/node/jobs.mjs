@@ -37,8 +37,8 @@ const DEFAULT_URL = 'http://127.0.0.1:6632';
  * @typedef {object} JobsOptions
  * @property {string | undefined} [url] The broker's address. The default is `QUEEN_URL`, or else
  *     `http://127.0.0.1:6632`.
- * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is asked for
- *     the token of each call, and may be async.
+ * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is called for
+ *     each request, and may be async.
  * @property {string | undefined} [group] The consumer group. The default is each queue's oldest.
  * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, if it is given.
  */
@@ -218,7 +218,7 @@ export class Jobs {
         warnOfPool('addInTransaction', client);
         await pushInTransaction(client, item);
         // The caller's transaction must not wait for the broker.
-        void this.#parts.callers.current().then(({ queues }) => queues.check(queue));
+        void this.#parts.callers.forTransactions().queues.check(queue);
         return item.transactionId;
     }
 

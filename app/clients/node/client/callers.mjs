@@ -26,19 +26,24 @@ export class Callers {
     }
 
     /**
-     * The caller of one call. All its requests have the same token.
+     * The caller of one call.
      * @param {Broker} [broker] From forCall().
      * @returns {Promise<Caller>} Never rejects.
      */
     async current(broker = this.#broker.forCall()) {
         if (!broker.hasTokenFunction) return this.#callerOf(broker, this.#memory);
         try {
-            const token = await broker.token();
+            const token = await broker.firstToken();
             return this.#callerOf(broker, this.#memory.sectionOfToken(token));
         } catch {
             // The call's first request reports the error of the token function.
             return this.#callerOf(broker, new Memory());
         }
+    }
+
+    /** An add in a transaction has no token. */
+    forTransactions() {
+        return this.#callerOf(this.#broker, this.#memory);
     }
 
     /** A worker serves one tenant, but outlasts many of its tokens. */

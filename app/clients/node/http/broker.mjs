@@ -41,6 +41,9 @@ export class Broker {
     task;
     #url;
     #token;
+    /** @type {string | Promise<string> | undefined} */
+    #firstToken;
+    #hasUsedFirstToken = false;
     #fetch;
     #isTraced = true;
     /** @type {Set<AbortController>} */
@@ -79,23 +82,22 @@ export class Broker {
     }
 
     /**
-     * A broker for the requests of one call. It calls a token function only once.
+     * A copy for the requests of one call, which keeps its first token.
      * @param {Broker['task']} [task]
      * @returns {Broker}
      */
     forCall(task) {
         if (!task && !this.hasTokenFunction) return this;
-        /** @type {string | Promise<string>} */
-        let token;
-        const sameToken = () => {
-            token ??= this.token();
-            return token;
-        };
-        const source = this.hasTokenFunction ? sameToken : this.#token;
-        const broker = new Broker(this.#url, source, this.#fetch);
+        const broker = new Broker(this.#url, this.#token, this.#fetch);
         broker.warn = this.warn;
         broker.task = task;
         return broker;
+    }
+
+    /** The token of the first request, before or after that is made. It tells whose call it is. */
+    firstToken() {
+        this.#firstToken ??= this.#newToken();
+        return this.#firstToken;
     }
 
     /** Fails the open requests, and all later ones. */
@@ -117,11 +119,22 @@ export class Broker {
     }
 
     /**
-     * Calls a token function now, in the caller's context.
+     * The token of the next request. It calls a token function now, in the caller's context.
      * @param {AbortSignal} [signal] ends the wait for an async function
      * @returns {string | Promise<string>}
      */
     token(signal) {
+        if (this.#hasUsedFirstToken) return this.#newToken(signal);
+        this.#hasUsedFirstToken = true;
+        this.#firstToken ??= this.#newToken(signal);
+        return this.#firstToken;
+    }
+
+    /**
+     * @param {AbortSignal} [signal]
+     * @returns {string | Promise<string>}
+     */
+    #newToken(signal) {
         const source = this.#token;
         if (typeof source !== 'function') return cleanToken(source);
         const given = source();

@@ -82,6 +82,11 @@ def is_not_found(error: Exception) -> bool:
     return is_from_broker and error.answer.get("code") not in ("no_such_route", "no_such_group")
 
 
+def is_queue_missing(error: BaseException) -> bool:
+    """Whether the broker has refused a task's request because its queue must be created first."""
+    return isinstance(error, QueenError) and error.answer.get("code") == "no_such_queue"
+
+
 def error_text(error: BaseException, *, headline: bool = True) -> str:
     """Returns the text that is stored for a failure. Never raises.
 

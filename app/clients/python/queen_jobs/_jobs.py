@@ -181,7 +181,7 @@ class Jobs(BlockingCalls):
         Raises:
             ValueError: The secret is missing or malformed.
         """
-        answer = endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
+        answer = endpoint(self._core.broker, self._core.callers, as_handler(work), secret)
 
         def handle(request_headers: Headers, body: bytes) -> Response:
             return complete(answer(request_headers, body))
@@ -325,7 +325,7 @@ class AsyncJobs(Calls):
         Raises:
             ValueError: The secret is missing or malformed.
         """
-        return endpoint(self._core.broker, self._core.queues, as_handler(work), secret)
+        return endpoint(self._core.broker, self._core.callers, as_handler(work), secret)
 
 
 class FakeJobs(Jobs):
@@ -377,7 +377,7 @@ Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)
 
 
 def core_of(client: Jobs | AsyncJobs) -> Core:
-    return client._core  # noqa: SLF001
+    return client._core
 
 
 @contextmanager

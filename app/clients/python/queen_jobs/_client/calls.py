@@ -2,16 +2,16 @@
 
 import math
 import time
-from collections.abc import Awaitable, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from datetime import datetime
 from typing import Any, Literal
 from urllib.parse import urlencode
 
 from .._errors import QueenError, is_not_found
-from .._http.broker import POLL_SECONDS
+from .._http.broker import POLL_SECONDS, Broker, T
 from .._http.encoding import name_of, path_of, present
 from .._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
-from .core import Core
+from .core import Core, store
 from .input import camel_case, check_new_job, item_of, time_of, timer_of
 from .transactions import push_statement
 
@@ -38,7 +38,8 @@ class Calls:
             OSError: The broker did not answer.
             RuntimeError: The queue did not become a job queue, as when it is protected.
         """
-        await self._core.queues.create(queue, camel_case(options))
+        caller = await self._core.callers.current()
+        await caller.queues.create(queue, camel_case(options))
 
     async def add(
         self,
@@ -165,7 +166,7 @@ class Calls:
             async_form = "`await AsyncJobs().add_in_transaction(...)`"
             await self._core.execute(cursor, push_statement(item), async_form)
         # The caller's transaction must not wait for the broker.
-        self._core.queues.check_in_background(queue)
+        self._core.callers.for_transactions().queues.check_in_background(queue)
         return str(item["transactionId"])
 
     async def debounce(
@@ -194,8 +195,7 @@ class Calls:
             OSError: The broker did not answer.
         """
         timer = timer_of(queue, key, payload, delay_seconds, run_at)
-        await self._core.broker.request("POST", "timers", [timer])
-        await self._core.queues.check(name_of(queue))
+        await self._write(name_of(queue), lambda broker: broker.request("POST", "timers", [timer]))
         return name_of(key)
 
     async def move(
@@ -263,10 +263,9 @@ class Calls:
         options = camel_case(
             present(cron=cron, timezone=timezone, every_seconds=every_seconds, overlap=overlap)
         )
-        await self._core.broker.request(
-            "PUT", path_of("schedules", queue, key), {"payload": payload, **options}
-        )
-        await self._core.queues.check(queue)
+        path = path_of("schedules", queue, key)
+        body = {"payload": payload, **options}
+        await self._write(queue, lambda broker: broker.request("PUT", path, body))
 
     async def unschedule(self, queue: str, key: str) -> bool:
         """Removes a schedule.
@@ -408,19 +407,26 @@ class Calls:
         )
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        added = await self._core.store(queue, items)
-        await self._core.queues.check(queue)
-        return added
+        return await self._write(queue, lambda broker: store(broker, queue, items))
+
+    async def _write(self, queue: str, write: Callable[[Broker], Awaitable[T]]) -> T:
+        """Writes to a queue, and warns unless it is a job queue."""
+        broker = self._core.broker.for_call()
+        result = await write(broker)
+        caller = await self._core.callers.current(broker)
+        await caller.queues.check(queue)
+        return result
 
     async def _read(self, queue: str, id: str, query: dict[str, object]) -> Job | None:
         path = path_of("jobs", queue, id)
+        caller = await self._core.callers.current()
 
         def read(group: str | None) -> Awaitable[Any]:
             parameters = urlencode({"consumerGroup": group or "", **query})
-            return self._core.broker.request("GET", f"{path}?{parameters}")
+            return caller.broker.request("GET", f"{path}?{parameters}")
 
         try:
-            job: Job = await self._core.groups.within(queue, read)
+            job: Job = await caller.groups.within(queue, read)
         except QueenError as error:
             if is_not_found(error):
                 return None
@@ -432,12 +438,13 @@ class Calls:
     ) -> bool:
         """Returns False if the job is unknown, or in one of the states `too_late`."""
         path = path_of("jobs", queue, id, action)
+        caller = await self._core.callers.current()
 
         def change(group: str | None) -> Awaitable[Any]:
-            return self._core.broker.request("POST", path, present(**body, consumerGroup=group))
+            return caller.broker.request("POST", path, present(**body, consumerGroup=group))
 
         try:
-            await self._core.groups.within(queue, change)
+            await caller.groups.within(queue, change)
         except QueenError as error:
             if is_not_found(error) or error.answer.get("state") in too_late:
                 return False

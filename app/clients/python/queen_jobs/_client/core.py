@@ -8,19 +8,16 @@ from typing import Any
 from .._http.broker import Broker
 from .._http.shared_adds import push
 from .._types import Added
+from .callers import Callers
 from .database import execute
-from .definitions import FirstUses
-from .groups import Groups
-from .queues import Queues
 from .transactions import Statement
 
 
 class Core:
     def __init__(self, broker: Broker, group: str | None = None, *, is_fake: bool = False) -> None:
         self.broker = broker
-        self.queues = Queues(broker)
-        self.groups = Groups(broker, group)
-        self.first_uses = FirstUses(broker)
+        self.group = group
+        self.callers = Callers(broker, group)
         self.is_fake = is_fake  # A fake never waits, and uses no transaction.
 
     @contextmanager
@@ -33,20 +30,6 @@ class Core:
         finally:
             vars(self).update(own_state)
 
-    async def store(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        """Pushes the items, and raises unless each is stored or is a duplicate."""
-        results = await push(self.broker, queue, items)
-        for item, result in zip(items, results, strict=False):
-            if result["status"] == "failed":
-                raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
-            if "flow" in item and not result.get("flow"):
-                raise RuntimeError(
-                    "Queen stored the job without its flow; upgrade every host to 0.8.0 or later"
-                )
-        return [
-            Added(result["transaction_id"], result["status"] == "duplicate") for result in results
-        ]
-
     async def execute(self, target: object, statement: Statement, async_form: str) -> None:
         """`async_form` names the call to use if a blocking client gets an async connection."""
         result = execute(target, *statement)
@@ -57,3 +40,16 @@ class Core:
                 result.close()
             raise TypeError(f"an async connection needs {async_form}")
         await result
+
+
+async def store(broker: Broker, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+    """Pushes the items, and raises unless each is stored or is a duplicate."""
+    results = await push(broker, queue, items)
+    for item, result in zip(items, results, strict=False):
+        if result["status"] == "failed":
+            raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
+        if "flow" in item and not result.get("flow"):
+            raise RuntimeError(
+                "Queen stored the job without its flow; upgrade every host to 0.8.0 or later"
+            )
+    return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]

@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 
 from .._errors import QueenError, log
 from .._http.broker import Broker
+from .memory import Memory
 
 DEFAULT_GROUP = "__QUEUE_MODE__"
 
@@ -18,10 +19,12 @@ def _creation_time(group: dict[str, Any]) -> str:
 
 
 class Groups:
-    def __init__(self, broker: Broker, given: str | None) -> None:
+    def __init__(
+        self, broker: Broker, given: str | None, memory: Memory[Any] | None = None
+    ) -> None:
         self._broker = broker
         self.given: str | None = given
-        self._chosen: dict[str, str] = {}
+        self._chosen: Memory[str] = (memory or Memory()).section("groups")
 
     async def choose(self, queue: str) -> str:
         if self.given:
@@ -48,5 +51,6 @@ class Groups:
             needs_other_group = error.answer.get("code") in ("group_required", "no_such_group")
             if self.given or not needs_other_group:
                 raise
-        self._chosen[queue] = await self.choose(queue)
-        return await call(self._chosen[queue])
+        group = await self.choose(queue)
+        self._chosen[queue] = group
+        return await call(group)

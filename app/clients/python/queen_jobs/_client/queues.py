@@ -12,6 +12,7 @@ from .._errors import QueenError, is_not_found, log
 from .._http.broker import REQUEST_SECONDS, Broker, complete
 from .._http.encoding import name_of, path_of
 from .._types import Delivery
+from .memory import Memory
 
 KEEP_SECONDS = 60
 LOOKUP_SECONDS = 2  # An add or a job waits for these requests, and can do without them.
@@ -49,15 +50,12 @@ async def read_job(broker: Broker, delivery: Delivery) -> Any:
 
 
 class Queues:
-    def __init__(self, broker: Broker, known: dict[str, Knowledge] | None = None) -> None:
+    def __init__(self, broker: Broker, memory: Memory[Any] | None = None) -> None:
         self._broker = broker
-        self._known: dict[str, Knowledge] = {} if known is None else known
-        self._checks: dict[str, threading.Thread] = {}
-        self._checking: set[str] = set()
-
-    def __reduce__(self) -> tuple[object, ...]:
-        """Threads and readings of the clock mean nothing in another process."""
-        return Queues, (self._broker,)
+        self._memory = memory or Memory()
+        self._known: Memory[Knowledge] = self._memory.section("queues")
+        self._threads: Memory[threading.Thread] = self._memory.section("threads")
+        self._checking: Memory[bool] = self._memory.section("checks")
 
     async def create(self, queue: str, wanted: dict[str, object]) -> None:
         queue = name_of(queue)
@@ -87,9 +85,9 @@ class Queues:
 
     async def check(self, queue: str) -> None:
         """Warns unless it is a job queue. Of concurrent callers, only the first checks."""
-        if queue in self._checking:
+        if self._is_checked(queue) or self._checking.get(queue):
             return
-        self._checking.add(queue)
+        self._checking[queue] = True
         try:
             knowledge = await self._look_up(queue)
         finally:
@@ -100,20 +98,19 @@ class Queues:
 
     def check_in_background(self, queue: str) -> None:
         """Uses a thread, which outlasts the caller's event loop."""
-        known = self._known.get(queue)
-        is_checked = known and known.is_fresh() and not known.problem
-        is_being_checked = queue in self._checks and self._checks[queue].is_alive()
-        if is_checked or is_being_checked:
+        earlier = self._threads.get(queue)
+        is_being_checked = earlier and earlier.is_alive()
+        if self._is_checked(queue) or is_being_checked:
             return
-        blocking = Queues(self._broker.with_mode(blocks=True), self._known)
+        blocking = Queues(self._broker.with_mode(blocks=True), self._memory)
         thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
-        self._checks[queue] = thread
+        self._threads[queue] = thread
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
     def known_option(self, queue: str, name: str) -> object:
-        """The queue must have been prepared."""
-        return self._known[queue].options.get(name)
+        known = self._known.get(queue)
+        return known.options.get(name) if known else None
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. A first delivery needs no request."""
@@ -127,6 +124,10 @@ class Queues:
         limit: float = options.get("retryLimit", math.inf)
         return delivery["deliveryAttempt"] > limit
 
+    def _is_checked(self, queue: str) -> bool:
+        known = self._known.get(queue)
+        return known is not None and known.is_fresh() and not known.problem
+
     async def _look_up(self, queue: str) -> Knowledge:
         """Never raises."""
         if known := self._known.get(queue):
@@ -135,21 +136,21 @@ class Queues:
             # The old options serve other callers meanwhile, and stay if the request fails.
             self._known[queue] = Knowledge(known.options)
         try:
-            await self._read(queue, LOOKUP_SECONDS)
+            return await self._read(queue, LOOKUP_SECONDS)
         except Exception as error:
             if is_not_found(error):
-                self._known[queue] = Knowledge(
-                    {}, "does not exist; check its name, or call create_queue first"
-                )
-            self._known.setdefault(
-                queue, Knowledge({}, f"could not be checked for its kind: {error}")
-            )
-        return self._known[queue]
+                known = Knowledge({}, "does not exist; check its name, or call create_queue first")
+            else:
+                unchecked = Knowledge({}, f"could not be checked for its kind: {error}")
+                known = self._known.get(queue) or unchecked
+        self._known[queue] = known
+        return known
 
-    async def _read(self, queue: str, seconds: float) -> None:
+    async def _read(self, queue: str, seconds: float) -> Knowledge:
         path = path_of("resources/queues", queue)
         answer = await self._broker.request("GET", f"{path}?limit=1", seconds=seconds)
         knowledge = Knowledge(answer["options"])
         if not _holds_jobs(knowledge.options):
             knowledge.problem = "is not a job queue; check its name, or call create_queue first"
         self._known[queue] = knowledge
+        return knowledge

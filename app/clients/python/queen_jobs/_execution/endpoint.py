@@ -9,7 +9,7 @@ import re
 import time
 from urllib.parse import unquote
 
-from .._client.queues import Queues
+from .._client.callers import Callers
 from .._errors import error_text
 from .._http.broker import Broker
 from .._types import Delivery, Endpoint, Handler, Headers, Response
@@ -19,7 +19,7 @@ from .signature import warn_of_lost_default
 SIGNATURE_SECONDS = 300
 
 
-def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) -> Endpoint:
+def endpoint(broker: Broker, callers: Callers, work: Handler, secret: str | None) -> Endpoint:
     key = _key_of(secret or os.environ.get("QUEENCTL_WORK_SECRET", ""))
     warn_of_lost_default(work, "an endpoint")
 
@@ -31,7 +31,7 @@ def endpoint(broker: Broker, queues: Queues, work: Handler, secret: str | None) 
             delivery = _delivery_of(headers, body)
         except (KeyError, ValueError) as error:
             return _response(500, error_text(error, headline=False))
-        is_last = await queues.is_last_attempt(delivery)
+        is_last = await callers.is_last_attempt(delivery)
         return _response_to(await Attempt(broker, delivery, work, is_last).run())
 
     return handle

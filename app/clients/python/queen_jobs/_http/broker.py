@@ -10,14 +10,14 @@ import random
 import time
 from collections.abc import Coroutine
 from contextlib import nullcontext
-from typing import Any, TypeVar, cast
+from typing import Any, Literal, TypeVar, cast
 from urllib.error import URLError
 
 import httpx
 
 from .._errors import QueenError, log
 from .connections import Request
-from .credentials import Token, bearer, split_url, without_secret
+from .credentials import FirstToken, Token, bearer, split_url, without_secret
 from .encoding import to_json
 from .patches import HTTPX, Patch, patch_of
 from .transport import is_hang_up, send
@@ -30,6 +30,7 @@ REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as 
 REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
 
 T = TypeVar("T")
+TaskKind = Literal["plain", "encrypted"]
 
 
 def complete(call: Coroutine[Any, Any, T]) -> T:
@@ -57,6 +58,9 @@ class Broker:
         self.token_loop: asyncio.AbstractEventLoop | None = None
         self.blocks = blocks
         self.is_traced = True
+        # Marks all requests as those of a task, so that none creates an ordered queue.
+        self.task: TaskKind | None = None
+        self.first_token: FirstToken | None = None
 
     def with_mode(self, *, blocks: bool) -> "Broker":
         other = copy.copy(self)
@@ -68,6 +72,17 @@ class Broker:
         other = self.with_mode(blocks=blocks)
         other.is_traced = False
         return other
+
+    def for_call(self, task: TaskKind | None = None) -> "Broker":
+        """Returns a copy for the requests of one call, which keeps its first token."""
+        other = copy.copy(self)
+        other.task = task
+        other.first_token = FirstToken()
+        return other
+
+    @property
+    def has_token_function(self) -> bool:
+        return callable(self._token)
 
     async def sleep(self, seconds: float) -> None:
         if self.blocks:
@@ -84,6 +99,21 @@ class Broker:
         return not self._url or patch_of(HTTPX) is Patch.MOCK
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
+        """Returns the header for the next request."""
+        if self.first_token and not self.first_token.is_used:
+            self.first_token.is_used = True
+            return await self.first_authorization(seconds)
+        return await self._new_authorization(seconds)
+
+    async def first_authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
+        """Returns the header of a call's first request, before or after that is made."""
+        first = self.first_token or FirstToken()
+        if not first.is_known:
+            first.authorization = await self._new_authorization(seconds)
+            first.is_known = True
+        return first.authorization
+
+    async def _new_authorization(self, seconds: float) -> str | None:
         if self._basic:
             return self._basic
         return await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
@@ -107,6 +137,8 @@ class Broker:
         headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
         if authorization:
             headers["Authorization"] = authorization
+        if self.task:
+            headers["Queen-Task"] = self.task
         content = text.encode() if text else None
         return Request(method, self._url, API + path, headers, content, seconds)
 

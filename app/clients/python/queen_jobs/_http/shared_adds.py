@@ -29,7 +29,7 @@ async def push(broker: Broker, queue: str, items: list[dict[str, Any]]) -> Resul
 
     [item] = items
     names = {str(item[field]) for field in ("transactionId", "uniqueKey") if field in item}
-    lane = (broker.url, authorization, queue, *kinds)
+    lane = (broker.url, broker.task, authorization, queue, *kinds)
     return await share(lane, Add(text, names, target.post, broker.blocks))
 
 

@@ -64,7 +64,7 @@ class Supervisor:
         print(f"Running the jobs of {queues}, {count} at a time", file=sys.stderr)
         self._worker = Worker(
             self._client.broker,
-            self._client.groups.given,
+            self._client.group,
             self._records,
             self._options,
             self._stop_requests,

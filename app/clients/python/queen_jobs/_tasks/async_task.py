@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import builtins
 import json
-from collections.abc import Awaitable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import urlencode
 
 from .._checks import check_names
+from .._client.core import store
 from .._client.input import check_new_job, headers_of, item_of, timer_of
 from .._client.transactions import add_statement
 from .._errors import QueenError, is_not_found
+from .._http.broker import Broker
 from .._http.encoding import name_of, path_of, present, to_json
 from .._task_types import (
     AddOptions,
@@ -25,10 +27,13 @@ from .._task_types import (
 from .._types import Added, State, Transaction
 from .base import BaseTask, P, R, T
 from .task_job import task_job_of
+from .task_queue import TaskQueue
 from .tracing import trace_headers
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+Answer = TypeVar("Answer")
 
 
 class AsyncTask(BaseTask[T, P, R]):
@@ -198,13 +203,14 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
+        caller = await self._core.callers.current()
 
         def read(group: str | None) -> Awaitable[Any]:
             query = urlencode(present(state=state, limit=limit, after=after, consumerGroup=group))
-            return self._core.broker.request("GET", f"{path_of('jobs', self.name)}?{query}")
+            return caller.broker.request("GET", f"{path_of('jobs', self.name)}?{query}")
 
         try:
-            page = await self._core.groups.within(self.name, read)
+            page = await caller.groups.within(self.name, read)
         except QueenError as error:
             if is_not_found(error):
                 return {"jobs": [], "next_after": None}
@@ -336,13 +342,15 @@ class AsyncTask(BaseTask[T, P, R]):
             )
 
     async def _request(self, method: str, path: str, body: object) -> Any:
-        return await self._core.broker.request(method, path, await self._after_first_use(body))
+        copy = _copy_of(body)
+        return await self._with_queue(lambda broker: broker.request(method, path, copy))
 
-    async def _after_first_use(self, body: object) -> Any:
-        if self._core.first_uses.is_due(self.name):
-            body = json.loads(to_json(body))  # The caller may change its payload meanwhile.
-            await self._core.first_uses.create(self.name, self._definition.queue_options)
-        return body
+    async def _with_queue(self, call: Callable[[Broker], Awaitable[Answer]]) -> Answer:
+        is_encrypted = self.options.get("encryption_enabled")
+        broker = self._core.broker.for_call("encrypted" if is_encrypted else "plain")
+        caller = await self._core.callers.current(broker)
+        queue = TaskQueue(caller, self.name, self._definition.queue_options)
+        return await queue.use(lambda: call(broker))
 
     def _item_of(
         self,
@@ -364,9 +372,15 @@ class AsyncTask(BaseTask[T, P, R]):
         if tx is not None and self.options.get("encryption_enabled"):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
         if tx is None or self._core.is_fake:
-            return await self._core.store(self.name, await self._after_first_use(items))
+            copy = _copy_of(items)
+            return await self._with_queue(lambda broker: store(broker, self.name, copy))
         await self._core.execute(tx, add_statement(self.name, items), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
+
+
+def _copy_of(body: object) -> Any:
+    """The caller may change its payload while a call waits for the token or the queue."""
+    return json.loads(to_json(body))
 
 
 def _take_tx(options: BatchOptions) -> Transaction | None:

@@ -20,7 +20,7 @@ async def run_worker(
 ) -> None:
     if core.is_fake:
         raise RuntimeError("FakeJobs has no worker; call run(handlers)")
-    worker = Worker(core.broker, core.groups.given, records, options, stop_requests)
+    worker = Worker(core.broker, core.group, records, options, stop_requests)
     _owners[worker] = os.getpid(), client
     try:
         await worker.work()
