@@ -37,7 +37,7 @@ const TYPE_PATHS = {
     task_handlers: ['tasks/task_handlers'],
     task_options: ['tasks/task_options'],
     work_options: ['worker/work_options'],
-    worker: ['worker/worker', 'worker/work_options'],
+    worker: ['worker/worker'],
 };
 
 /**

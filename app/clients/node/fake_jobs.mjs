@@ -57,7 +57,7 @@ export class FakeJobs extends Jobs {
      * Makes one attempt at each job that waits now, whatever its delay.
      * An `after` job waits for its flow. A job that a handler adds waits for the next call.
      * @param {Work} [handlers] by default those of the started workers, with their `around`
-     * @param {{ around?: Around }} [options]
+     * @param {{ around?: Around }} [options] `around` wraps each attempt, as in a worker
      * @returns {Promise<void>}
      * @throws what a handler throws, and a TypeError for a result that is not JSON
      */
@@ -68,9 +68,9 @@ export class FakeJobs extends Jobs {
     /**
      * Adds the job at once.
      * @param {unknown} _client is not used, so it can be any mock
-     * @param {string} queue
-     * @param {unknown} payload
-     * @param {AddOptions} [options]
+     * @param {string} queue the queue's name
+     * @param {unknown} payload any JSON value
+     * @param {AddOptions} [options] the options of add()
      * @returns {Promise<string>} the job's id
      */
     addInTransaction(_client, queue, payload, options) {

@@ -7,7 +7,7 @@ export const RELEASED_TYPES = {
     attempt: 'Attempt RunningJob Handler Handlers Delivery Outcome',
     broker: 'Broker Token Limits',
     database: 'Transaction',
-    definitions: 'FirstUses Broker',
+    definitions: 'Broker',
     errors: 'QueenError PermanentError',
     fake: 'FakeJobs Fake',
     fake_broker: 'FakeBroker AddedJob',

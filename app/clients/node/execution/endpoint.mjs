@@ -5,7 +5,11 @@ import { fromJson } from '../http/json.mjs';
 import { Attempt } from './attempt.mjs';
 import { installGuards } from './stray_errors.mjs';
 
-/** @import { IncomingMessage, ServerResponse } from 'node:http' */
+// The build may run without Node's types, and tsc then garbles the names of an import tag.
+/**
+ * @typedef {import('node:http').IncomingMessage} IncomingMessage
+ * @typedef {import('node:http').ServerResponse} ServerResponse
+ */
 
 const SIGNATURE_SECONDS = 300;
 const MAX_PAYLOAD_BYTES = 64 << 20;

@@ -55,8 +55,8 @@ export class Fake {
 
     /**
      * Stands in for jobs.work(), so that an application can start. Its handlers run only in run().
-     * @param {Work} handlers
-     * @param {WorkOptions} options
+     * @param {Work} handlers a list of task.handle(fn)
+     * @param {WorkOptions} options all are checked, but only `around` applies
      * @throws {Error} for handlers by queue name, or a wrong option
      */
     work(handlers, options) {
@@ -82,7 +82,7 @@ export class Fake {
      * Makes one attempt at each job that waits now, whatever its delay.
      * An `after` job waits for its flow. A job that a handler adds waits for the next call.
      * @param {Work} [handlers] by default those of the started workers, with their `around`
-     * @param {{ around?: Around }} [options]
+     * @param {{ around?: Around }} [options] `around` wraps each attempt, as in a worker
      * @returns {Promise<void>}
      * @throws what a handler throws, and a TypeError for a result that is not JSON
      * @example
