@@ -6,6 +6,7 @@ import { scratchWith } from '../clients/installed.mjs';
 import { start } from '../e2e/ctl/program.mjs';
 import { checkout } from '../lib/instance.mjs';
 import { unique, until } from '../lib/queen.mjs';
+import { COVERAGE_ENV, killDriver } from './coverage.mjs';
 
 export class Form {
     constructor(context, name, project, command, env) {
@@ -15,8 +16,8 @@ export class Form {
     #start(t, args, env) {
         const { url, runDir } = this.context.instance;
         const driver = start(this.context, ['-C', this.project, ...this.command, ...args],
-            { program: 'env', env: { QUEEN_URL: url, DATABASE_URL: `postgresql://queen@/queen?host=${runDir}/postgres`, ...this.env, ...env } });
-        t.after(() => driver.child.kill('SIGKILL'));
+            { program: 'env', env: { QUEEN_URL: url, DATABASE_URL: `postgresql://queen@/queen?host=${runDir}/postgres`, ...COVERAGE_ENV, ...this.env, ...env } });
+        t.after(() => killDriver(driver));
         driver.until = (check, what = check) => until(check, () => `${what}\n${driver.out.slice(-2000)}${driver.err.slice(-2000)}`, 60000);
         driver.says = (text) => driver.until(() => (driver.out + driver.err).includes(text), text);
         driver.starts = () => driver.out.match(/(?<=^start ).*/gm) ?? [];

@@ -1,0 +1,24 @@
+// Lets c8 measure the drivers. Tests end them with SIGKILL, which leaves no time to save coverage.
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const IS_MEASURED = Boolean(process.env.NODE_V8_COVERAGE);
+const SAVE_MS = 3000; // A frozen driver never saves.
+const SAVE_AT_SIGNAL = `
+    import { takeCoverage } from 'node:v8';
+    process.on('SIGUSR2', () => {
+        takeCoverage();
+        process.kill(process.pid, 'SIGKILL');
+    });`;
+
+export const COVERAGE_ENV = IS_MEASURED
+    ? { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(SAVE_AT_SIGNAL)}` }
+    : {};
+
+/** Kills a driver that was started with COVERAGE_ENV. */
+export async function killDriver({ child, ended }) {
+    if (IS_MEASURED) {
+        child.kill('SIGUSR2');
+        await Promise.race([ended, sleep(SAVE_MS)]);
+    }
+    child.kill('SIGKILL');
+}
