@@ -11,6 +11,7 @@ import { withBroker } from './peers.mjs';
 import { brokers } from './peers/brokers.mjs';
 import { line, median, round, showRatio } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';
+import { WORKER_START, workerStart } from './worker_start.mjs';
 
 /** @typedef {{title: string, callers?: number, slots?: number, handlerMs?: number}} Load either callers add jobs, or slots run them
  * @typedef {{url: string, runDir: string, database: string, valkeyPort?: string}} Servers
@@ -62,7 +63,8 @@ export async function libraries() {
     .flatMap(([language, { systems }]) => LOADS.map((load) => (
       { language, load, selected: systems.filter((system) => isSelected(`${language}, ${load.title}, ${system}`)) })))
     .filter(({ selected }) => selected.length > 0);
-  if (contests.length === 0) throw new Error(`no load matches ${LOAD_PATTERN}; their names are like "Node, ${EMPTY_JOBS.title}, pg-boss"`);
+  const starts = Object.keys(LANGUAGES).filter((language) => isSelected(`${language}, ${WORKER_START}, Queen`));
+  if (contests.length + starts.length === 0) throw new Error(`no load matches ${LOAD_PATTERN}; their names are like "Node, ${EMPTY_JOBS.title}, pg-boss"`);
   if (contests.some(({ language }) => language === 'Node')) await installJobPeers();
   for (const { language, load, selected } of contests) {
     const systems = [...new Set(['Queen', ...selected])], needsValkey = systems.includes('BullMQ');
@@ -72,4 +74,5 @@ export async function libraries() {
       line(language, ['load', 'library', 'jobs/s', "Queen's ratio"], [load.title, system, rates[system], showRatio(rates.Queen / rates[system])]);
     }
   }
+  for (const language of starts) await workerStart(language);
 }
