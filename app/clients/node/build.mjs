@@ -21,7 +21,7 @@ const TYPE_PATHS = {
     attempt: ['execution/attempt', 'types'],
     broker: ['http/broker'],
     database: ['client/database', 'types'],
-    definitions: ['tasks/definitions', 'http/broker'],
+    definitions: ['client/definitions', 'http/broker'],
     endpoint: ['execution/endpoint'],
     errors: ['errors'],
     fake: ['index'],

@@ -6,6 +6,7 @@ import { answer, routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { unique } from '../../lib/queen.mjs';
 import { sleep, until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
+import { definitionScenarios, lacksWorkerDefinitions } from './definitions.mjs';
 
 const many = (count, payload = 0) => Array(count).fill(payload);
 
@@ -159,8 +160,8 @@ function reportScenarios(form) {
     it('runs the other tasks while one cannot be prepared, and tells its logger', async (t) => {
         const [broken, other] = [await form.queue(), await form.queue()], [waiting] = await add(broken, [0]);
         let isRefused = true;
-        const QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response) =>
-            isRefused && request.url.includes(broken) && answer(403, {}, { 'Queen-Warning': 'an old token' })(response));
+        const QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response) => lacksWorkerDefinitions(request, response)
+            || (isRefused && request.url.includes(broken) && answer(403, {}, { 'Queen-Warning': 'an old token' })(response)));
         const worker = form.worker(t, { [broken]: {}, [other]: {} }, {}, { QUEEN_URL });
         const becomesHealthy = (wanted) => worker.child.kill('SIGUSR2') && worker.becomesHealthy(wanted);
         await worker.says(...await add(other, [0]));
@@ -173,4 +174,4 @@ function reportScenarios(form) {
     });
 }
 
-export const taskScenarios = (form) => [aheadScenarios, handOverScenarios, turnScenarios, reportScenarios].forEach((declare) => declare(form));
+export const taskScenarios = (form) => [definitionScenarios, aheadScenarios, handOverScenarios, turnScenarios, reportScenarios].forEach((declare) => declare(form));

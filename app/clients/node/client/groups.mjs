@@ -38,15 +38,27 @@ export class Groups {
         const path = `consumer-groups?queue=${encodeURIComponent(queue)}`;
         /** @type {Group[]} */
         const groups = await broker.request('GET', path);
-        const [oldest] = groups.sort(oldestFirst);
+        const names = groups.sort(oldestFirst).map(({ name }) => name);
+        return this.chooseAmong(queue, names, broker);
+    }
+
+    /**
+     * @param {string} queue
+     * @param {string[]} groups Its groups, from the oldest to the newest.
+     * @param {Broker} broker Gets the warning.
+     * @returns {string}
+     */
+    chooseAmong(queue, groups, broker) {
+        if (this.#given) return this.#given;
+        const [oldest = DEFAULT_GROUP] = groups;
         if (groups.length > 1) {
-            const name = oldest.name === DEFAULT_GROUP ? 'the default group' : oldest.name;
+            const name = oldest === DEFAULT_GROUP ? 'the default group' : oldest;
             broker.warn(
                 `Queen warns: the queue ${queue} has ${groups.length} consumer groups; ` +
                     `the oldest, ${name}, is used unless you set the option group`,
             );
         }
-        return oldest?.name ?? DEFAULT_GROUP;
+        return oldest;
     }
 
     /**

@@ -109,6 +109,15 @@ export class Queues {
                     'check its options protected, leaseScope and spread',
             );
         }
+        this.remember(queue, options);
+    }
+
+    /**
+     * Takes options that another request has returned, which saves a look-up.
+     * @param {string} queue
+     * @param {QueueOptions} options
+     */
+    remember(queue, options) {
         this.#keep(queue, Promise.resolve({ options }));
     }
 

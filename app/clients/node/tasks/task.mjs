@@ -8,7 +8,6 @@ import { refuseTransactions } from '../client/transaction_guard.mjs';
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
-import { sendDefinitions } from './definitions.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
 import { TaskQueue } from './task_queue.mjs';
@@ -122,8 +121,7 @@ export class Task {
             concurrency: concurrency ? Math.floor(concurrency) : undefined,
             priority: priority ?? 0,
             handler: this.#withSchema(handler),
-            prepare: (broker) =>
-                sendDefinitions(broker, 'definitions', { [queue]: this.#definition }),
+            definition: this.#definition,
         };
     }
 

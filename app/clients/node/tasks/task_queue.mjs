@@ -1,7 +1,7 @@
 // Makes sure that a task's queue exists when a producer uses it. ../../README.md has the rules.
+import { sendDefinitions } from '../client/definitions.mjs';
 import { KEEP_MS, LOOKUP } from '../client/queues.mjs';
 import { hasStatus, isQueueMissing } from '../errors.mjs';
-import { sendDefinitions } from './definitions.mjs';
 
 /**
  * @import { Caller } from '../client/callers.mjs'

@@ -1,4 +1,5 @@
 // What jobs.fake() returns: it shows the jobs in memory, and runs them.
+import { sendDefinitions } from '../client/definitions.mjs';
 import { checkOptions } from '../client/input.mjs';
 import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
 import { workOf } from '../tasks/task_handlers.mjs';
@@ -92,8 +93,9 @@ export class Fake {
     async run(handlers, options = {}) {
         const { records, contain } = this.#workToRun(handlers, options);
         records.sort((a, b) => Number(b.priority) - Number(a.priority));
-        for (const { prepare } of records) {
-            if (prepare) await prepare(this.#broker);
+        for (const { queue, definition } of records) {
+            if (!definition) continue;
+            await sendDefinitions(this.#broker, 'definitions', { [queue]: definition });
         }
         const active = records.filter((record) => !this.#isPaused(record));
         if (contain) installGuards();
@@ -122,8 +124,8 @@ export class Fake {
     }
 
     /** @param {TaskHandler} record */
-    #isPaused({ queue, prepare }) {
-        return Boolean(prepare) && this.#memory.optionsOf(queue).paused;
+    #isPaused({ queue, definition }) {
+        return Boolean(definition) && this.#memory.optionsOf(queue).paused;
     }
 
     /**

@@ -24,9 +24,10 @@ export class Heartbeat {
      * of the database, and so hide it.
      */
     seesOutage = false;
+    workerId = randomUUID();
     #broker;
     #describe;
-    #path = `workers/${randomUUID()}`;
+    #onAnswer;
     /** @type {ReturnType<typeof setInterval> | undefined} */
     #timer;
     /** @type {AbortController | undefined} of the open request */
@@ -37,10 +38,12 @@ export class Heartbeat {
     /**
      * @param {import('../http/broker.mjs').Broker} broker
      * @param {Describe} describe
+     * @param {(wanted?: string[]) => void} onAnswer gets the queues whose definitions are due
      */
-    constructor(broker, describe) {
+    constructor(broker, describe, onAnswer) {
         this.#broker = broker;
         this.#describe = describe;
+        this.#onAnswer = onAnswer;
     }
 
     /** Only the first call has an effect. */
@@ -94,12 +97,13 @@ export class Heartbeat {
     async #send(body, seconds) {
         this.#request = new AbortController();
         try {
-            await this.#broker.request('POST', this.#path, body, {
+            const answer = await this.#broker.request('POST', `workers/${this.workerId}`, body, {
                 seconds,
                 controller: this.#request,
             });
             this.#failures = 0;
             this.seesOutage = false;
+            this.#onAnswer(answer?.define);
         } catch (error) {
             this.#failures++;
             const wasRefused = error instanceof QueenError && error.status < 500;

@@ -1,12 +1,14 @@
 // Makes a worker's queues ready to be polled, and tries again after a failure.
 import { requestFailure } from '../errors.mjs';
 import { backoffMs } from '../http/broker.mjs';
+import { Definitions, reasonsOf } from './definitions.mjs';
 import { changes } from './process_state.mjs';
 
 /**
  * @import { Groups } from '../client/groups.mjs'
  * @import { Queues } from '../client/queues.mjs'
  * @import { Broker } from '../http/broker.mjs'
+ * @import { QueueDescription, Sent } from './definitions.mjs'
  * @import { Source } from './source.mjs'
  */
 
@@ -20,14 +22,17 @@ export class Preparation {
     allowsPolls = false;
     #parts;
     #unprepared;
+    #definitions;
 
     /**
      * @param {{ broker: Broker, queues: Queues, groups: Groups }} parts
      * @param {Source[]} sources
+     * @param {string} workerId
      */
-    constructor(parts, sources) {
+    constructor(parts, sources, workerId) {
         this.#parts = parts;
         this.#unprepared = sources;
+        this.#definitions = new Definitions(parts.broker, workerId);
     }
 
     get isComplete() {
@@ -40,38 +45,64 @@ export class Preparation {
         for (let failures = 0; !this.isComplete && !isStopping(); failures++) {
             const problems = await this.#tryAll();
             if (isStopping()) return;
-            for (const [problem, queues] of problems) {
-                const reason = `${problem} (for ${queues.join(', ')})`;
+            for (const reason of reasonsOf(problems)) {
                 broker.warn(`The worker cannot poll, and will try again: ${reason}`);
             }
             this.#unprepared = this.#unprepared.filter((each) => each.consumerGroup === undefined);
-            this.allowsPolls = this.#unprepared.every(({ work }) => work.prepare);
+            this.allowsPolls = this.#unprepared.every(({ work }) => work.definition);
             changes.notify();
             if (problems.size > 0) await broker.pause(backoffMs(failures));
         }
     }
 
-    /** @returns {Promise<Map<string, string[]>>} the queues that failed, by their problem */
+    /** Sends all definitions again, which creates any deleted queue. It never rejects. */
+    async defineAgain() {
+        this.#rememberOptions(await this.#definitions.sendAgain());
+    }
+
+    /** @param {string[]} [wanted] the queues whose definitions the broker asks for */
+    async answerHeartbeat(wanted) {
+        const sent = await this.#definitions.answer(wanted);
+        if (sent) this.#rememberOptions(sent);
+    }
+
+    /** @param {Sent} sent */
+    #rememberOptions({ descriptions }) {
+        for (const [queue, { options }] of descriptions)
+            this.#parts.queues.remember(queue, options);
+    }
+
+    /** @returns {Promise<Map<string, string>>} the problem of each queue that failed */
     async #tryAll() {
-        const problems = new Map();
-        const rest = this.#unprepared.values();
+        const tasks = this.#unprepared.map(({ work }) => work).filter((work) => work.definition);
+        const sent = await this.#definitions.sendFirst(tasks);
+        this.#rememberOptions(sent);
+
+        const { descriptions, problems } = sent;
+        const rest = this.#unprepared.filter(({ work }) => !problems.has(work.queue)).values();
         const prepareRest = async () => {
             for (const source of rest) {
-                const problem = await this.#prepare(source).catch(requestFailure);
-                if (problem === undefined) continue;
-                const earlier = problems.get(problem) ?? [];
-                problems.set(problem, [...earlier, source.work.queue]);
+                const { queue } = source.work;
+                try {
+                    source.consumerGroup = await this.#prepare(queue, descriptions.get(queue));
+                } catch (error) {
+                    problems.set(queue, requestFailure(error));
+                }
             }
         };
         await Promise.all(Array.from({ length: QUEUES_AT_A_TIME }, prepareRest));
         return problems;
     }
 
-    /** @param {Source} source */
-    async #prepare(source) {
+    /**
+     * @param {string} queue
+     * @param {QueueDescription} [description] without one, the queue is looked up
+     * @returns {Promise<string>} the consumer group to poll in
+     */
+    async #prepare(queue, description) {
         const { broker, queues, groups } = this.#parts;
-        await source.work.prepare?.(broker);
-        await queues.prepare(source.work.queue, broker);
-        source.consumerGroup = await groups.choose(source.work.queue, broker);
+        if (description) return groups.chooseAmong(queue, description.consumerGroups, broker);
+        await queues.prepare(queue, broker);
+        return groups.choose(queue, broker);
     }
 }

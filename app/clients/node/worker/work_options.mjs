@@ -2,7 +2,6 @@
 import { checkBoolean, checkHandlers, checkOptions, checkRange } from '../client/input.mjs';
 
 /**
- * @import { Broker } from '../http/broker.mjs'
  * @import { Handler, Handlers, OnError } from '../types.mjs'
  */
 
@@ -32,8 +31,7 @@ const MAX_SECONDS = 2_000_000; // About the longest time of setTimeout.
  * @property {number} [concurrency] in this worker
  * @property {number} [priority] 0 by default; a higher one goes first,
  *     and equal ones take turns
- * @property {(broker: Broker) => Promise<unknown>} [prepare] repeated until it succeeds;
- *     only then is the queue polled
+ * @property {object} [definition] a task's options and schedules, as the broker takes them
  */
 
 /** @param {WorkOptions} options */

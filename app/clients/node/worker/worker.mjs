@@ -85,8 +85,16 @@ export class Worker {
         this.#demand = new Demand(sources, this.#options.concurrency);
         this.#turns = new Turns(sources, this.#options.concurrency);
         this.#leases = new Leases(this.#jobBroker, this.#options.leaseSeconds);
-        this.#heartbeat = new Heartbeat(this.#copyOf(broker), () => this.#describe());
-        this.#preparation = new Preparation({ broker: this.#pollBroker, queues, groups }, sources);
+        this.#heartbeat = new Heartbeat(
+            this.#copyOf(broker),
+            () => this.#describe(),
+            (wanted) => this.#preparation.answerHeartbeat(wanted),
+        );
+        this.#preparation = new Preparation(
+            { broker: this.#pollBroker, queues, groups },
+            sources,
+            this.#heartbeat.workerId,
+        );
         this.#polls = this.#newPolls();
         this.#acks = this.#newAcks();
         this.#runner = this.#newRunner(queues);

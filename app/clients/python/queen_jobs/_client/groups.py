@@ -30,9 +30,16 @@ class Groups:
         if self.given:
             return self.given
         groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
+        names = [group["name"] for group in sorted(groups, key=_creation_time)]
+        return self.choose_among(queue, names)
+
+    def choose_among(self, queue: str, groups: list[str]) -> str:
+        """Takes the queue's groups from the oldest to the newest."""
+        if self.given:
+            return self.given
         if not groups:
             return DEFAULT_GROUP
-        oldest: str = min(groups, key=_creation_time)["name"]
+        oldest = groups[0]
         if len(groups) > 1:
             log.warning(
                 "Queen warns: the queue %s has %d consumer groups; "

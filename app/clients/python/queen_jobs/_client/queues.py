@@ -68,7 +68,11 @@ class Queues:
                 f"{queue} did not become a job queue; "
                 "check its options protected, leaseScope and spread"
             )
-        self._known[queue] = Knowledge(answer["options"])
+        self.remember(queue, answer["options"])
+
+    def remember(self, queue: str, options: dict[str, Any]) -> None:
+        """Takes options that another request has returned, which saves a look-up."""
+        self._known[queue] = Knowledge(options)
 
     async def prepare(self, queue: str) -> None:
         """Comes before a poll, which would create an ordered queue."""

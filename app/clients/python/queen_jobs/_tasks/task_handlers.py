@@ -7,7 +7,6 @@ import inspect
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from .._client.definitions import send_definitions
 from .._errors import PermanentError
 from .._execution.signature import is_async
 from .._types import Around, Handler, Handlers, RunningJob
@@ -40,14 +39,13 @@ def work_of(given: Work, around: Around | None) -> list[QueueWork]:
 
 def record_of(task: AnyTask, around: Around | None) -> QueueWork:
     definition = definition_of(task)
-    queues = {task.name: {"options": definition.queue_options, "schedules": definition.schedules}}
     return QueueWork(
         queue=task.name,
         handler=handler_of(task, around),
         timeout_seconds=task.options.get("timeout_seconds"),
         concurrency=task.options.get("concurrency"),
         priority=task.options.get("priority") or 0,
-        prepare=lambda broker: send_definitions(broker, "definitions", queues),
+        definition={"options": definition.queue_options, "schedules": definition.schedules},
     )
 
 

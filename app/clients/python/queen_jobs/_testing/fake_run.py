@@ -4,6 +4,7 @@ import copy
 import json
 from typing import Any
 
+from .._client.definitions import send_definitions
 from .._errors import error_text
 from .._execution.attempt import Attempt, Outcome
 from .._tasks.task_handlers import Work, work_of
@@ -16,8 +17,8 @@ from .fake_store import WAITING, AddedJob
 async def run_waiting(broker: FakeBroker, work: Work, around: Around | None) -> None:
     records = sorted(work_of(work, around), key=lambda record: -record.priority)
     for record in records:
-        if record.prepare:
-            await record.prepare(broker)
+        if record.definition:
+            await send_definitions(broker, "definitions", {record.queue: record.definition})
     active = [record for record in records if not _is_paused(broker, record)]
     handlers = {record.queue: record.handler for record in active}
     untried = [job for queue in handlers for job in broker.store.jobs_of(queue)]
@@ -33,7 +34,7 @@ async def run_waiting(broker: FakeBroker, work: Work, around: Around | None) -> 
 
 
 def _is_paused(broker: FakeBroker, record: QueueWork) -> bool:
-    return bool(record.prepare and broker.options[record.queue].get("paused"))
+    return bool(record.definition and broker.options[record.queue].get("paused"))
 
 
 def _take_waiting(jobs: list[AddedJob]) -> AddedJob | None:

@@ -25,10 +25,18 @@ class Description(NamedTuple):
 
 
 class Heartbeat:
-    def __init__(self, broker: Broker, describe: Callable[[], Description]) -> None:
+    def __init__(
+        self,
+        broker: Broker,
+        describe: Callable[[], Description],
+        on_answer: Callable[[list[str] | None], object],
+    ) -> None:
+        """`on_answer` gets the queues whose definitions are due."""
         self._broker = broker
         self._describe = describe
-        self._path = f"workers/{uuid.uuid4()}"
+        self._on_answer = on_answer
+        self.worker_id = str(uuid.uuid4())
+        self._path = f"workers/{self.worker_id}"
         self._sent: object = None  # The latest body.
         self._sent_at = 0.0
         self._failures = 0
@@ -71,7 +79,9 @@ class Heartbeat:
         self._sent = body
         self._sent_at = time.monotonic()
         try:
-            await asyncio.wait_for(self._broker.request("POST", self._path, body, seconds), seconds)
+            request = self._broker.request("POST", self._path, body, seconds)
+            answer = await asyncio.wait_for(request, seconds)
+            self._on_answer((answer or {}).get("define"))
         except Exception as error:
             log.debug("The worker's heartbeat failed: %s", error)
             self._failures += 1

@@ -2,13 +2,12 @@
 
 import logging
 from collections import Counter
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, cast
 
 from .._checks import check_range
 from .._execution.signature import warn_of_lost_default
-from .._http.broker import Broker
 from .._http.encoding import name_of
 from .._types import Handler, Handlers
 
@@ -50,8 +49,8 @@ class QueueWork:
     timeout_seconds: float | None = None  # The worker's by default.
     concurrency: int | None = None  # In this worker.
     priority: float = 0  # A higher one goes first, and equal ones take turns.
-    # Is repeated until it succeeds. Only then is the queue polled.
-    prepare: Callable[[Broker], Awaitable[object]] | None = None
+    # A task's options and schedules, as the broker takes them.
+    definition: dict[str, object] | None = None
     fetch_ahead: bool = True
 
 

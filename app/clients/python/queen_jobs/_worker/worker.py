@@ -66,8 +66,10 @@ class Worker:
         self._sources = {source.work.queue: source for source in sources}
         self._reports = Reports(options.on_error, handler_loop, state.spawn)
         self._leases = Leases(broker, state.lease_seconds, state.slots, state.spawn)
-        self._heartbeat = Heartbeat(broker, self._describe)
-        self._preparation = Preparation(broker, queues, Groups(broker, group), sources)
+        self._heartbeat = Heartbeat(broker, self._describe, self._answer_heartbeat)
+        self._preparation = Preparation(
+            broker, queues, Groups(broker, group), sources, self._heartbeat.worker_id
+        )
         self._polls = Polls(broker, state, demand, len(sources), self._receive)
         self._acks = AckBatches(
             broker,
@@ -169,6 +171,10 @@ class Worker:
 
     def _has_jobs_between_threads(self) -> bool:
         return any(slot.is_between_threads for slot in self._runner.turns.running)
+
+    def _answer_heartbeat(self, wanted: list[str] | None) -> None:
+        if not self._state.is_stopping():
+            self._state.spawn(self._preparation.answer_heartbeat(wanted))
 
     def _describe(self) -> Description:
         prepared = [source for source in self._sources.values() if source.group]

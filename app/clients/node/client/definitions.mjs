@@ -8,13 +8,15 @@ import { hasStatus } from '../errors.mjs';
  * @param {string} route
  * @param {object} queues The definition for each queue name.
  * @param {{ seconds: number }} [limits]
+ * @returns {Promise<any>} The broker's answer.
  */
 export async function sendDefinitions(broker, route, queues, limits) {
     try {
-        const { warnings } = await broker.request('POST', route, { queues }, limits);
-        for (const { queue, text } of warnings) {
+        const answer = await broker.request('POST', route, { queues }, limits);
+        for (const { queue, text } of answer.warnings) {
             broker.warn(`Queen warns of the task ${queue}: ${text}`);
         }
+        return answer;
     } catch (cause) {
         const lacksRoute = hasStatus(cause, 404) && cause.answer.code === 'no_such_route';
         if (!lacksRoute) throw cause;

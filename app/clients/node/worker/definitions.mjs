@@ -1,0 +1,200 @@
+// Sends the definitions of a worker's tasks: at its start, and when the broker asks for them.
+// The broker decides whose definition is in force.
+import { sendDefinitions } from '../client/definitions.mjs';
+import { hasStatus, requestFailure } from '../errors.mjs';
+import { toJson } from '../http/json.mjs';
+
+/**
+ * @import { QueueOptions } from '../client/queues.mjs'
+ * @import { Broker } from '../http/broker.mjs'
+ * @import { QueueWork } from './work_options.mjs'
+ */
+
+/** @typedef {{ options: QueueOptions, consumerGroups: string[] }} QueueDescription */
+
+/**
+ * @typedef {object} Sent
+ * @property {Map<string, QueueDescription>} descriptions By queue. A host of 0.9.0 gives none.
+ * @property {Map<string, string>} problems By queue, for each definition that was not accepted.
+ */
+
+/** @typedef {(queues: object) => Promise<any>} Post */
+
+/** Each request is one transaction, which locks its queues. */
+const TASKS_IN_A_REQUEST = 100;
+
+/** The time between tries to make the worker known to a broker that may have no record of it. */
+const REGISTER_MS = 30_000;
+
+export class Definitions {
+    #broker;
+    #workerId;
+    #startedAt = performance.now();
+
+    /**
+     * The tasks whose definitions the broker has accepted.
+     * @type {Set<QueueWork>}
+     */
+    #accepted = new Set();
+
+    /** When to send them all again, because the broker may have no record of some. */
+    #registerAt = Infinity;
+    #isAnswering = false;
+
+    /**
+     * @param {Broker} broker
+     * @param {string} workerId
+     */
+    constructor(broker, workerId) {
+        this.#broker = broker;
+        this.#workerId = workerId;
+    }
+
+    /** @param {QueueWork[]} tasks */
+    sendFirst(tasks) {
+        return this.#send(tasks, async (queues) => {
+            const answer = await this.#postAsWorker(queues);
+            return answer ?? sendDefinitions(this.#broker, 'definitions', queues);
+        });
+    }
+
+    /**
+     * Logs what changes and what fails. It skips a host of 0.9.0, which would apply the
+     * definitions even if those of a later worker are in force.
+     * @param {QueueWork[]} [tasks]
+     * @returns {Promise<Sent>}
+     */
+    async sendAgain(tasks = [...this.#accepted]) {
+        const sent = await this.#send(tasks, async (queues) => {
+            const answer = await this.#postAsWorker(queues);
+            for (const change of answer?.changes ?? []) this.#broker.warn(changeText(change));
+            return answer;
+        });
+        if (this.#broker.closed) return sent;
+        for (const reason of reasonsOf(sent.problems)) {
+            this.#broker.warn(`The worker cannot send definitions, and will try again: ${reason}`);
+        }
+        return sent;
+    }
+
+    /**
+     * Sends what the answer to a heartbeat asks for.
+     * @param {string[] | undefined} wanted Absent if the host has no record of the definitions.
+     * @returns {Promise<Sent | undefined>}
+     */
+    async answer(wanted) {
+        if (!wanted) this.#registerSoon();
+        if (this.#isAnswering) return undefined;
+
+        const registers = performance.now() >= this.#registerAt;
+        if (registers) this.#registerAt = Infinity;
+        const due = [...this.#accepted].filter(({ queue }) => registers || wanted?.includes(queue));
+        this.#isAnswering = true;
+        const sent = await this.sendAgain(due);
+        this.#isAnswering = false;
+        if (registers && sent.problems.size > 0) this.#registerSoon();
+        return sent;
+    }
+
+    #registerSoon() {
+        this.#registerAt = Math.min(this.#registerAt, performance.now() + REGISTER_MS);
+    }
+
+    /**
+     * @param {object} queues
+     * @returns {Promise<any>} Null from a host of 0.9.0, which lacks the route.
+     */
+    async #postAsWorker(queues) {
+        const uptimeMs = Math.floor(performance.now() - this.#startedAt);
+        const route = `workers/${this.#workerId}/definitions?uptimeMs=${uptimeMs}`;
+        try {
+            return await sendDefinitions(this.#broker, route, queues);
+        } catch (error) {
+            if (!hasStatus(Object(error).cause ?? error, 404)) throw error;
+            this.#registerSoon();
+            return null;
+        }
+    }
+
+    /**
+     * @param {QueueWork[]} tasks
+     * @param {Post} post
+     * @returns {Promise<Sent>} Never rejects.
+     */
+    async #send(tasks, post) {
+        const sent = { descriptions: new Map(), problems: new Map() };
+        for (let first = 0; first < tasks.length; first += TASKS_IN_A_REQUEST) {
+            await this.#sendBatch(tasks.slice(first, first + TASKS_IN_A_REQUEST), post, sent);
+        }
+        return sent;
+    }
+
+    /**
+     * The broker refuses a request whole, so it is halved until the task at fault is alone.
+     * @param {QueueWork[]} tasks
+     * @param {Post} post
+     * @param {Sent} sent Gets the results.
+     */
+    async #sendBatch(tasks, post, sent) {
+        const queues = Object.fromEntries(tasks.map((task) => [task.queue, task.definition]));
+        try {
+            const answer = await post(queues);
+            for (const task of tasks) {
+                this.#accepted.add(task);
+                if (answer?.queues) sent.descriptions.set(task.queue, answer.queues[task.queue]);
+            }
+        } catch (error) {
+            const othersMayPass = tasks.length > 1 && (refusesContent(error) || !isJson(queues));
+            if (othersMayPass) {
+                const half = Math.ceil(tasks.length / 2);
+                await this.#sendBatch(tasks.slice(0, half), post, sent);
+                await this.#sendBatch(tasks.slice(half), post, sent);
+            } else {
+                for (const { queue } of tasks) sent.problems.set(queue, requestFailure(error));
+            }
+        }
+    }
+}
+
+/**
+ * @param {Map<string, string>} problems By queue.
+ * @returns {string[]} Each problem once, with its queues.
+ */
+export function reasonsOf(problems) {
+    return [...new Set(problems.values())].map((problem) => {
+        const queues = [...problems.keys()].filter((queue) => problems.get(queue) === problem);
+        return `${problem} (for ${queues.join(', ')})`;
+    });
+}
+
+/**
+ * Whether the broker has refused something in the request, as opposed to being unavailable.
+ * @param {unknown} error
+ */
+function refusesContent(error) {
+    if (hasStatus(error, 400, 403, 409, 413, 500, 507)) return true;
+    if (!hasStatus(error, 503)) return false;
+    const code = error.answer.code ?? error.answer.error;
+    return code === 'encryption_key_missing' || code === 'timers_disabled';
+}
+
+/** @param {object} value */
+function isJson(value) {
+    try {
+        toJson(value);
+        return true;
+    } catch {
+        return false;
+    }
+}
+
+/**
+ * It leaves out a schedule's content, whose payload may be secret.
+ * @param {{ queue: string, kind: string, name?: string, from?: unknown, to?: unknown }} change
+ */
+function changeText({ queue, kind, name, from, to }) {
+    const subject = `This worker's definition of ${queue}`;
+    if (kind === 'queue') return `${subject} has created its queue again`;
+    if (kind === 'schedule') return `${subject} has ${to ? 'set' : 'deleted'} the schedule ${name}`;
+    return `${subject} has changed ${name} from ${JSON.stringify(from)} to ${JSON.stringify(to)}`;
+}

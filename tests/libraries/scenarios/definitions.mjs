@@ -1,0 +1,78 @@
+// How a worker sends the definitions of its tasks. The form runs a task driver.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { answer, startRelay } from '../../e2e/docs/relay.mjs';
+import { ageDefinitions } from '../../lib/internals/definitions.mjs';
+import { unique } from '../../lib/queen.mjs';
+import { jobsOf, stop } from '../form.mjs';
+
+const POLL_OR_HEARTBEAT = /\/v1\/(pop\/|ack|workers\/[^/]*$)/;
+
+/* Makes a relay answer as a host of 0.9.0 does. The worker then looks up each queue. */
+export function lacksWorkerDefinitions(request, response) {
+    const noRoute = answer(404, { error: 'Not found', code: 'no_such_route' });
+    return /workers\/.*\/definitions/.test(request.url) && noRoute(response);
+}
+
+export function definitionScenarios(form) {
+    const { context } = form;
+    const { add } = jobsOf(context);
+    const stored = async (queue) => (await context.queen.get(`/api/v1/export?queue=${queue}`)).json.queues[queue];
+
+    /* Resolves when the worker has started a job of this queue. `requests` has those that prepared it. */
+    async function startWorker(t, queue, tasks, intercept = () => false) {
+        const [id] = await add(queue, [0]);
+        const requests = [];
+        const QUEEN_URL = await startRelay(t, context.instance.url, (request, response) => {
+            if (!POLL_OR_HEARTBEAT.test(request.url)) requests.push(request.url);
+            return intercept(request, response);
+        });
+        const worker = form.worker(t, tasks, {}, { QUEEN_URL });
+        await worker.says(id);
+        return { worker, requests };
+    }
+
+    it('prepares 100 tasks in a request, and uses the oldest group', async (t) => {
+        const queue = await form.queue();
+        for (const consumerGroup of ['z', 'a']) await context.queen.pop(queue, { consumerGroup });
+        const names = [...Array.from({ length: 199 }, () => unique()), queue];
+        const tasks = Object.fromEntries(names.map((name) => [name, { retryLimit: 5 }]));
+        const { worker, requests } = await startWorker(t, queue, tasks);
+        await stop(worker);
+        assert.equal(requests.length, 2, requests.join('\n'));
+        assert.match(worker.out, /2 consumer groups; the oldest, z, is used/);
+        for (const name of [names[0], queue]) assert.equal((await stored(name)).options.retryLimit, 5);
+    });
+
+    it('runs the other tasks of a request that the broker refuses', async (t) => {
+        const queue = await form.queue();
+        const broken = unique();
+        const schedules = { tick: { cron: 'never', payload: 0 } };
+        const { worker } = await startWorker(t, queue, { [broken]: { schedules }, [queue]: {} });
+        assert.match(worker.out, new RegExp(`cannot poll.*400.*\\(for ${broken}\\)`));
+    });
+
+    it('defines its tasks through a host of 0.9.0', async (t) => {
+        const queue = await form.queue();
+        const { worker } = await startWorker(t, queue, { [queue]: { retryLimit: 5 } }, lacksWorkerDefinitions);
+        assert.equal((await stored(queue)).options.retryLimit, 5);
+        assert.doesNotMatch(worker.out, /logged/);
+    });
+
+    it('restores its definition when a later worker has stopped, and logs each change', async (t) => {
+        const queue = await form.queue();
+        const schedules = { yearly: { cron: '0 0 1 1 *', payload: 0 } };
+        const { worker: current } = await startWorker(t, queue, { [queue]: { maxConcurrency: 7, schedules } });
+        const defined = await stored(queue);
+
+        const old = form.worker(t, { [queue]: {} });
+        await old.until(async () => (await context.queen.get(`/api/v1/workers?queue=${queue}`)).json.total === 2);
+        assert.deepEqual((await stored(queue)).schedules, {});
+        await stop(old);
+        await ageDefinitions(context.instance, queue, 30);
+        await add(queue, ['hold']); // A new lease brings the next heartbeat forward.
+        await current.says(`definition of ${queue} has changed maxConcurrency from null to 7`);
+        await current.says(`definition of ${queue} has set the schedule yearly`);
+        assert.deepEqual(await stored(queue), defined);
+    });
+}
