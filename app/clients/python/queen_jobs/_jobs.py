@@ -5,7 +5,7 @@ import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from ._client.blocking_calls import BlockingCalls
 from ._client.calls import Calls
@@ -22,12 +22,10 @@ from ._tasks.task_handlers import Work, as_handler, work_of
 from ._testing.fake_broker import AddedJob, FakeBroker
 from ._testing.fake_run import run_waiting
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
+from ._typing import Unpack
 from ._worker.registry import has_healthy_workers, run_worker
 from ._worker.stopping import Event, stop_requests
 from ._worker.work_options import WorkOptions
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -63,7 +61,7 @@ class Jobs(BlockingCalls):
         return {}
 
     def task(
-        self, name: str, **options: "Unpack[TaskOptions]"
+        self, name: str, **options: Unpack[TaskOptions]
     ) -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
         """Returns a decorator that makes a task of a plain or async function. It makes no request.
 
@@ -210,7 +208,7 @@ class AsyncJobs(Calls):
         return {}
 
     def task(
-        self, name: str, **options: "Unpack[TaskOptions]"
+        self, name: str, **options: Unpack[TaskOptions]
     ) -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
         """Returns a decorator that makes a task of a plain or async function. It makes no request.
 

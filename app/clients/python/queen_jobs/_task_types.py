@@ -1,20 +1,19 @@
 """The options that a task takes, and the jobs that it returns."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeAlias, TypeVar
 
 from ._types import Flow, State, Transaction
-
-if TYPE_CHECKING:
-    from typing_extensions import NotRequired
-    from typing_extensions import TypedDict as GenericDict
-else:
-    GenericDict = dict  # Python 3.10 has no generic TypedDict.
+from ._typing import NotRequired, TypedDict
 
 T = TypeVar("T")
+
+if TYPE_CHECKING:
+    StoredPayload: TypeAlias = T
+else:
+    # FastAPI validates what a route returns. A deleted or invalid payload must not fail the route.
+    StoredPayload = T | Any
 
 
 class RateLimit(TypedDict):
@@ -92,7 +91,7 @@ class AddOptions(Time, BatchOptions, total=False):
     flow: Flow | None
 
 
-class NewTaskJob(GenericDict, Generic[T]):
+class NewTaskJob(TypedDict, Generic[T]):
     """One job of `Task.add_many`: the payload, and the options of `Task.add`."""
 
     payload: T
@@ -104,14 +103,14 @@ class NewTaskJob(GenericDict, Generic[T]):
     headers: NotRequired[Mapping[str, str]]
 
 
-class TaskJob(GenericDict, Generic[T]):
+class TaskJob(TypedDict, Generic[T]):
     """A job of a task. These are the main fields; openapi.yaml has all."""
 
     id: str
     """What `add` returned."""
     queue: str
     state: State
-    payload: T
+    payload: StoredPayload[T]
     """None once retention has deleted it, and plain JSON if it fails the schema."""
     headers: dict[str, str]
     attempts: int | None
@@ -128,7 +127,7 @@ class TaskJob(GenericDict, Generic[T]):
     flow: NotRequired[dict[str, Any]]
 
 
-class TaskPage(GenericDict, Generic[T]):
+class TaskPage(TypedDict, Generic[T]):
     """The result of `Task.list`."""
 
     jobs: Sequence[TaskJob[T]]

@@ -4,10 +4,11 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, NoReturn, Protocol, TypedDict, overload
+from typing import Any, Literal, NamedTuple, NoReturn, Protocol, overload
 
 from ._checks import check_range
 from ._errors import JobPostponed
+from ._typing import NotRequired, TypedDict
 
 MAX_POSTPONE_SECONDS = 31_536_000
 
@@ -81,15 +82,12 @@ class FlowJob(Job):
     payload: Any
 
 
-class _ScheduledCount(TypedDict, total=False):
-    scheduled: int
-    """Jobs that wait for their own time. Absent if there are none."""
-
-
-class FlowStatus(_ScheduledCount):
+class FlowStatus(TypedDict):
     """The counts of a flow's unfinished and failed jobs, and one page of them."""
 
     key: str
+    scheduled: NotRequired[int]
+    """Jobs that wait for their own time. Absent if there are none."""
     held: int
     """Jobs that wait for the key."""
     open: int

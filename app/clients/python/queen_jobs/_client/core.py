@@ -17,7 +17,7 @@ class Core:
     def __init__(self, broker: Broker, group: str | None = None, *, is_fake: bool = False) -> None:
         self.broker = broker
         self.group = group
-        self.callers = Callers(broker, group)
+        self.callers: Callers = Callers(broker, group)
         self.is_fake = is_fake  # A fake never waits, and uses no transaction.
 
     @contextmanager

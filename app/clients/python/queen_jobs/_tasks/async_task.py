@@ -5,7 +5,7 @@ from __future__ import annotations
 import builtins
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 from urllib.parse import urlencode
 
 from .._checks import check_names
@@ -25,13 +25,11 @@ from .._task_types import (
     Time,
 )
 from .._types import Added, State, Transaction
+from .._typing import Unpack
 from .base import BaseTask, P, R, T
 from .task_job import task_job_of
 from .task_queue import TaskQueue
 from .tracing import trace_headers
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 Answer = TypeVar("Answer")
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import builtins
 import functools
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from .._http.broker import complete
 from .._task_types import (
@@ -18,11 +17,9 @@ from .._task_types import (
     Time,
 )
 from .._types import Added, State
+from .._typing import Unpack
 from .async_task import AsyncTask
 from .base import BaseTask, P, R, T
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 class Task(BaseTask[T, P, R]):

@@ -3,13 +3,14 @@
 import asyncio
 import json
 from collections.abc import Callable
-from typing import Any, NamedTuple, TypedDict
+from typing import Any, NamedTuple
 
 from .._errors import error_text, has_status, log
 from .._execution.attempt import Outcome, not_stored
 from .._http.broker import Broker, backoff_seconds
 from .._http.encoding import present
 from .._types import Delivery
+from .._typing import TypedDict
 
 MAX_ERROR_LENGTH = 8000
 

@@ -1,0 +1,55 @@
+// The wheel of the Python package, installed beside the oldest dependencies that it allows.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { checkout, run } from '../lib/instance.mjs';
+import { useQueen } from '../lib/queen.mjs';
+import { installDjango6 } from './django_6.mjs';
+import { packages, scratchWith } from './installed.mjs';
+import { projectOf } from './node_project.mjs';
+import { pythonWith } from './venv.mjs';
+
+const python = await pythonWith('oldest');
+const [, wheel] = await packages();
+const pipInstall = (...options) => run(python, ['-m', 'pip', 'install', '--no-index', '--no-compile', ...options, wheel]);
+
+describe('the wheel of the Python package', { timeout: 600000 }, () => {
+    const context = useQueen();
+    const project = scratchWith();
+    before(() => pipInstall('--no-deps', '--target', project));
+    after(() => fs.rmSync(project, { recursive: true }));
+
+    const unittest = (module) => run(python, ['-m', 'unittest', module], {
+        cwd: project,
+        env: { ...process.env, QUEEN_URL: context.instance.url, PYTHONPATH: `${checkout}/tests/clients/libraries` },
+    });
+
+    it('installs beside aiohttp 3.11 without changing another package', async () => {
+        assert.match(await pipInstall('--dry-run'), /^Would install queen.jobs-[\d.]+$/m);
+    });
+
+    for (const module of ['test_oldest_dependencies', 'test_fastapi', 'test_public_names']) {
+        it(`passes ${module}.py`, () => unittest(module));
+    }
+
+    it('has a README that links to no file', () => {
+        const folder = fs.readdirSync(project).find((name) => name.endsWith('.dist-info'));
+        const metadata = fs.readFileSync(path.join(project, folder, 'METADATA'), 'utf8');
+        assert.match(metadata, /^# queen_jobs$/m);
+        assert.deepEqual(metadata.match(/\]\([^#].*?\)/g), null);
+    });
+
+    it('has complete types', async (t) => {
+        const tools = await projectOf('tests/clients/packaging');
+        t.after(() => fs.rmSync(tools, { recursive: true }));
+        const pyright = path.join(tools, '../node_modules/.bin/pyright');
+        const env = {
+            ...process.env,
+            PATH: `${path.dirname(python)}:${process.env.PATH}`,
+            PYTHONPATH: `${project}:${await installDjango6(python)}`,
+        };
+        const report = await run(pyright, ['--verifytypes', 'queen_jobs', '--ignoreexternal'], { cwd: tools, env });
+        assert.match(report, /^Type completeness score: 100%$/m);
+    });
+});
