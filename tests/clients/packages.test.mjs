@@ -72,6 +72,7 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
         const { tasks, worker, app } = programsOf('python')['Run a first task'];
         fs.writeFileSync(`${project}/tasks.py`, tasks);
         await runFirstJob(t, python, `${project}/first.py`, app + worker);
+        await runFirstJob(t, python, `${project}/readme.py`, blocks('app/clients/python/README.md', 'python')[0]);
         // --strict refuses a comment that has no error to ignore.
         fs.writeFileSync(`${project}/guide.py`, `from tasks import jobs\njobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
         fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\nuntyped_calls_exclude = tasks\n[mypy-psycopg,pydantic]\nignore_missing_imports = True\n[mypy-tasks]\nignore_errors = True\n');
