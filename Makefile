@@ -60,7 +60,7 @@ help:
 	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
-	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, flake8, phpcs and type checks; make cppcheck'
+	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, ruff, flake8, phpcs and type checks; make cppcheck'
 	@echo 'make docs         docs/configuration.md from the table of settings'
 	@echo 'make revision     sql/revision, after a change of sql/functions'
 	@echo 'make clean        remove what was built; make purge: stop, and remove the run directory with its data'
@@ -152,7 +152,7 @@ test:
 	@$(POOL) $@
 test-slow test-all test-extended: deps
 	@deploy/install-dependencies.sh libraries
-	@$(MAKE) -s $(JOBS) all test-tools $(NODE_LINTERS) $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
+	@$(MAKE) -s $(JOBS) all test-tools $(NODE_LINTERS) $(PYTHON_LINTERS) $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
 
 # test-slow, test-clients, test-failover and test-package in one pool, where each uses the time that the others wait.

@@ -57,6 +57,7 @@ test_packages=(
     clang-tidy
     flake8
     multiwatch
+    python3-venv
     shellcheck
     systemd
 )

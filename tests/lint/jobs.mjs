@@ -10,6 +10,8 @@ import { Stamp } from './stamps.mjs';
 /**
  * @typedef {object} Linter
  * @property {string} program
+ * @property {string} [name] if the program serves as several linters
+ * @property {Record<string, string>} [env]
  * @property {(file: string) => boolean} checks
  * @property {(files: string[]) => string[]} options with the files
  * @property {(file: string) => string[]} inputs
@@ -22,12 +24,18 @@ const NPM_PACKAGES = 'tests/package-lock.json';
 const ESLINT_CONFIG = 'tests/lint/eslint.config.mjs';
 const NPM_LINTERS = 'tests/lint/package-lock.json';
 const NODE_IMPORTS_CONFIG = 'tests/lint/node_imports.config.mjs';
+const PYTHON_PACKAGE = 'app/clients/python';
+const PYTHON_CONFIG = `${PYTHON_PACKAGE}/pyproject.toml`;
+const PYTHON_LINTERS = 'tests/clients/requirements/lint.txt';
+const PROGRAM_FOLDERS = ['tests/node_modules/.bin', 'tests/lint/node_modules/.bin', 'build/python-linters'];
 const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
 const C_FLAGS = process.env.QUEEN_TEST_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
 const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
 
 /** @type {(pattern: RegExp) => (file: string) => boolean} */
 const named = (pattern) => (file) => pattern.test(file);
+/** @type {(file: string) => boolean} */
+const isInPythonPackage = (file) => file.startsWith(`${PYTHON_PACKAGE}/`) && file.endsWith('.py');
 /** @type {(file: string) => boolean} */
 const isShellScript = (file) => /\.(ba)?sh$/.test(file) || /^#!.*\b(ba)?sh\b/.test(fs.readFileSync(file, 'latin1'));
 
@@ -76,8 +84,26 @@ function linters(exempt) {
         inputs: (file) => [...projectFiles(file), NPM_PACKAGES],
         singly: true,
     }, {
+        program: 'ruff',
+        name: 'ruff format',
+        checks: isInPythonPackage,
+        options: (files) => ['format', '--no-cache', '--diff', ...files],
+        inputs: (file) => [file, PYTHON_CONFIG, PYTHON_LINTERS],
+    }, {
+        program: 'ruff',
+        name: 'ruff check',
+        checks: isInPythonPackage,
+        options: (files) => ['check', '--no-cache', '--output-format=concise', ...files],
+        inputs: (file) => [file, PYTHON_CONFIG, PYTHON_LINTERS],
+    }, {
+        program: 'lint-imports',
+        checks: isInPythonPackage,
+        options: () => ['--no-cache', '--config', PYTHON_CONFIG],
+        env: { PYTHONPATH: path.resolve(PYTHON_PACKAGE) },
+        inputs: (file) => [file, PYTHON_CONFIG, PYTHON_LINTERS],
+    }, {
         program: 'flake8',
-        checks: named(/\.py$/),
+        checks: (file) => file.endsWith('.py') && !isInPythonPackage(file),
         options: (files) => ['--isolated', '--max-line-length', '140', ...files],
         inputs: (file) => [file],
     }, {
@@ -101,7 +127,7 @@ function linters(exempt) {
 }
 
 /** @type {(program: string) => string | undefined} */
-const findProgram = (program) => ['tests/node_modules/.bin', 'tests/lint/node_modules/.bin', ...String(process.env.PATH).split(':')].map((folder) => path.join(folder, program)).find(fs.existsSync);
+const findProgram = (program) => [...PROGRAM_FOLDERS, ...String(process.env.PATH).split(':')].map((folder) => path.join(folder, program)).find(fs.existsSync);
 
 /**
  * @param {string} name
@@ -127,15 +153,16 @@ function withoutProgram(program) {
  * @param {string[]} files
  * @returns {import('../pool/pool.mjs').Job[]}
  */
-function jobsOf({ program, checks, options, inputs, singly }, files) {
+function jobsOf({ program, name = program, env, checks, options, inputs, singly }, files) {
     if (!files.some(checks)) return [];
     const executable = findProgram(program);
     if (!executable) return withoutProgram(program);
     const { size, mtimeMs } = fs.statSync(executable);
-    const due = files.filter(checks).map((file) => ({ file, stamp: new Stamp(`${program} ${file}`, [size, mtimeMs, options([file])], inputs(file)) }))
+    const due = files.filter(checks).map((file) => ({ file, stamp: new Stamp(`${name} ${file}`, [size, mtimeMs, options([file])], inputs(file)) }))
         .filter(({ stamp }) => !stamp.isCurrent());
     return (singly ? due.map((each) => [each]) : [due]).filter((batch) => batch.length > 0).map((batch) => ({
-        name: singly ? `${program} ${batch[0].file}` : program,
+        name: singly ? `${name} ${batch[0].file}` : name,
+        env,
         suite: 'lint',
         background: true,
         command: [executable, ...options(batch.map(({ file }) => file))],

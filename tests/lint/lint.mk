@@ -1,8 +1,14 @@
 # The npm tools of the tests, and the linters.
 NODE_LINTERS := tests/lint/node_modules/.package-lock.json
+PYTHON_LINTERS := build/python-linters/ruff
 
 %/node_modules/.package-lock.json: %/package-lock.json
 	@cd $* && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+
+# Links to the programs of a cached environment.
+$(PYTHON_LINTERS): tests/clients/requirements/lint.txt
+	@python=$$(node -e "import('./tests/clients/venv.mjs').then((venv) => venv.pythonWith('lint')).then(console.log)") && \
+		ln -sfn "$$(dirname "$$python")" $(@D) && touch $@
 
 .PHONY: test-tools lint
 test-tools: tests/node_modules/.package-lock.json
@@ -10,5 +16,5 @@ test-main-routes test-deploy test-e2e test-instances test-chaos bench-smoke: tes
 
 lint test-slow test-all test-extended: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
 # FILES='a b' checks only these. SHORT=1 spares unchanged C files the static analyzer.
-lint: test-tools $(NODE_LINTERS)
+lint: test-tools $(NODE_LINTERS) $(PYTHON_LINTERS)
 	@QUEEN_TEST_LINT_FILES='$(FILES)' $(POOL) lint
