@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
+import { COVERAGE_ENV } from '../libraries/coverage.mjs';
 import { pythonWith, recentPython } from './venv.mjs';
 
 const python = await pythonWith('django');
@@ -17,6 +18,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
         const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program, env: {
             QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
             PYTHONPATH: [`${checkout}/app/clients/python`, `${checkout}/tests/clients/libraries`, ...path].join(':'),
+            ...COVERAGE_ENV,
         } });
         t.after(() => tests.child.kill('SIGKILL'));
         assert.equal((await tests.ended).code, 0, tests.err);
@@ -25,6 +27,8 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     for (const module of ['test_children', 'test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
     it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes'].map((name) => `test_task_${name}`)));
+
+    it('passes test_call_rules.py', (t) => unittest(t, 'test_call_rules'));
 
     it('passes test_eager_tasks.py', async (t) => {
         const recent = await recentPython();

@@ -375,7 +375,7 @@ Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)
 
 
 def core_of(client: Jobs | AsyncJobs) -> Core:
-    return client._core
+    return client._core  # noqa: SLF001
 
 
 @contextmanager
