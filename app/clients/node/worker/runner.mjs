@@ -11,6 +11,7 @@ import { atMost } from './waiting.mjs';
  * @import { Reports } from './reports.mjs'
  * @import { Slot } from './slot.mjs'
  * @import { Starts } from './starts.mjs'
+ * @import { Stuck } from './stuck.mjs'
  * @import { Turns } from './turns.mjs'
  */
 
@@ -31,7 +32,7 @@ export class Runner {
      * @param {Starts} parts.starts
      * @param {AckBatches} parts.acks
      * @param {Reports} parts.reports
-     * @param {Set<Slot>} parts.hung
+     * @param {Stuck} parts.stuck
      * @param {() => boolean} parts.isStopping
      */
     constructor(parts) {
@@ -103,7 +104,7 @@ export class Runner {
      * @param {number} turnStart
      */
     async #endTurn(slot, turnStart) {
-        const { options, turns, hung } = this.#parts;
+        const { options, turns, stuck } = this.#parts;
         const { source } = slot;
         const { running } = slot.attempt;
         source.noteEnd(performance.now() - turnStart);
@@ -111,9 +112,7 @@ export class Runner {
         if (running && options.holdSlots) {
             source.streak = 0;
             slot.hold();
-            hung.add(slot);
-            await running;
-            hung.delete(slot);
+            await stuck.watch(slot, running);
             slot.letGo();
             changes.notify();
         }

@@ -16,6 +16,7 @@ import { CLEAN_UP_MS, Runner } from './runner.mjs';
 import { Slot } from './slot.mjs';
 import { Source } from './source.mjs';
 import { Starts } from './starts.mjs';
+import { Stuck } from './stuck.mjs';
 import { Turns } from './turns.mjs';
 import { atMost } from './waiting.mjs';
 import { recordsOf, settingsOf } from './work_options.mjs';
@@ -46,8 +47,6 @@ export class Worker {
     #sources;
     /** @type {Set<Slot>} until the ack is answered */
     #slots = new Set();
-    /** @type {Set<Slot>} with holdSlots, those whose handler has outlasted its attempt */
-    #hung = new Set();
     #answers = 0;
     /** Whether the latest request for jobs was answered. */
     #canFetch = false;
@@ -62,6 +61,7 @@ export class Worker {
     #reports;
     #demand;
     #turns;
+    #stuck;
     #leases;
     #heartbeat;
     #preparation;
@@ -84,6 +84,9 @@ export class Worker {
         this.#jobBroker = this.#copyOf(broker);
         this.#demand = new Demand(sources, this.#options.concurrency);
         this.#turns = new Turns(sources, this.#options.concurrency);
+        this.#stuck = new Stuck(sources, this.#options.concurrency, (text) => {
+            if (!this.#stopping) this.#reports.warn(text);
+        });
         this.#leases = new Leases(this.#jobBroker, this.#options.leaseSeconds);
         this.#heartbeat = new Heartbeat(
             this.#copyOf(broker),
@@ -133,7 +136,7 @@ export class Worker {
         const isWorking = this.#preparation.isComplete && !this.#stopping;
         const reachesBroker = this.#canFetch && !this.#heartbeat.seesOutage;
         const canFinish = this.#leases.areHeld && !this.#acks.areFailing;
-        const hasSlots = this.#hung.size < this.#options.concurrency;
+        const hasSlots = this.#stuck.sources.length === 0;
         return isWorking && reachesBroker && canFinish && hasSlots;
     };
 
@@ -180,7 +183,7 @@ export class Worker {
             starts: new Starts(blockedMs, () => this.#catchUp()),
             acks: this.#acks,
             reports: this.#reports,
-            hung: this.#hung,
+            stuck: this.#stuck,
             isStopping: this.#isStopping,
         });
     }
@@ -208,11 +211,13 @@ export class Worker {
     #describe() {
         const sources = [...this.#sources.values()];
         const prepared = sources.filter((source) => source.consumerGroup !== undefined);
+        const stuck = new Set(this.#stuck.sources);
         return {
             concurrency: this.#options.concurrency,
             queues: prepared.map((source) => ({
                 queue: source.work.queue,
                 consumerGroup: source.consumerGroup,
+                stuck: stuck.has(source) || undefined, // A host of 0.9.0 warns of this field.
             })),
             leases: [...this.#slots].map(({ message }) => message.leaseId),
             stopping: this.#stopping,

@@ -7,6 +7,7 @@ import time
 from collections.abc import Awaitable, Generator
 from concurrent.futures import Future
 from contextlib import closing, nullcontext, suppress
+from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, Literal, cast
@@ -19,10 +20,13 @@ from .._http.threads import in_thread
 from .._types import Delivery, Handler, RunningJob, postponement_of
 from .django_connections import fresh_shared_connections, with_fresh_connections
 from .loop_guard import LoopGuard
-from .loops import HandlerLoop, run_in_own_loop
+from .loops import HandlerLoop, context_of, run_in_own_loop
 from .signature import takes_job
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
+
+# The mark of an async handler's attempt. The tasks that the handler starts inherit it.
+_owner: ContextVar[object] = ContextVar("owner")
 
 
 @dataclass
@@ -73,6 +77,8 @@ class Attempt:
         self.stop_reason: str | None = None
         self.started_at: float | None = None  # A blocked loop delays an async handler's start.
         self.ended = False
+        self.outcome: Outcome | None = None  # From the handler's end.
+        self._mark = object()  # Unlike the attempt, it keeps no payload alive.
         self._request_loop: asyncio.AbstractEventLoop | None = None  # The worker's.
         self._task: asyncio.Task[Any] | None = None  # That of an async handler, while it runs.
         self._task_thread: int | None = None
@@ -101,6 +107,14 @@ class Attempt:
         if self._broker.blocks:
             return in_thread(lambda: run_in_own_loop(rest)).result()
         return await asyncio.create_task(rest)
+
+    @property
+    def uses_handler_loop(self) -> bool:
+        return self._request_loop is not None
+
+    def owns(self, task: asyncio.Task[Any]) -> bool:
+        """Whether it is the handler's task, or was started from it. Any thread may call it."""
+        return task is self._task or context_of(task).get(_owner) is self._mark
 
     def stop(self, reason: str) -> None:
         """Tells the handler to stop. Any thread may call it."""
@@ -132,6 +146,7 @@ class Attempt:
         """A loop that shuts down cancels every task, so what a handler does then is no outcome."""
         if handler_loop.is_closing():
             return Outcome("retry")
+        _owner.set(self._mark)
         outcome = await self._run_in_task(begun)
         return Outcome("retry") if handler_loop.is_closing() else outcome
 
@@ -182,7 +197,8 @@ class Attempt:
         self.ended = True
         self._task = None
         delay = postponement_of(self.job)
-        return outcome if delay is None else Outcome("retry", delay_seconds=delay)
+        self.outcome = outcome if delay is None else Outcome("retry", delay_seconds=delay)
+        return self.outcome
 
     def _raise_if_stopped(self) -> None:
         if self.stop_reason:

@@ -5,6 +5,7 @@ Async handlers run in the caller's loop, and requests in one that no handler can
 
 import asyncio
 import contextvars
+import gc
 import socket
 import threading
 import time
@@ -104,6 +105,13 @@ class HandlerLoop:
         starts = self._starts
         self._starts = []
         _post(self.loop, lambda: self._context.copy().run(create_tasks))
+
+
+def context_of(task: asyncio.Task[Any]) -> contextvars.Context:
+    """Before Python 3.12, only the garbage collector tells a task's context."""
+    candidates = [task.get_context()] if hasattr(task, "get_context") else gc.get_referents(task)
+    contexts = (each for each in candidates if isinstance(each, contextvars.Context))
+    return next(contexts, contextvars.Context())
 
 
 def _post(loop: asyncio.AbstractEventLoop, call: Callable[[], None]) -> None:

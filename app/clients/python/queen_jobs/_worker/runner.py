@@ -84,11 +84,7 @@ class Runner:
             slot.give_back(delay_seconds=1)
             return
         self._leases.check(slot)
-        # A handler that was told to stop may have returned with its work half done.
-        if slot.attempt.stop_reason:
-            outcome.take_error()
-            outcome = Outcome("retry")
-        slot.end(outcome)
+        slot.end_with_handler(outcome)
 
     async def _isolate(self) -> None:
         """If the suspect kills the process, the leases of jobs on their way here expire too."""

@@ -30,6 +30,7 @@ class Slot:
     timer: asyncio.TimerHandle | None = None
     attempt: Attempt | None = None
     lost: bool = False  # Whether the job was cancelled, or has lost its lease.
+    has_blocked_loop: bool = False  # Then it stays, because it would block the next worker too.
     arrived_at: float = field(default_factory=time.monotonic)
     outcome: asyncio.Future[Outcome] = field(default_factory=asyncio.Future)
 
@@ -73,6 +74,13 @@ class Slot:
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():
             self.outcome.set_result(outcome)
+
+    def end_with_handler(self, outcome: Outcome) -> None:
+        """A handler that was told to stop may have returned with its work half done."""
+        if self.attempt and self.attempt.stop_reason:
+            outcome.take_error()
+            outcome = Outcome("retry")
+        self.end(outcome)
 
     def interrupt(self, outcome: Outcome, reason: str) -> None:
         """A handler that has just ended keeps its own outcome."""

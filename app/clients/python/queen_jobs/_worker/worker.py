@@ -22,6 +22,7 @@ from .._http.broker import Broker
 from .._types import Handlers
 from .ack_batches import AckBatches
 from .acks import AckResult, Message
+from .blocked_loop import BlockedLoop
 from .demand import Demand
 from .heartbeat import Description, Heartbeat
 from .leases import Leases
@@ -32,6 +33,7 @@ from .runner import Runner
 from .slot import Lease, Slot
 from .source import Source
 from .state import State
+from .stuck import Stuck
 from .work_options import QueueWork, WorkOptions, records_of
 
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
@@ -64,6 +66,7 @@ class Worker:
         demand = Demand(sources, state.concurrency)
         self._state = state
         self._sources = {source.work.queue: source for source in sources}
+        self._stuck = Stuck(state, sources)
         self._reports = Reports(options.on_error, handler_loop, state.spawn)
         self._leases = Leases(broker, state.lease_seconds, state.slots, state.spawn)
         self._heartbeat = Heartbeat(broker, self._describe, self._answer_heartbeat)
@@ -110,7 +113,7 @@ class Worker:
         is_working = self._preparation.is_complete() and not state.is_stopping()
         reaches_broker = state.can_fetch and not self._heartbeat.sees_outage
         can_finish = self._leases.are_sound() and not self._acks.are_failing()
-        can_start = len(state.hung()) < state.concurrency and not state.loop_is_stuck()
+        can_start = not self._stuck.sources()
         return is_working and reaches_broker and can_finish and can_start
 
     async def _serve(self) -> None:
@@ -135,13 +138,14 @@ class Worker:
 
     async def _watch(self) -> None:
         """Notices what changes with time alone, or in other threads."""
+        blocked_loop = BlockedLoop(self._state)
         while True:
             await asyncio.sleep(CHECK_SECONDS)
             self._runner.turns.give_back(only_late=True)
             for slot in self._state.slots:
                 self._leases.check(slot)
-                if slot.started_at is None and self._state.loop_is_stuck():
-                    slot.give_back()
+            blocked_loop.check()
+            self._stuck.log_changes()
             self._state.notify()
 
     async def _drain(self, polling: asyncio.Task[None]) -> None:
@@ -178,8 +182,9 @@ class Worker:
 
     def _describe(self) -> Description:
         prepared = [source for source in self._sources.values() if source.group]
+        stuck = set(self._stuck.sources())
         return Description(
-            queues=[{"queue": each.work.queue, "consumerGroup": each.group} for each in prepared],
+            queues=[_heartbeat_entry(source, source in stuck) for source in prepared],
             concurrency=self._state.concurrency,
             leases=[slot.lease.id for slot in self._state.slots],
             stopping=self._state.is_stopping(),
@@ -209,6 +214,13 @@ class Worker:
             self._runner.start(successor)
             if slot in self._state.hung():
                 successor.give_back()
+
+
+def _heartbeat_entry(source: Source, is_stuck: bool) -> dict[str, object]:
+    entry: dict[str, object] = {"queue": source.work.queue, "consumerGroup": source.group}
+    if is_stuck:  # Only then, because a host of 0.9.0 warns of the field.
+        entry["stuck"] = True
+    return entry
 
 
 def _by_partition(messages: list[Message]) -> list[list[Message]]:
