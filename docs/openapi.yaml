@@ -1560,19 +1560,19 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, starved, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
-                        groups: {type: array, items: {type: string}, description: 'In no_worker and starved, the groups that wait. In flow_paused, the paused group, or none if its whole queue is paused.'}
+                        groups: {type: array, items: {type: string}, description: 'In no_worker, worker_stuck and starved, the groups that wait. In flow_paused, the paused group, or none if its whole queue is paused.'}
                         queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}
                         schedules: {type: array, items: {type: string}, description: 'In no_worker, the keys of up to ten schedules that a task has defined and that still add jobs.'}
                         seconds: {type: integer, description: In no_worker and starved. How long nobody has taken a ready job.}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
-                        count: {type: integer, description: 'The schedules that this group blocks, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
+                        count: {type: integer, description: 'The schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
                   groups:
                     type: array
@@ -3041,6 +3041,7 @@ paths:
                         startedAt: {type: string, format: date-time, description: Its first heartbeat.}
                         lastSeenAt: {type: string, format: date-time}
                         lastSeenSeconds: {type: integer}
+                        stuckQueues: {type: array, items: {type: string}, description: The queues of which it can start no job. Empty unless its state is working.}
                   total: {type: integer}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/workers/{workerId}:
@@ -3081,6 +3082,7 @@ paths:
                     properties:
                       queue: {$ref: '#/components/schemas/Name'}
                       consumerGroup: {$ref: '#/components/schemas/Name'}
+                      stuck: {type: boolean, description: 'The worker can start no job of this queue, as when each slot has a hung handler. It causes the finding worker_stuck.'}
                 leases: {type: array, maxItems: 2000, items: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}, description: The lease ids of its jobs.}
       responses:
         '200':

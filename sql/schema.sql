@@ -1134,10 +1134,12 @@ create table queen.worker_queues (
     place int not null,
     queue text not null,
     consumer_group text not null,
+    stuck boolean not null default false, -- the worker can start no job of this queue
     primary key (worker, place),
     foreign key (worker) references workers(key) on delete cascade
 );
 create index worker_queues_group on worker_queues (queue, consumer_group, worker);
+create index worker_queues_stuck on worker_queues (queue) where stuck;
 
 -- An index of workers.leases. A GIN index would keep the id of every lease that has ended.
 create table queen.worker_leases (

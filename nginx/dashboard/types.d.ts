@@ -67,7 +67,7 @@ declare namespace Api {
     interface WorkerName { id: string; host: string; pid: number }
     interface Worker extends WorkerName {
         kind: string; state: string; queues: string[]; consumerGroups: (string | null)[]; concurrency: number; running: number;
-        startedAt: string; lastSeenAt: string; lastSeenSeconds: number;
+        startedAt: string; lastSeenAt: string; lastSeenSeconds: number; stuckQueues?: string[];
     }
     interface Attempt { startedAt: string | null; endedAt: string | null; outcome: string; error: string | null }
     interface Job extends JobStatus, Pick<Message, 'transactionId' | 'partition' | 'data' | 'headers' | 'replayOf' | 'traceId' | 'producerSub'> {

@@ -73,6 +73,18 @@ describe('dashboard on workers and flows', () => {
         await ui.sees('no longer listed');
     });
 
+    it('leads from a queue to its stuck worker', async () => {
+        const queue = await newQueue();
+        const queues = [{ queue, stuck: true }, { queue: 'other' }];
+        await queen.post(`/api/v1/workers/${randomUUID()}`, { kind: 'node', host: HOSTILE, pid: 7, queues });
+        await ui.visit('queue', { queue });
+        await ui.sees('can start no job of this queue');
+        await open('See its workers');
+        assert.deepEqual([await column('State'), await column('Queues')], [['stuck'], [`${queue} (stuck)other`]]);
+        await open(`${HOSTILE} pid 7`);
+        await ui.sees('Restart it');
+    });
+
     it('shows ready jobs that nobody polls for in red wherever their queue is, until a worker returns', async () => {
         const queue = await newQueue(['done', 'x', 'y']);
         await newQueue();

@@ -21,6 +21,21 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
     return text;
 }
 
+static const char *columns_names(struct arena *arena, struct json_iter names)
+{
+    const char *text = "";
+    struct json_value name;
+    for (int count = 0; count < SHORT_WIDTH && json_next(&names, &name); count++)
+        text = answer_format(arena, "%s%s%s", text, count > 0 ? ", " : "",
+                             answer_text(arena, name, ""));
+    return text;
+}
+
+static bool column_is_optional(const struct column *column)
+{
+    return column->kind == COLUMN_MARKS || column->kind == COLUMN_NAMES;
+}
+
 /* Replaces `out` by the cell and returns its width. A NULL row gives the title. */
 static int columns_cell(const struct column *column, const struct json_value *row, struct buf *out)
 {
@@ -36,6 +51,8 @@ static int columns_cell(const struct column *column, const struct json_value *ro
         text = default_group_reword(&arena, answer_text(&arena, *row, column->path));
     else if (column->kind == COLUMN_MARKS)
         text = columns_marks(&arena, *row);
+    else if (column->kind == COLUMN_NAMES)
+        text = columns_names(&arena, answer_each(*row, column->path));
     else if (column->kind == COLUMN_SECONDS)
         text = answer_duration(&arena, *row, column->path);
     else
@@ -52,7 +69,7 @@ static void columns_measure(const struct column *columns, const struct json_valu
     struct buf cell = {0};
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int width = columns_cell(&columns[i], row, &cell);
-        if (columns[i].kind == COLUMN_MARKS && row == NULL)
+        if (column_is_optional(&columns[i]) && row == NULL)
             continue;
         if (width > widths[i])
             widths[i] = width;
@@ -67,7 +84,7 @@ static void columns_print_row(const struct column *columns, const struct json_va
     int spaces = 0; /* due before the next cell, so that no line ends in spaces */
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int padding = widths[i] - columns_cell(&columns[i], row, &cell);
-        if (columns[i].kind == COLUMN_MARKS && (widths[i] == 0 || cell.n == 0))
+        if (column_is_optional(&columns[i]) && (widths[i] == 0 || cell.n == 0))
             break;
         if (cell.n == 0) {
             spaces += widths[i] + GAP;

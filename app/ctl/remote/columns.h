@@ -11,6 +11,7 @@ enum column_kind {
     COLUMN_JSON,  /* shortened if long */
     COLUMN_FIRST, /* the first element of an array */
     COLUMN_MARKS, /* words such as "paused"; left out if no row has one, so it must come last */
+    COLUMN_NAMES, /* an array, shortened if long; left out like COLUMN_MARKS */
     COLUMN_NUMBER,
     COLUMN_SECONDS,
 };

@@ -50,6 +50,7 @@ static const struct column worker_columns[] = {
     {"SLOTS", "concurrency", COLUMN_NUMBER},
     {"LAST SEEN", "lastSeenSeconds", COLUMN_SECONDS},
     {"QUEUES", "queues", COLUMN_JSON},
+    {"STUCK ON", "stuckQueues", COLUMN_NAMES},
     {0},
 };
 

@@ -85,7 +85,8 @@ static void why_print_finding(struct arena *arena, const struct options *options
     const char *state = answer_text(arena, finding, "state");
     terminal_print("%s %s", default_group_reword(arena, answer_text(arena, finding, "explanation")),
                    answer_text(arena, finding, "remedy"));
-    if (strcmp(state, "no_worker") == 0 || strcmp(state, "starved") == 0)
+    if (strcmp(state, "no_worker") == 0 || strcmp(state, "starved") == 0 ||
+        strcmp(state, "worker_stuck") == 0)
         suggest(options, "  To see its workers:", (struct suggestion){.command = "workers"});
     struct json_value schedule;
     for (struct json_iter it = answer_each(finding, "schedules"); json_next(&it, &schedule);)

@@ -18,10 +18,10 @@ PG_STATEMENT(list_statement, "workers_list", "select queen.workers_list_v1($1, $
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(beat_statement, "worker_beat",
-             "select queen.worker_beat_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11),"
+             "select queen.worker_beat_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12),"
              " queen.definitions_due_v1($1)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT);
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT, PG_BOOL_ARRAY);
 
 struct beat {
     struct admin_call call;
@@ -29,6 +29,7 @@ struct beat {
     struct slice id, kind, host, state, subject;
     int64_t pid, concurrency, running;
     struct slice *queues, *groups, *leases;
+    bool *stuck; /* for each queue: the worker can start none of its jobs */
     size_t queue_count, lease_count;
 };
 
@@ -60,6 +61,7 @@ static void beat_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, b->queue_count, b->groups[i]);
     PG_ARRAY(params, PG_TEXT, b->lease_count, b->leases[i]);
     pg_param_text(params, b->subject);
+    PG_ARRAY(params, PG_BOOL, b->queue_count, b->stuck[i]);
 }
 
 static int beat_render(struct admin_call *call, const PGresult *r, struct buf *body)
@@ -109,13 +111,15 @@ static bool beat_read_leases(struct beat *b, struct json_value list, struct err 
 /* This and the next return 0, or the status of the refusal. */
 static int beat_read_queues(struct beat *b, struct json_value list, struct err *err)
 {
-    struct json_value queue, group;
-    const struct json_field fields[] = {{"queue", &queue}, {"consumerGroup", &group}};
+    struct json_value queue, group, stuck;
+    const struct json_field fields[] = {
+        {"queue", &queue}, {"consumerGroup", &group}, {"stuck", &stuck}};
     if (!json_field_list(list, "queues", BEAT_MAX_QUEUES, &b->queue_count, err) ||
         !(b->queue_count > 0 || err_set(err, "queues must name at least one queue")))
         return 400;
     b->queues = arena_zarray(b->arena, b->queue_count, sizeof *b->queues);
     b->groups = arena_zarray(b->arena, b->queue_count, sizeof *b->groups);
+    b->stuck = arena_zarray(b->arena, b->queue_count, sizeof *b->stuck);
     struct json_iter it = json_iterate(list);
     int status = 0;
     for (size_t i = 0; i < b->queue_count && status == 0; i++) {
@@ -124,7 +128,8 @@ static int beat_read_queues(struct beat *b, struct json_value list, struct err *
         if (!(is_object || err_set(err, "queues[%zu] must be an object", i)) ||
             !json_field_pick(entry, JSON_FIELDS(fields), err) ||
             !json_field_text(queue, "queue", b->arena, &b->queues[i], err) ||
-            !json_field_text(group, "consumerGroup", b->arena, &b->groups[i], err))
+            !json_field_text(group, "consumerGroup", b->arena, &b->groups[i], err) ||
+            !json_field_bool(stuck, "stuck", &b->stuck[i], err))
             return 400;
         if (b->groups[i].n == 0)
             b->groups[i] = SLICE_LITERAL(QUEUE_MODE_GROUP);

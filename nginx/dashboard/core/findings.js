@@ -25,7 +25,7 @@ export function hostAdvice({ database, schema, connections, workers, keeper, flu
 }
 
 /** Jobs that stay where they are until somebody acts. @param {{state: string}} finding */
-export const isAlarm = ({ state }) => state === 'no_worker' || state === 'flow_blocked';
+export const isAlarm = ({ state }) => ['no_worker', 'worker_stuck', 'flow_blocked'].includes(state);
 
 /** The same, or jobs that wait for another queue. @param {{state: string}} finding */
 export const stopsJobs = ({ state }) => isAlarm({ state }) || state === 'starved' || state === 'flow_paused';

@@ -43,6 +43,7 @@ function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowK
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
         state === 'no_worker' && (tab === 'workers' ? link('See the ready jobs', 'queue', { queue, state: 'ready' }) : link('See its workers', 'queue', { queue, tab: 'workers' })),
+        state === 'worker_stuck' && tab !== 'workers' && link('See its workers', 'queue', { queue, tab: 'workers' }),
         schedules && link('See its schedules', 'schedules', { queue }),
         state === 'flow_held' && link('See the held jobs', 'queue', { queue, state: 'held' }),
         other && other !== queue && link('Open that queue', 'queue', { queue: other }),

@@ -13,12 +13,16 @@ const KINDS = new Map([['runner', 'queenctl work'], ['node', 'Node'], ['python',
 const WORKERS_READ = 1000, JOBS_READ = 200, QUEUES_READ_APART = 5;
 
 /** @param {Api.Worker} worker */
-function queueLinks({ queues, consumerGroups }) {
+function queueLinks({ queues, consumerGroups, stuckQueues }) {
     return queues.map((queue, i) => {
         const group = consumerGroups[i] ?? DEFAULT_GROUP;
-        return el('div', '', link(queue, 'queue', { queue }), group !== DEFAULT_GROUP && el('span', 'muted', ` for ${group}`));
+        return el('div', '', link(queue, 'queue', { queue }), group !== DEFAULT_GROUP && el('span', 'muted', ` for ${group}`),
+            stuckQueues?.includes(queue) && el('span', 'alarming', ' (stuck)'));
     });
 }
+
+/** @param {Api.Worker} worker */
+const isStuck = ({ stuckQueues = [] }) => stuckQueues.length > 0;
 
 /** A lost worker's last count says nothing about now. @param {Api.Worker} worker */
 function runningCount({ id, queues, state, running, concurrency }) {
@@ -29,7 +33,7 @@ function runningCount({ id, queues, state, running, concurrency }) {
 function workerTable(workers) {
     return table(workers, [
         ['Host', (row) => workerLink(row, row.queues[0])],
-        ['State', (row) => badge(row.state)],
+        ['State', (row) => badge(isStuck(row) ? 'stuck' : row.state)],
         ['Queues', queueLinks],
         ['Running jobs', runningCount, 'figure'],
         ['Last seen', (row) => el('time', { className: row.state === 'lost' ? 'alarming' : '', dateTime: row.lastSeenAt, title: localTime(row.lastSeenAt) },
@@ -89,6 +93,7 @@ function details({ worker, jobs, partial }) {
     if (!worker) return el('div', 'card', empty('This worker is no longer listed.'));
     return el('div', 'stack',
         worker.state === 'lost' && notice('warn', 'This worker no longer reports. Check its process and its host. Its jobs are delivered again once their leases end.'),
+        isStuck(worker) && notice('bad', 'This worker can start no job of the marked queues. Restart it. Its log names the cause.'),
         el('div', 'card', workerTable([worker])),
         card('Running', jobs.length > 0 ? runningTable(jobs, false) : empty('No job of its last report is still running.'),
             partial && el('p', 'muted footnote', `Only the ${JOBS_READ} jobs that have run longest were searched, so it may run more.`)));

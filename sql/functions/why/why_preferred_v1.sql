@@ -20,6 +20,7 @@ begin
         join queen.worker_queues own on (own.queue, own.consumer_group, own.worker) = (p_queue.name, p_group, w.key)
         join queen.worker_queues e on e.worker = w.key and e.place < own.place and e.queue <> own.queue
         join queen.queues q on q.name = e.queue
+        where not own.stuck
         group by q.id, q.name, e.consumer_group order by min(e.place), q.name
     loop
         continue when not exists (select from queen.log_listed_v1(v_other.id, 0));

@@ -3,8 +3,9 @@
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused, starved,
---             no_worker, and schedules_blocked for each group
--- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
+--             no_worker, worker_stuck, and schedules_blocked for each group
+-- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1, why_worker_stuck_v1,
+--             schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
@@ -26,6 +27,8 @@ as $$
                   select 'starved', w.since, w.finding from queen.why_starved_v1(p_queue) as w
                   union all
                   select 'no_worker', w.since, w.finding from queen.why_no_worker_finding_v1(p_queue) as w
+                  union all
+                  select 'worker_stuck', null, w.finding from queen.why_worker_stuck_v1(p_queue.name) as w
                   union all
                   select 'schedules_blocked', b.since, queen.json_extend_v1(json_build_object('state', 'schedules_blocked', 'count', b.count), to_json(a))
                   from queen.schedules_blocked_v1(p_queue.name, false) as b, queen.schedule_advice_v1(b.key, b.consumer_group) as a

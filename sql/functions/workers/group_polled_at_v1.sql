@@ -2,8 +2,8 @@
 --
 -- Parameters: p_group  without a name, it stands for the groups that the queue has yet to get
 --             p_enough  the search ends at the first time after this
--- Tables:     list_polls, queues, log_groups, log_totals, consumer_groups_metadata, those of workers_of_v1 and
---             group_busy_at_v1 (read)
+-- Tables:     list_polls, queues, log_groups, log_totals, consumer_groups_metadata, worker_queues,
+--             those of workers_of_v1 and group_busy_at_v1 (read)
 -- Locks:      none
 create or replace function queen.group_polled_at_v1(p_group queen.log_groups, p_enough timestamptz, p_now timestamptz)
 returns timestamptz
@@ -16,7 +16,10 @@ begin
     select * into v_list from queen.list_polls l
     where l.queue_id = p_group.queue_id and l.consumer_group = p_group.consumer_group;
     v_at := greatest(v_list.polled_at,
-        (select max(w.busy_at) from queen.workers_of_v1(p_group.queue_id, p_group.consumer_group) as w),
+        (select max(w.busy_at) from queen.workers_of_v1(p_group.queue_id, p_group.consumer_group) as w
+         where w.key not in (
+             select s.worker from queen.worker_queues s
+             where s.stuck and s.queue = (select q.name from queen.queues q where q.id = p_group.queue_id))),
         (select max(t.active_at) from queen.log_totals_v1(p_group.queue_id, nullif(p_group.id, 0)) as t),
         (select m.created_at from queen.consumer_groups_metadata m
          where m.queue_id = p_group.queue_id and m.consumer_group = p_group.consumer_group));

@@ -1,6 +1,6 @@
 -- worker_beat_v2: records a heartbeat.
 --
--- Parameters: p_queues, p_groups  aligned; a pair that is repeated keeps its first place
+-- Parameters: p_queues, p_groups, p_stuck  aligned; a pair that is repeated keeps its first place
 --             p_state  working, stopping or stopped; p_subject  of the caller's token, or ''
 -- Returns:    false if the list has no room for the worker
 -- Algorithm:  a stopped worker keeps its row for a while, so that a delayed heartbeat cannot list it again.
@@ -10,7 +10,7 @@
 -- Locks:      the worker's row; then those of workers_trim_v1
 create or replace function queen.worker_beat_v2(p_id text, p_kind text, p_host text, p_state text, p_pid int,
                                                 p_concurrency int, p_running int, p_queues text[], p_groups text[],
-                                                p_leases text[], p_subject text)
+                                                p_leases text[], p_subject text, p_stuck boolean[] default '{}')
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -26,16 +26,19 @@ declare
     c_leases constant text[] := array(select distinct l from unnest(p_leases) as l order by l);
     v_queues text[];
     v_groups text[];
+    v_stuck boolean[];
     v_bytes int;
     v_old queen.workers;
 begin
     set local synchronous_commit = off;
     select array_agg(d.queue order by d.place), array_agg(d.name order by d.place),
+           array_agg(d.stuck order by d.place),
            c_worker_bytes + sum(c_entry_bytes + c_name_copies * octet_length(d.queue || d.name))
            + c_entry_bytes * 2 ^ ceil(log(2, greatest(cardinality(c_leases), 4)))
-    into v_queues, v_groups, v_bytes
-    from (select u.queue, u.name, min(u.place) as place
-          from unnest(p_queues, p_groups) with ordinality as u (queue, name, place) group by u.queue, u.name) as d;
+    into v_queues, v_groups, v_stuck, v_bytes
+    from (select u.queue, u.name, bool_or(u.stuck) is true as stuck, min(u.place) as place
+          from unnest(p_queues, p_groups, p_stuck) with ordinality as u (queue, name, stuck, place)
+          group by u.queue, u.name) as d;
 
     insert into queen.workers as w (key, tenant, owner, id, kind, host, pid, concurrency, running, leases, state,
                                     started_at, seen_at, busy_at)
@@ -65,11 +68,12 @@ begin
     end if;
     if (select array_agg(q.queue order by q.place) = v_queues
                and array_agg(q.consumer_group order by q.place) = v_groups
+               and array_agg(q.stuck order by q.place) = v_stuck
         from queen.worker_queues q where q.worker = c_key) is not true then
         delete from queen.worker_queues q where q.worker = c_key;
-        insert into queen.worker_queues (worker, place, queue, consumer_group)
-        select c_key, u.place, u.queue, u.name
-        from unnest(v_queues, v_groups) with ordinality as u (queue, name, place);
+        insert into queen.worker_queues (worker, place, queue, consumer_group, stuck)
+        select c_key, u.place, u.queue, u.name, u.stuck
+        from unnest(v_queues, v_groups, v_stuck) with ordinality as u (queue, name, stuck, place);
     end if;
     return true;
 end

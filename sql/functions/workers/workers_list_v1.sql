@@ -30,10 +30,13 @@ begin
             'state', case when queen.worker_is_lost_v1(w.seen_at) then 'lost' else w.state end,
             'queues', n.queues, 'consumerGroups', n.groups, 'concurrency', w.concurrency, 'running', w.running,
             'startedAt', queen.time_text_v1(w.started_at)::json, 'lastSeenAt', queen.time_text_v1(w.seen_at)::json,
-            'lastSeenSeconds', queen.seconds_since_v1(w.seen_at))
+            'lastSeenSeconds', queen.seconds_since_v1(w.seen_at),
+            'stuckQueues', coalesce(
+                case when w.state = 'working' and not queen.worker_is_lost_v1(w.seen_at) then n.stuck end, '[]'))
         into v_entry
         from queen.workers w,
              (select json_agg(queen.name_plain_v1(q.queue) order by q.place) as queues,
+                     json_agg(distinct queen.name_plain_v1(q.queue)) filter (where q.stuck) as stuck,
                      json_agg(nullif(q.consumer_group, '__QUEUE_MODE__') order by q.place) as groups
               from queen.worker_queues q where q.worker = v_key and queen.scope_has_v1(q.queue)) as n
         where w.key = v_key;
