@@ -30,6 +30,8 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it('passes test_call_rules.py', (t) => unittest(t, 'test_call_rules'));
 
+    it("passes the tests of the worker's rules", (t) => unittest(t, ['test_worker_rules', 'test_blocked_loop']));
+
     it('passes test_eager_tasks.py', async (t) => {
         const recent = await recentPython();
         if (!recent) return t.skip('needs Python 3.12 or micromamba');

@@ -9,6 +9,7 @@ async function handle(payload, job) {
     if (payload === 'fail') throw new RangeError('no user');
     if (payload === 'postpone' && job.attempt === 1) job.postpone(0);
     if (payload === 'hold') while (!fs.existsSync(job.id) && !job.signal.aborted) await sleep(50);
+    if (payload === 'hang') while (!fs.existsSync(job.id)) await sleep(50);
     if (typeof payload === 'number' && payload > 0) await sleep(payload);
 }
 

@@ -7,6 +7,7 @@ import re
 import signal
 import sys
 import threading
+from contextlib import suppress
 
 from queen_jobs import Jobs
 
@@ -23,6 +24,9 @@ async def handle(payload, job):
         job.postpone(0)
     while payload == "hold" and not os.path.exists(job.id):
         await asyncio.sleep(0.05)
+    while payload == "hang" and not os.path.exists(job.id):
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(0.05)
     if isinstance(payload, int) and payload > 0:
         await asyncio.sleep(payload / 1000)
 

@@ -7,6 +7,7 @@ import { unique } from '../../lib/queen.mjs';
 import { sleep, until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
 import { definitionScenarios, lacksWorkerDefinitions } from './definitions.mjs';
+import { stuckScenarios } from './stuck.mjs';
 
 const many = (count, payload = 0) => Array(count).fill(payload);
 
@@ -174,4 +175,5 @@ function reportScenarios(form) {
     });
 }
 
-export const taskScenarios = (form) => [definitionScenarios, aheadScenarios, handOverScenarios, turnScenarios, reportScenarios].forEach((declare) => declare(form));
+export const taskScenarios = (form) => [definitionScenarios, aheadScenarios, handOverScenarios, turnScenarios, reportScenarios, stuckScenarios]
+    .forEach((declare) => declare(form));

@@ -31,7 +31,7 @@ class Slot:
     attempt: Attempt | None = None
     lost: bool = False  # Whether the job was cancelled, or has lost its lease.
     has_blocked_loop: bool = False  # Then it stays, because it would block the next worker too.
-    arrived_at: float = field(default_factory=time.monotonic)
+    arrived_at: float = field(default_factory=lambda: time.monotonic())  # Tests replace the clock.
     outcome: asyncio.Future[Outcome] = field(default_factory=asyncio.Future)
 
     @property
