@@ -1,6 +1,6 @@
 // Starts handlers one after another. Handlers that block the event loop would otherwise keep
 // it from the worker until the last has ended.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../http/timers.mjs';
 
 // From a microtask, this waits for all other microtasks, but for no turn of the loop.
 const microtasksEnd = () =>
