@@ -7,7 +7,6 @@ import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { installDjango6 } from './django_6.mjs';
 import { pythonWith, recentPython } from './venv.mjs';
 
 const python = await recentPython();
@@ -15,8 +14,10 @@ const blocks = blocksOf('docs/django.md');
 
 /* Resolves to a PYTHONPATH. The other packages come from the environment of Django 5, and also work without their compiled parts. */
 async function installDjango() {
-    const older = await pythonWith('django');
-    const target = await installDjango6(older);
+    const older = await pythonWith('django'), target = `${checkout}/build/clients/django-6`;
+    await run('sh', ['-ec', `cmp -s "$2" "$1/installed" || { rm -rf "$1"
+        "$0" -m pip install --quiet --no-compile --no-deps --ignore-requires-python --target "$1" -r "$2"; cp "$2" "$1/installed"; }`,
+    older, target, `${checkout}/tests/clients/requirements/django-6.txt`]);
     return `${target}:${(await run(older, ['-c', 'import site; print(site.getsitepackages()[0])'])).trim()}`;
 }
 const packages = python && await installDjango();

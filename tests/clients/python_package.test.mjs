@@ -5,19 +5,18 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { installDjango6 } from './django_6.mjs';
 import { packages, scratchWith } from './installed.mjs';
 import { projectOf } from './node_project.mjs';
 import { pythonWith } from './venv.mjs';
 
 const python = await pythonWith('oldest');
 const [, wheel] = await packages();
-const pipInstall = (...options) => run(python, ['-m', 'pip', 'install', '--no-index', '--no-compile', ...options, wheel]);
+const pipInstall = (...options) => run(python, ['-m', 'pip', 'install', '--no-compile', ...options]);
 
 describe('the wheel of the Python package', { timeout: 600000 }, () => {
     const context = useQueen();
     const project = scratchWith();
-    before(() => pipInstall('--no-deps', '--target', project));
+    before(() => pipInstall('--no-deps', '--target', project, wheel));
     after(() => fs.rmSync(project, { recursive: true }));
 
     const unittest = (module) => run(python, ['-m', 'unittest', module], {
@@ -26,7 +25,7 @@ describe('the wheel of the Python package', { timeout: 600000 }, () => {
     });
 
     it('installs beside aiohttp 3.11 without changing another package', async () => {
-        assert.match(await pipInstall('--dry-run'), /^Would install queen.jobs-[\d.]+$/m);
+        assert.match(await pipInstall('--no-index', '--dry-run', wheel), /^Would install queen.jobs-[\d.]+$/m);
     });
 
     for (const module of ['test_oldest_dependencies', 'test_fastapi', 'test_public_names']) {
@@ -43,11 +42,14 @@ describe('the wheel of the Python package', { timeout: 600000 }, () => {
     it('has complete types', async (t) => {
         const tools = await projectOf('tests/clients/packaging');
         t.after(() => fs.rmSync(tools, { recursive: true }));
+        // Django has no types of its own.
+        const stubs = `${checkout}/tests/clients/requirements/django-stubs.txt`;
+        await pipInstall('--no-deps', '--target', `${tools}/stubs`, '-r', stubs);
         const pyright = path.join(tools, '../node_modules/.bin/pyright');
         const env = {
             ...process.env,
             PATH: `${path.dirname(python)}:${process.env.PATH}`,
-            PYTHONPATH: `${project}:${await installDjango6(python)}`,
+            PYTHONPATH: `${project}:${tools}/stubs`,
         };
         const report = await run(pyright, ['--verifytypes', 'queen_jobs', '--ignoreexternal'], { cwd: tools, env });
         assert.match(report, /^Type completeness score: 100%$/m);

@@ -72,7 +72,7 @@ class Backend(BaseTaskBackend):
     supports_get_result: bool = True
     supports_priority: bool = False
 
-    def validate_task(self, task: Task) -> None:
+    def validate_task(self, task: "Task[..., Any]") -> None:
         """Checks a task, and lets workers find it. Django calls this when a task is declared.
 
         Raises:
@@ -81,7 +81,9 @@ class Backend(BaseTaskBackend):
         super().validate_task(task)
         declared.setdefault(task.module_path, task)
 
-    def enqueue(self, task: Task, args: object, kwargs: object) -> TaskResult:
+    def enqueue(
+        self, task: "Task[..., Any]", args: object, kwargs: object
+    ) -> "TaskResult[..., Any]":
         """Adds a job that calls the task. Inside `atomic()`, it is added only at the commit.
 
         Args:
@@ -103,7 +105,7 @@ class Backend(BaseTaskBackend):
         task_enqueued.send(type(self), task_result=result)
         return result
 
-    def get_result(self, result_id: str) -> TaskResult:
+    def get_result(self, result_id: str) -> "TaskResult[..., Any]":
         """Reads a task's current state.
 
         Args:
@@ -140,7 +142,7 @@ class Backend(BaseTaskBackend):
             yield checks.Error(str(error), id="queen_jobs.E001")
 
     @property
-    def results(self) -> list[TaskResult]:
+    def results(self) -> "list[TaskResult[..., Any]]":
         """In tests: the results of all enqueued tasks, oldest first.
 
         Raises:
@@ -168,7 +170,7 @@ class Backend(BaseTaskBackend):
         self._fake()
         del _clients[self.alias, True]
 
-    def _add(self, task: Task, job_id: str, payload: object) -> None:
+    def _add(self, task: "Task[..., Any]", job_id: str, payload: object) -> None:
         run_at = task.run_after
         if run_at and timezone.is_naive(run_at):
             run_at = timezone.make_aware(run_at, timezone.get_default_timezone())

@@ -109,4 +109,5 @@ def _time_of(text: str | None) -> datetime | None:
     time = datetime.fromisoformat(text)
     if settings.USE_TZ:
         return time
-    return timezone.make_naive(time, timezone.get_default_timezone())
+    naive: datetime = timezone.make_naive(time, timezone.get_default_timezone())
+    return naive

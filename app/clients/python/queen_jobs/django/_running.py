@@ -8,7 +8,7 @@ import inspect
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from asgiref.sync import sync_to_async
 from django.db import reset_queries
@@ -27,9 +27,14 @@ from .._worker.work_options import QueueWork
 from ._registry import find_task
 from ._results import WORKER_ID, error_of, result_of_payload, update
 
+if TYPE_CHECKING:
+    _TaskContext: TypeAlias = TaskContext[..., Any]  # It is generic only in django-stubs.
+else:
+    _TaskContext = TaskContext
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Context(TaskContext):
+class Context(_TaskContext):
     """What a task with `takes_context=True` gets as its first argument."""
 
     job: RunningJob
