@@ -68,6 +68,7 @@ struct push_call {
     /* If not NULL, it runs last, and returns true if it has more to store. */
     bool (*recheck)(struct push_call *push);
     unsigned key_claims;  /* how often its keys were claimed */
+    unsigned task_looks;  /* how many look-ups of its task's queue got no answer */
     bool spools;          /* its items go to the spool */
     size_t unsettled;     /* items in a segment that is not settled yet */
     uint64_t deadline_ms; /* clock_mono_ms() */

@@ -6,7 +6,10 @@
 #include "worker/access/task_guard.h"
 #include "worker/core/queue_list.h"
 
-enum { LOOK_MS = 2000 }; /* Then the push goes on without an answer, so it can still be spooled. */
+enum {
+    LOOK_MS = 2000, /* of one try, so that a push soon notices a lost database */
+    MOST_LOOKS = 10,
+};
 
 /* In the request's arena. */
 struct queue_look {
@@ -42,6 +45,12 @@ static void queue_look_done(struct pg_job *job, const struct pg_outcome *outcome
 {
     const struct queue_look *look = TABLE_OWNER(job, struct queue_look, pg.job);
     struct push_call *push = look->push;
+    bool unanswered = outcome->status == PG_NOT_SENT || outcome->status == PG_UNKNOWN;
+    bool has_time = loop_now_ms(push->w->loop) + (uint64_t)2 * LOOK_MS < push->deadline_ms;
+    if (unanswered && has_time && ++push->task_looks < MOST_LOOKS) {
+        push_task_check(push, look->next);
+        return;
+    }
     enum task_queue queue =
         outcome->status == PG_DONE ? task_guard_read(outcome->result) : TASK_QUEUE_OF_JOBS;
     if (queue == TASK_QUEUE_MISSING) {
