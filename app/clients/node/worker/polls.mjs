@@ -1,5 +1,5 @@
 // Keeps one poll open while a worker has free slots.
-import { requestFailure } from '../errors.mjs';
+import { isQueueMissing, requestFailure } from '../errors.mjs';
 import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
 import { changes, suspects } from './process_state.mjs';
 
@@ -52,6 +52,7 @@ export class Polls {
      * @param {number} parts.leaseSeconds
      * @param {() => boolean} parts.isStopping
      * @param {(messages: Message[]) => void} parts.onAnswer
+     * @param {() => Promise<void>} parts.defineAgain creates any deleted queue of a task
      * @param {() => void} parts.onFailure
      */
     constructor(parts) {
@@ -86,7 +87,8 @@ export class Polls {
         } catch (error) {
             this.#probing = true;
             const wasIdle = isLong && performance.now() - start >= CUT_POLL_MS;
-            const wasCut = wasIdle && Object(error).name !== 'TimeoutError';
+            const wasCut =
+                wasIdle && Object(error).name !== 'TimeoutError' && !isQueueMissing(error);
             if (wasCut) this.#failures = 0;
             else await this.#backOff(error);
         }
@@ -115,10 +117,15 @@ export class Polls {
 
     /** @param {unknown} error */
     async #backOff(error) {
-        const { broker, isStopping, onFailure } = this.#parts;
+        const { broker, isStopping, onFailure, defineAgain } = this.#parts;
         if (isStopping()) return;
         onFailure();
-        broker.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
+        if (isQueueMissing(error)) {
+            broker.warn('The queue of a task was deleted, so the worker creates it again');
+            await defineAgain();
+        } else {
+            broker.warn(`The worker cannot poll, and will try again: ${requestFailure(error)}`);
+        }
         await broker.pause(backoffMs(this.#failures));
         this.#failures++;
     }

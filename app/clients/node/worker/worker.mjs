@@ -144,6 +144,8 @@ export class Worker {
     #copyOf(broker) {
         const copy = broker.copy();
         copy.warn = this.#reports.warn;
+        const hasTasks = [...this.#sources.values()].every(({ work }) => work.definition);
+        if (hasTasks) copy.task = 'plain';
         return copy;
     }
 
@@ -154,6 +156,7 @@ export class Worker {
             queueCount: this.#sources.size,
             leaseSeconds: this.#options.leaseSeconds,
             isStopping: this.#isStopping,
+            defineAgain: () => this.#preparation.defineAgain(),
             onAnswer: (messages) => this.#receive(messages),
             onFailure: () => {
                 this.#canFetch = false;

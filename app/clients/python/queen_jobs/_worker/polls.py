@@ -2,9 +2,9 @@
 
 import asyncio
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 
-from .._errors import log
+from .._errors import is_queue_missing, log
 from .._http.broker import POLL_SECONDS, Broker, backoff_seconds
 from .acks import Message
 from .demand import Ask, Demand
@@ -43,12 +43,14 @@ class Polls:
         demand: Demand,
         queue_count: int,
         on_answer: Callable[[list[Message]], None],
+        define_again: Callable[[], Awaitable[None]],
     ) -> None:
         self._broker = broker
         self._state = state
         self._demand = demand
         self._queue_count = queue_count
         self._on_answer = on_answer
+        self._define_again = define_again
         self._failures = 0
         # A probe is a short poll. One comes first and after each error, because a long poll shows
         # only at its end that it works.
@@ -97,11 +99,15 @@ class Polls:
 
     async def _recover(self, error: Exception, was_idle: bool) -> None:
         self._probing = True
-        was_cut = was_idle and not isinstance(error, TimeoutError)
+        was_cut = was_idle and not isinstance(error, TimeoutError) and not is_queue_missing(error)
         if was_cut:
             self._failures = 0
             return
         self._state.can_fetch = False
-        log.warning("The worker cannot poll, and will try again: %s", error)
+        if is_queue_missing(error):
+            log.warning("The queue of a task was deleted, so the worker creates it again")
+            await self._define_again()
+        else:
+            log.warning("The worker cannot poll, and will try again: %s", error)
         await asyncio.sleep(backoff_seconds(self._failures))
         self._failures += 1

@@ -59,6 +59,8 @@ class Worker:
         handler_loop = self._context.run(HandlerLoop, contain=options.contain)
         broker = broker.with_mode(blocks=False)
         broker.token_loop = handler_loop.loop
+        if all(record.definition for record in records):
+            broker.task = "plain"
 
         state = State(options, handler_loop, stop_requests)
         queues = Queues(broker)
@@ -73,7 +75,9 @@ class Worker:
         self._preparation = Preparation(
             broker, queues, Groups(broker, group), sources, self._heartbeat.worker_id
         )
-        self._polls = Polls(broker, state, demand, len(sources), self._receive)
+        self._polls = Polls(
+            broker, state, demand, len(sources), self._receive, self._preparation.define_again
+        )
         self._acks = AckBatches(
             broker,
             state,
