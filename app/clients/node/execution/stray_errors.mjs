@@ -61,13 +61,28 @@ function watchExits() {
     });
 }
 
+/**
+ * Sentry's listener stands in for Node's default: it reports one error, and ends the process.
+ * @param {Function} listener
+ */
+function isFromSentry(listener) {
+    return '_errorHandler' in listener;
+}
+
 /** If the application has its own listener, that decides instead, outside the job's context. */
 function claimError() {
     const owner = owners.getStore();
     if (!owner) return;
-    const hasListener = process.listenerCount('uncaughtException') > 0;
-    if (hasListener) owners.enterWith(undefined);
-    else process.once('uncaughtException', owner.onError);
+    const listeners = process.listeners('uncaughtException');
+    if (!listeners.every(isFromSentry)) {
+        owners.enterWith(undefined);
+        return;
+    }
+    for (const listener of listeners) process.off('uncaughtException', listener);
+    process.once('uncaughtException', (error) => {
+        for (const listener of listeners) process.on('uncaughtException', listener);
+        owner.onError(error);
+    });
 }
 
 /** The guards stay until each call has had its remove(). */
