@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { after, before, describe, it } from 'node:test';
 import ts from 'typescript';
 import { checkout, run } from '../lib/instance.mjs';
+import { startStub } from '../libraries/stub_broker.mjs';
 import { npmInstall, packages } from './installed.mjs';
 import { projectOf, runTool } from './node_project.mjs';
 import { RELEASED_TYPES } from './packaging/released_types.mjs';
@@ -31,6 +32,7 @@ describe('the tarball of the Node package', { timeout: 900000 }, () => {
         project = await projectOf(
             'tests/clients/packaging',
             'tests/clients/packaging/running_job.mts',
+            'tests/clients/packaging/fake_timers.cjs',
         );
         project = fs.realpathSync(project); // The compiler resolves symbolic links.
         installed = `${project}/node_modules/queen-jobs`;
@@ -121,6 +123,14 @@ describe('the tarball of the Node package', { timeout: 900000 }, () => {
             }
         }
     });
+
+    for (const when of ['before', 'after']) {
+        it(`adds in CommonJS under fake timers that are installed ${when} it loads`, async (t) => {
+            const stub = await startStub(t);
+            const out = await run(process.execPath, [`${project}/fake_timers.cjs`, stub.url, when]);
+            assert.deepEqual([out.trim(), stub.sizes()], ['added 8', [1, 1, 6]]);
+        });
+    }
 
     it('has a README with a working example, and no link to a file that it lacks', async () => {
         const readme = fs.readFileSync(`${installed}/README.md`, 'utf8');

@@ -1,9 +1,9 @@
 // The requests that add, read and change jobs. Jobs and Task check the arguments first.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hasStatus, isNotFound } from '../errors.mjs';
 import { POLL_SECONDS } from '../http/broker.mjs';
 import { pathOf, queryOf } from '../http/paths.mjs';
 import { push } from '../http/shared_adds.mjs';
+import { sleep } from '../http/timers.mjs';
 
 /**
  * @import { Broker } from '../http/broker.mjs'
