@@ -1,8 +1,13 @@
 """A trace continues into a job, with OpenTelemetry's SDK."""
 import asyncio
+import os
+import tempfile
+import threading
+import uuid
 
 import psycopg
 from case import until
+from command import Command
 from opentelemetry import baggage, context, propagate, trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
@@ -52,6 +57,32 @@ class Traces(TaskCase):
         tasks = self.task(lambda payload: 1 / 0), self.task(hang, timeout_seconds=1), self.task(lambda payload, job: job.postpone(3600))
         self.work(*tasks)
         self.assertEqual([span_of(task.add(1)).status.is_ok for task in tasks], [False, False, True])
+
+    def test_a_handler_that_ignores_its_timeout_has_a_span(self):
+        release = threading.Event()
+        task = self.task(lambda payload: release.wait(), timeout_seconds=0.1)
+        self.work(task)
+        self.addCleanup(release.set)
+        self.assertEqual(span_of(task.add(1)).attributes["error.type"], "TimeoutError")
+
+    def test_a_job_has_a_span_although_its_child_process_is_lost(self):
+        queue = str(uuid.uuid4())
+        log = self.enterContext(tempfile.NamedTemporaryFile()).name
+        arguments = "-m queen_jobs work traced_children_app:jobs --processes=1".split()
+        worker = Command(self.addCleanup, log, *arguments, env={**os.environ, "QUEUE": queue})
+        expected = {}
+        for name, payload, error_type in [
+            (queue, "in its thread", "TimeoutError"),
+            (queue, "with the GIL", "TimeoutError"),
+            (f"{queue}-crash", 1, "ChildProcessError"),
+        ]:
+            self.jobs.create_queue(name, retry_limit=0)
+            id = self.jobs.add(name, payload)
+            self.assertEqual(self.jobs.wait(name, id, 90)["state"], "dead")
+            expected[id] = error_type
+        worker.process.terminate()
+        self.assertEqual(worker.status(), 0)
+        self.assertEqual(dict(worker.events("span")), expected)
 
     def test_a_propagator_may_use_capitals(self):
         class Capitals(TraceContextTextMapPropagator):

@@ -1,6 +1,7 @@
 // Creates queues, and remembers their options.
 import { isNotFound, requestFailure } from '../errors.mjs';
 import { pathOf } from '../http/paths.mjs';
+import { untraced } from '../http/untraced.mjs';
 import { checkNames } from './input.mjs';
 
 /**
@@ -167,7 +168,7 @@ export class Queues {
         if (isFirstDelivery || !holdsJobs(options)) return isBeyondLimit;
 
         // Only the broker knows which of the earlier deliveries have used a retry.
-        const job = await lookUpJob(this.#broker, delivery);
+        const job = await untraced(() => lookUpJob(this.#broker, delivery));
         return job?.retriesLeft == null ? isBeyondLimit : job.retriesLeft === 0;
     }
 
@@ -192,7 +193,7 @@ export class Queues {
      */
     async #refresh(queue, previous) {
         try {
-            return await readQueue(this.#broker, queue, LOOKUP);
+            return await untraced(() => readQueue(this.#broker, queue, LOOKUP));
         } catch (error) {
             if (isNotFound(error)) return { problem: `does not exist; ${ADVICE}` };
             if (previous) return previous;

@@ -23,6 +23,14 @@ const MAX_POSTPONE_SECONDS = 31_536_000;
  * @property {number} [delaySeconds] of a retry
  */
 
+/** @type {WeakMap<RunningJob, Attempt>} */
+const attempts = new WeakMap();
+
+/** @param {RunningJob} job */
+export function attemptOf(job) {
+    return attempts.get(job);
+}
+
 export class Attempt {
     #broker;
     #delivery;
@@ -49,6 +57,8 @@ export class Attempt {
     #reports = Promise.resolve();
     stopped = false;
     lostLease = false;
+    /** @type {Outcome | undefined} the one that stop() was given */
+    forcedOutcome;
     /** @type {RunningJob | undefined} from the call of the handler */
     job;
     /**
@@ -66,6 +76,15 @@ export class Attempt {
         this.#broker = broker;
         this.#delivery = delivery;
         this.#owner = contain ? { onError: this.#onStray, onExit: this.#onExit } : undefined;
+    }
+
+    /** Where the job came from. */
+    get origin() {
+        return { url: this.#broker.url, consumerGroup: this.#delivery.consumerGroup };
+    }
+
+    get isPostponed() {
+        return this.#verdict?.status === 'retry';
     }
 
     /**
@@ -92,6 +111,7 @@ export class Attempt {
     stop(reason, outcome) {
         if (this.#ended) return;
         this.stopped = true;
+        this.forcedOutcome = outcome;
         if (outcome) this.#end(outcome);
         this.#asJob(() => this.#controller.abort(new Error(reason)));
     }
@@ -121,6 +141,7 @@ export class Attempt {
         try {
             if (this.stopped) this.#controller.signal.throwIfAborted();
             this.job = this.#newJob(lastAttempt);
+            attempts.set(this.job, this);
             const result = await work(this.#delivery.data, this.job);
             if (types.isGeneratorObject(result)) {
                 throw new TypeError(

@@ -65,9 +65,8 @@ function kindOf({ flow, delaySeconds, deliverAt }) {
  * @param {string} kind
  */
 function laneOf(target, kind) {
-    const key = [target.broker.url, target.broker.task, target.token, kind, target.queue].join(
-        '\n',
-    );
+    const { broker, token, queue } = target;
+    const key = [broker.url, broker.task, token, kind, queue].join('\n');
     let lane = lanes.get(key);
     if (!lane) {
         lane = new Lane(

@@ -164,6 +164,7 @@ class RunningJob:
     """Plain JSON, also if the task has a schema."""
     headers: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
     _once: Callable[[object], object] | None = field(default=None, compare=False, repr=False)
+    _attempt: object = field(default=None, compare=False, repr=False)
 
     @overload
     def once(self, tx: AsyncSession) -> Awaitable[bool]: ...
@@ -210,6 +211,11 @@ def postponement_of(job: RunningJob) -> float | None:
     """Returns the seconds of the latest `postpone`, if the handler has called it."""
     delays = job._delays  # noqa: SLF001
     return delays[-1] if delays else None
+
+
+def attempt_of(job: RunningJob) -> Any:
+    """Returns the job's Attempt, or None for a job that a test has built."""
+    return job._attempt  # noqa: SLF001
 
 
 def is_real(job: RunningJob) -> bool:

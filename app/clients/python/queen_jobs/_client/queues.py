@@ -106,7 +106,7 @@ class Queues:
         is_being_checked = earlier and earlier.is_alive()
         if self._is_checked(queue) or is_being_checked:
             return
-        blocking = Queues(self._broker.with_mode(blocks=True), self._memory)
+        blocking = Queues(self._broker.in_background(blocks=True), self._memory)
         thread = threading.Thread(target=lambda: complete(blocking.check(queue)), name="queen_jobs")
         self._threads[queue] = thread
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.

@@ -4,7 +4,7 @@ import asyncio
 import inspect
 import threading
 import time
-from collections.abc import Awaitable, Generator
+from collections.abc import Awaitable, Callable, Generator
 from concurrent.futures import Future
 from contextlib import closing, nullcontext, suppress
 from contextvars import ContextVar
@@ -73,8 +73,13 @@ class Attempt:
             payload=delivery["data"],
             headers=cast("dict[str, str]", delivery.get("headers") or {}),
             _once=None if fake else partial(once, delivery=delivery),
+            _attempt=self,
         )
+        self.broker_url = broker.url
+        self.consumer_group = delivery.get("consumerGroup")
         self.stop_reason: str | None = None
+        self.timed_out = False
+        self.on_stop: Callable[[], None] | None = None  # Runs in the thread that calls `stop`.
         self.started_at: float | None = None  # A blocked loop delays an async handler's start.
         self.ended = False
         self.outcome: Outcome | None = None  # From the handler's end.
@@ -116,16 +121,20 @@ class Attempt:
         """Whether it is the handler's task, or was started from it. Any thread may call it."""
         return task is self._task or context_of(task).get(_owner) is self._mark
 
-    def stop(self, reason: str) -> None:
+    def stop(self, reason: str, *, timed_out: bool = False) -> None:
         """Tells the handler to stop. Any thread may call it."""
         if self.ended or self.stop_reason:
             return
+        self.timed_out = timed_out
         self.stop_reason = reason
         self.job.signal.set()
         task = self._task  # The handler's thread may reset it.
         if task:
             with suppress(RuntimeError):  # The loop is closed.
                 task.get_loop().call_soon_threadsafe(task.cancel, reason)
+        if self.on_stop:
+            with suppress(Exception):  # A broken tracer must not keep the job from its outcome.
+                self.on_stop()
 
     def _call(self) -> object:
         """Returns the Outcome, or what remains to be awaited."""

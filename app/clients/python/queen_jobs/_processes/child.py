@@ -9,6 +9,8 @@ from .._errors import error_text, log
 from .._execution.attempt import Attempt
 from .._execution.loops import HandlerLoop
 from .._http.broker import Broker
+from .._http.threads import off_loop
+from .._tasks.tracing import flush_spans
 from .._types import Delivery, Handler, OnError, RunningJob
 from .._worker.reports import Reports
 from .channel import Channel
@@ -19,7 +21,7 @@ async def serve(
 ) -> None:
     channel = await Channel.open(socket.socket(fileno=descriptor))
     with closing(channel), closing(HandlerLoop(contain=False)) as handler_loop:
-        broker = broker.with_mode(blocks=False)
+        broker = broker.in_background()
         broker.token_loop = handler_loop.loop
         runner = _Runner(channel, handler_loop, on_error)
         channel.send(ready=True)
@@ -30,7 +32,9 @@ async def serve(
                 attempt = Attempt(broker, delivery, handler, message["last"])
                 runner.start(attempt)
             else:
-                attempt.stop(message["stop"])
+                attempt.stop(message["stop"], timed_out=message.get("timed_out", False))
+                await off_loop(flush_spans)  # The worker kills this process unless the job ends.
+                channel.send(flushed=True)
 
 
 class _Runner:

@@ -7,6 +7,7 @@ from typing import Any
 from .._errors import FailedInChild
 from .._execution.attempt import Attempt, Outcome
 from .._execution.loops import HandlerLoop
+from .._tasks.tracing import replace_lost_span
 from .children import Child, Children
 
 # For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
@@ -28,17 +29,17 @@ class ChildAttempt(Attempt):
         outcome = asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop)
         return await asyncio.wrap_future(outcome)
 
-    def stop(self, reason: str) -> None:
+    def stop(self, reason: str, *, timed_out: bool = False) -> None:
         if self.ended or self.stop_reason:
             return
-        super().stop(reason)
+        super().stop(reason, timed_out=timed_out)
         self._loop.call_soon_threadsafe(self._stop_child)
 
     def _stop_child(self) -> None:
         if self.ended:
             return  # The child may have its next job.
         if self._child and self._child.has_job():
-            self._child.channel.send(stop=self.stop_reason)
+            self._child.channel.send(stop=self.stop_reason, timed_out=self.timed_out)
             self._child.kill_after(STOP_SECONDS, self.stop_reason)
 
     async def _run_in_child(self) -> Outcome:
@@ -47,11 +48,14 @@ class ChildAttempt(Attempt):
             return self._end(Outcome("retry"))
         self._child = child
         self.started_at = time.monotonic()
+        start_ns = time.time_ns()
         answer = await child.ask(job=self._delivery, last=self.job.last_attempt)
         if answer:
             return self._end(_outcome_of(answer))
         self.stop_reason = self.stop_reason or child.stop_reason
         crash = ChildProcessError(f"the job's process {child.fate()}")
+        if not child.has_span:
+            replace_lost_span(self, start_ns, crash)
         return self._end(Outcome("failed", error=crash))
 
 

@@ -36,6 +36,7 @@ class Child:
         self.channel = channel
         self.ready_at: float | None = None
         self.stop_reason: str | None = None
+        self.has_span = False  # Whether it sends the span of its stopped job itself.
         self._answer: asyncio.Future[dict[str, Any] | None] | None = None  # For its latest job.
         self._deadlines: list[asyncio.TimerHandle] = []
         # The socket alone does not show the exit, because a job's own forks may keep it open.
@@ -45,6 +46,7 @@ class Child:
     async def ask(self, **message: object) -> dict[str, Any] | None:
         """Sends a job. Returns the child's answer, or None if the child ends first."""
         self._answer = asyncio.get_running_loop().create_future()
+        self.has_span = False
         self.channel.send(**message)
         return await self._answer
 
@@ -188,7 +190,11 @@ class Children:
         while message := await child.channel.receive():
             if self._closed:
                 return
+            if "flushed" in message:
+                child.has_span = True
+                continue
             if "stopped" in message:
+                child.has_span = True
                 # The job may have left threads or processes behind, so its child is not used again.
                 child.stop_reason = message["stopped"]
                 return

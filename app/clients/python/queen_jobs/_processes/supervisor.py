@@ -81,7 +81,7 @@ class Supervisor:
 
         A restart may bring a new token, but would not help in an outage.
         """
-        broker = self._client.broker.with_mode(blocks=False)
+        broker = self._client.broker.in_background()
         seconds = self._options.lease_seconds
         refused_since = time.monotonic()
         while True:

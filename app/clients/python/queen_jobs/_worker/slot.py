@@ -86,7 +86,7 @@ class Slot:
         """A handler that has just ended keeps its own outcome."""
         if self.is_unfinished:
             if self.attempt:
-                self.attempt.stop(reason)
+                self.attempt.stop(reason, timed_out=isinstance(outcome.error, TimeoutError))
             self.end(outcome)
 
     def give_back(self, delay_seconds: float | None = None) -> None:

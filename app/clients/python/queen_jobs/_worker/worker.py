@@ -57,7 +57,7 @@ class Worker:
         self._context = contextvars.copy_context()
         self._context.run(worker_logger.set, options.logger)
         handler_loop = self._context.run(HandlerLoop, contain=options.contain)
-        broker = broker.with_mode(blocks=False)
+        broker = broker.in_background()
         broker.token_loop = handler_loop.loop
         if all(record.definition for record in records):
             broker.task = "plain"
