@@ -26,6 +26,10 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     for (const module of ['test_children', 'test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
+    it('passes the tests of requests', (t) => unittest(t, ['test_requests', 'test_gunicorn']));
+
+    it('passes test_monitoring.py', (t) => unittest(t, 'test_monitoring'));
+
     it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes'].map((name) => `test_task_${name}`)));
 
     it('passes test_call_rules.py', (t) => unittest(t, 'test_call_rules'));

@@ -1,0 +1,61 @@
+// The Node package's requests beside real tracers and mocks. library_monitoring.test.mjs runs it.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Jobs } from 'queen-jobs';
+import { getGlobalDispatcher, MockAgent, setGlobalDispatcher } from 'undici';
+import { envelopes, exporter, Sentry } from './monitor.mjs';
+import { resultsOf, startStub } from './stub_broker.mjs';
+
+const addEight = (jobs) => Promise.all(Array.from({ length: 8 }, (_, n) => jobs.add('mail', n)));
+
+it("traces an add as a part of its caller's request", async (t) => {
+    const jobs = new Jobs({ url: (await startStub(t)).url });
+    await Sentry.startSpan({ name: 'checkout' }, () => jobs.add('mail', 1));
+    await Sentry.flush();
+    assert.match(JSON.stringify(envelopes), /api\/v1\/push/);
+    assert.ok(exporter.getFinishedSpans().some(({ name }) => name === 'POST'));
+});
+
+it('shares adds, and repeats one after a hang-up', async (t) => {
+    const stub = await startStub(t);
+    const jobs = new Jobs({ url: stub.url });
+    await addEight(jobs);
+    stub.doomConnections();
+    await jobs.add('mail', 1);
+    assert.deepEqual(stub.sizes(), [1, 1, 1, 6]);
+});
+
+const MOCKS = {
+    MockAgent(t, url, answer) {
+        const original = getGlobalDispatcher();
+        t.after(() => setGlobalDispatcher(original));
+        const agent = new MockAgent();
+        const push = agent.get(url).intercept({ method: 'POST', path: '/api/v1/push' });
+        push.reply(201, ({ body }) => answer(JSON.parse(body))).persist();
+        setGlobalDispatcher(agent);
+    },
+    async nock(t, url, answer) {
+        const { default: nock } = await import('nock'); // The import replaces fetch.
+        t.after(() => nock.restore());
+        nock(url)
+            .persist()
+            .post('/api/v1/push')
+            .reply(201, (_path, body) => answer(body));
+    },
+};
+
+for (const [name, install] of Object.entries(MOCKS)) {
+    it(`lets ${name} see each job`, async (t) => {
+        const { url } = await startStub(t);
+        const jobs = new Jobs({ url });
+        const sizes = [];
+        await jobs.add('mail', 'before the mock');
+        await install(t, url, ({ items }) => {
+            sizes.push(items.length);
+            return resultsOf(items);
+        });
+        await addEight(jobs);
+        await addEight(jobs);
+        assert.deepEqual(sizes, Array(16).fill(1));
+    });
+}
