@@ -22,7 +22,7 @@ from .._http.encoding import to_json
 from .._jobs import Jobs, core_of
 from .._tasks.task import Task
 from .._tasks.task_handlers import handler_of, work_of
-from .._types import Around, Handler, RunningJob
+from .._types import Around, Handler, RunningJob, is_real, postponement_of
 from .._worker.work_options import QueueWork
 from ._registry import find_task
 from ._results import WORKER_ID, error_of, result_of_payload, update
@@ -58,7 +58,7 @@ class _Run:
 
     def start(self) -> None:
         # With DEBUG, Django keeps queries until the next request. A test may be counting them.
-        if self._job._once:
+        if is_real(self._job):
             reset_queries()
         self._send(task_started)
 
@@ -90,7 +90,7 @@ class _Run:
 
     def _decides(self) -> bool:
         """What a stopped or postponed task does is no outcome."""
-        return not (self._job.signal.is_set() or self._job._delays)
+        return not (self._job.signal.is_set() or postponement_of(self._job) is not None)
 
     def _send(self, signal: Any, **fields: object) -> None:
         update(self.result, **fields)
