@@ -39,13 +39,13 @@ export class Broker {
      * @type {'plain' | 'encrypted' | undefined}
      */
     task;
+    isTraced = true;
     #url;
     #token;
     /** @type {string | Promise<string> | undefined} */
     #firstToken;
     #hasUsedFirstToken = false;
     #fetch;
-    #isTraced = true;
     /** @type {Set<AbortController>} */
     #requests = new Set();
     #closing = new AbortController();
@@ -73,7 +73,7 @@ export class Broker {
     /** For background work. The copy can be closed by itself, and its requests have no spans. */
     copy() {
         const copy = new Broker(this.#url, this.#token, this.#fetch);
-        copy.#isTraced = false;
+        copy.isTraced = false;
         return copy;
     }
 
@@ -193,7 +193,7 @@ export class Broker {
     #send(path, request) {
         const send = this.#fetch ?? sendRequest;
         const url = `${this.#url}/api/v1/${path}`;
-        return this.#isTraced ? send(url, request) : untraced(() => send(url, request));
+        return this.isTraced ? send(url, request) : untraced(() => send(url, request));
     }
 
     /**

@@ -37,8 +37,9 @@ function withoutSentry(call) {
     // With OpenTelemetry, but without Sentry's context manager, withScope() forks no scope.
     const outer = scopes.getCurrentScope?.();
     return scopes.withScope((/** @type {any} */ scope) => {
-        if (scope !== outer)
+        if (scope !== outer) {
             scope.setSDKProcessingMetadata?.({ __SENTRY_SUPPRESS_TRACING__: true });
+        }
         return call();
     });
 }
