@@ -2,7 +2,7 @@
 import { Jobs } from './jobs.mjs';
 
 /**
- * @import { Around, Work } from './tasks/task_handlers.mjs'
+ * @import { Around, TaskHandler, Work } from './tasks/task_handlers.mjs'
  * @import { AddedJob, AddedSchedule } from './testing/fake_broker.mjs'
  * @import { AddOptions } from './types.mjs'
  */
@@ -38,8 +38,9 @@ export class FakeJobs extends Jobs {
 
     /**
      * Lists the jobs that were added, in any state, oldest first.
-     * @param {string | { name: string }} [task] a task or its name; by default, all
+     * @param {string | { name: string } | TaskHandler} [task] or its name; by default, all
      * @returns {AddedJob[]}
+     * @throws {TypeError} for anything else, such as the handler's function
      */
     added(task) {
         return this.#fake.added(task);

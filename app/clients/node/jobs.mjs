@@ -66,6 +66,7 @@ export class Jobs {
     /** @type {Parts} */
     #parts;
     #realParts;
+    #tasks = new WeakSet();
 
     /**
      * Creates a client. It makes no request.
@@ -102,7 +103,9 @@ export class Jobs {
      * const mail = jobs.define('mail', { schema: z.object({ to: z.string() }), retryLimit: 5 });
      */
     define(name, options = {}) {
-        return new Task({ jobs: this, parts: () => this.#parts }, name, options);
+        const task = new Task({ jobs: this, parts: () => this.#parts }, name, options);
+        this.#tasks.add(task);
+        return task;
     }
 
     /**
@@ -120,7 +123,7 @@ export class Jobs {
         const restore = () => {
             this.#parts = this.#realParts;
         };
-        const fake = new Fake(memory, broker, restore);
+        const fake = new Fake(memory, broker, restore, this.#tasks);
         this.#parts = partsOf(broker, { fake });
         return fake;
     }

@@ -11,7 +11,7 @@ import { catchingStrays } from './stray_errors.mjs';
 
 /** @import { Delivery, Handler, RunningJob } from '../types.mjs' */
 
-const LEASE_LOST = 'the job was cancelled, or its lease has expired';
+export const LEASE_LOST = 'the job was cancelled, or its lease has expired';
 const MAX_POSTPONE_SECONDS = 31_536_000;
 
 /**

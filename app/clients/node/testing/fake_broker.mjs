@@ -1,33 +1,28 @@
 // Answers the requests of a fake from memory.
-import { FAILED, FakeStore } from './fake_store.mjs';
+import { BadRequest, checkDelay, checkFlow, checkSchedule } from './fake_refusals.mjs';
+import { FakeStore } from './fake_store.mjs';
+import { showFlow, showJob, showQueue } from './fake_views.mjs';
 
 /**
  * @import { Definition } from '../tasks/task_options.mjs'
  * @import { Item } from './fake_store.mjs'
+ * @import { Query } from './fake_views.mjs'
  */
 
 /**
  * @typedef {import('./fake_store.mjs').AddedJob} AddedJob
  * @typedef {{ queue: string, key: string } & Record<string, unknown>} AddedSchedule
- * @typedef {Record<string, string>} Query
  * @typedef {{ method: string, path: string[], query: Query, body: any }} Request
  */
 
 const API_PATH = '/api/v1/';
-const DEFAULT_OPTIONS = { leaseScope: 'message', retryLimit: 3, paused: false };
-
-/** @type {Record<string, string[]>} */
-const STATES_IN_FLOW = {
-    scheduled: ['scheduled'],
-    held: ['held'],
-    open: ['ready', 'running', 'retrying'],
-    failed: FAILED,
+const DEFAULT_OPTIONS = {
+    leaseScope: 'message',
+    retryLimit: 3,
+    retryDelay: 1000,
+    dedupWindowSeconds: 3600,
+    paused: false,
 };
-
-/** @param {AddedJob} job */
-function shown(job) {
-    return { ...job, transactionId: job.id, data: job.payload, consumerGroup: null };
-}
 
 export class FakeBroker {
     store = new FakeStore();
@@ -47,14 +42,19 @@ export class FakeBroker {
      */
     fetch = async (url, { method = 'GET', body } = {}) => {
         const { pathname, searchParams } = new URL(String(url));
-        const answer = this.#answer({
-            method,
-            path: pathname.slice(API_PATH.length).split('/').map(decodeURIComponent),
-            query: Object.fromEntries(searchParams),
-            body: body && JSON.parse(String(body)),
-        });
-        this.store.release();
-        return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
+        try {
+            const answer = this.#answer({
+                method,
+                path: pathname.slice(API_PATH.length).split('/').map(decodeURIComponent),
+                query: Object.fromEntries(searchParams),
+                body: body && JSON.parse(String(body)),
+            });
+            this.store.release();
+            return new Response(JSON.stringify(answer), { status: answer.status ?? 200 });
+        } catch (error) {
+            if (!(error instanceof BadRequest)) throw error;
+            return new Response(JSON.stringify({ error: error.message }), { status: 400 });
+        }
     };
 
     /**
@@ -65,15 +65,15 @@ export class FakeBroker {
         const [route, first, second, action] = path;
         switch (`${method} ${route}`) {
             case 'POST push':
-                return body.items.map((/** @type {Item} */ item) => this.#push(item));
+                return this.#pushAll(body.items);
             case 'POST timers':
                 return this.#setTimer(body[0]);
             case 'GET jobs':
-                return second ? this.#act(first, second) : this.#list(first, query);
+                return second ? this.#act(first, second) : showQueue(this.store, first, query);
             case 'POST jobs':
                 return this.#act(first, second, action, body);
             case 'GET flows':
-                return this.#flow(first, query);
+                return showFlow(this.store, first, query);
             case 'PUT schedules':
                 return this.#schedule(first, second, body);
             case 'DELETE schedules':
@@ -87,9 +87,19 @@ export class FakeBroker {
         }
     }
 
+    /** @param {Item[]} items */
+    #pushAll(items) {
+        for (const item of items) {
+            checkDelay(item);
+            checkFlow(item.flow);
+        }
+        return items.map((item) => this.#push(item));
+    }
+
     /** @param {Item} item */
     #push(item) {
-        const original = this.store.findOriginal(item);
+        const hasDedupWindow = this.optionsOf(item.queue).dedupWindowSeconds !== 0;
+        const original = this.store.findOriginal(item, hasDedupWindow);
         if (original) return { status: 'duplicate', transaction_id: original.id, flow: item.flow };
         this.store.add(item);
         return { status: 'queued', transaction_id: item.transactionId, flow: item.flow };
@@ -97,6 +107,7 @@ export class FakeBroker {
 
     /** @param {any} timer */
     #setTimer(timer) {
+        checkDelay(timer);
         this.store.debounce({ ...timer, transactionId: timer.timerKey, payload: timer.data });
         return {};
     }
@@ -109,6 +120,7 @@ export class FakeBroker {
      * @param {any} [body]
      */
     #act(queue, id, action, body) {
+        if (action === 'move') checkDelay(body);
         const job = this.store.find(queue, id);
         if (!job) return { status: 404, error: 'Job not found' };
         /** @type {Record<string, () => boolean>} */
@@ -119,41 +131,7 @@ export class FakeBroker {
             progress: () => this.store.setProgress(job, body.progress),
         };
         if (action && !actions[action]()) return { status: 409, state: job.state };
-        return shown(job);
-    }
-
-    /**
-     * @param {string} queue
-     * @param {Query} query
-     */
-    #list(queue, { state, limit = '100', after = '-1' }) {
-        const all = this.store.jobsOf(queue);
-        const rest = all.slice(Number(after) + 1).filter((job) => !state || job.state === state);
-        const next = rest[Number(limit)];
-        return {
-            jobs: rest.slice(0, Number(limit)).map(shown),
-            nextAfter: next ? String(all.indexOf(next) - 1) : null,
-        };
-    }
-
-    /**
-     * @param {string} key
-     * @param {Query} query
-     */
-    #flow(key, { state }) {
-        const members = this.store.jobs.filter((job) => job.flow?.key === key);
-        const unfinished = members.filter((job) => job.state !== 'completed');
-        /** @param {string} name */
-        const only = (name) => members.filter((job) => STATES_IN_FLOW[name]?.includes(job.state));
-        return {
-            key,
-            scheduled: only('scheduled').length || undefined,
-            held: only('held').length,
-            open: only('open').length,
-            failed: only('failed').length,
-            jobs: (state ? only(state) : unfinished).map(shown),
-            nextAfter: null,
-        };
+        return showJob(this.store, job);
     }
 
     /**
@@ -162,6 +140,7 @@ export class FakeBroker {
      * @param {object} schedule
      */
     #schedule(queue, key, schedule) {
+        checkSchedule(schedule);
         this.#unschedule(queue, key);
         this.schedules.push({ queue, key, ...schedule });
         return {};

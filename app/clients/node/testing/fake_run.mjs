@@ -2,6 +2,7 @@
 import { sendDefinitions } from '../client/definitions.mjs';
 import { checkOptions } from '../client/input.mjs';
 import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
+import { Task } from '../tasks/task.mjs';
 import { workOf } from '../tasks/task_handlers.mjs';
 import { recordsOf, settingsOf } from '../worker/work_options.mjs';
 import { attemptJob } from './fake_attempt.mjs';
@@ -13,10 +14,22 @@ import { WAITING } from './fake_store.mjs';
  * @import { AddedJob, AddedSchedule, FakeBroker } from './fake_broker.mjs'
  */
 
+/**
+ * A wrong argument must not give an empty list, which would prove that nothing was added.
+ * @param {any} task
+ * @returns {string}
+ */
+function queueOf(task) {
+    const name = typeof task === 'object' ? (task.name ?? task.queue) : task;
+    if (typeof name !== 'string') throw new TypeError('added takes a task or the name of a queue');
+    return name;
+}
+
 /** Shows and runs the jobs that a unit test has added. */
 export class Fake {
     #memory;
     #broker;
+    #ownTasks;
     /** @type {Set<TaskHandler[]>} the handlers of each started worker */
     #workers = new Set();
 
@@ -24,18 +37,21 @@ export class Fake {
      * @param {FakeBroker} memory
      * @param {Broker} broker which answers from it
      * @param {() => void} restore
+     * @param {WeakSet<object>} ownTasks those that add to this fake
      */
-    constructor(memory, broker, restore) {
+    constructor(memory, broker, restore, ownTasks) {
         this.#memory = memory;
         this.#broker = broker;
+        this.#ownTasks = ownTasks;
         /** Connects the Jobs to its broker again. */
         this.restore = restore;
     }
 
     /**
      * Lists the jobs that were added, in any state, oldest first.
-     * @param {string | { name: string }} [task] a task or its name; by default, all
+     * @param {string | { name: string } | TaskHandler} [task] or its name; by default, all
      * @returns {AddedJob[]}
+     * @throws {TypeError} for anything else, such as the handler's function
      * @example
      * await signUp('ada@example.com');
      * assert.deepEqual(fake.added(mail)[0].payload, { to: 'ada@example.com' });
@@ -43,7 +59,14 @@ export class Fake {
     added(task) {
         const { store } = this.#memory;
         if (task == null) return [...store.jobs];
-        return store.jobsOf(typeof task === 'string' ? task : task.name);
+        const jobs = store.jobsOf(queueOf(task));
+        const isForeign = task instanceof Task && !this.#ownTasks.has(task);
+        if (isForeign && jobs.length === 0) {
+            this.#broker.warn(
+                `Queen warns: the task ${task.name} belongs to another client, so this fake does not get its jobs`,
+            );
+        }
+        return jobs;
     }
 
     /**
@@ -97,7 +120,7 @@ export class Fake {
             if (!definition) continue;
             await sendDefinitions(this.#broker, 'definitions', { [queue]: definition });
         }
-        const active = records.filter((record) => !this.#isPaused(record));
+        const active = records.filter(({ queue }) => !this.#memory.optionsOf(queue).paused);
         if (contain) installGuards();
         try {
             await this.#runWaiting(active, contain);
@@ -123,11 +146,6 @@ export class Fake {
         return { records: [...this.#workers].flat(), contain: false };
     }
 
-    /** @param {TaskHandler} record */
-    #isPaused({ queue, definition }) {
-        return Boolean(definition) && this.#memory.optionsOf(queue).paused;
-    }
-
     /**
      * @param {TaskHandler[]} records
      * @param {boolean} contain
@@ -144,8 +162,7 @@ export class Fake {
             const job = [...untried].find(({ state }) => WAITING.includes(state));
             if (!job) return;
             untried.delete(job);
-            const { retryLimit } = this.#memory.optionsOf(job.queue);
-            const settings = { broker: this.#broker, retryLimit, contain };
+            const settings = { broker: this.#broker, memory: this.#memory, contain };
             try {
                 await attemptJob(job, handlers[job.queue], settings);
             } finally {

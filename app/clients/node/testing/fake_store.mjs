@@ -1,4 +1,6 @@
-// The jobs of a fake, and the rules by which they change. It has no clock and no limits.
+// The jobs of a fake, and the rules by which they change.
+// It reads the clock to date a change, but no job changes because time has passed.
+import { randomUUID } from 'node:crypto';
 
 /** @import { Flow, Job } from '../types.mjs' */
 
@@ -27,59 +29,93 @@
  *     & Time & { transactionId: string }} Item of a push
  */
 
+/**
+ * What the store knows of a job beyond what a test sees. Times are milliseconds since 1970.
+ * @typedef {object} Details
+ * @property {string} messageId
+ * @property {number} place in the order of adds
+ * @property {number} turn in its flow: its place, or that of the failed job which it replaces
+ * @property {number} endNumber in the order of ends
+ * @property {number} createdAt
+ * @property {number} dueAt
+ * @property {number} [startedAt]
+ * @property {number} [endedAt]
+ * @property {boolean} holdsId an add with its id is a duplicate
+ * @property {boolean} [wasHeld] at its cancel; only an add with a flow or a delay is a duplicate
+ * @property {boolean} [isReplaced] its flow no longer counts it
+ * @property {() => void} [stop] tells its handler of a cancel
+ * @property {{ startedAt?: number, endedAt: number, outcome: string, error: string | null }[]}
+ *     history
+ */
+
 export const WAITING = ['scheduled', 'ready', 'retrying'];
 export const FAILED = ['dead', 'cancelled'];
+export const ENDED = ['completed', ...FAILED];
+const UNRELEASED = ['scheduled', 'held'];
 
-/**
- * The state of a job that has just got its time.
- * @param {Time} time
- * @param {Flow} [flow]
- * @returns {Job['state']}
- */
-function stateAt({ delaySeconds = 0, deliverAt }, flow) {
-    if (delaySeconds > 0 || deliverAt) return 'scheduled';
-    return flow?.after ? 'held' : 'ready';
+/** @param {Time} time */
+function dueAtOf({ delaySeconds = 0, deliverAt }) {
+    const now = Date.now();
+    return Math.max(now, deliverAt ? Date.parse(deliverAt) : now + Math.ceil(delaySeconds * 1000));
 }
 
-/**
- * @param {AddedJob} job
- * @param {Time} time
- */
-function setTime(job, time) {
-    job.delaySeconds = time.delaySeconds;
-    job.runAt = time.deliverAt;
+/** @param {Time} time */
+function isLater({ delaySeconds = 0, deliverAt }) {
+    return deliverAt ? Date.parse(deliverAt) > Date.now() : delaySeconds > 0;
 }
 
 /** cancel(), retry(), move() and setProgress() return false if the job's state forbids them. */
 export class FakeStore {
     /** @type {AddedJob[]} oldest first */
     jobs = [];
+    /** @type {Map<AddedJob, Details>} */
+    #details = new Map();
+    #ends = 0;
+
+    /** @param {AddedJob} job */
+    detailsOf(job) {
+        return /** @type {Details} */ (this.#details.get(job));
+    }
 
     /** @param {string} queue */
     jobsOf(queue) {
         return this.jobs.filter((job) => job.queue === queue);
     }
 
+    /** @param {string} [key] of a flow */
+    membersOf(key) {
+        return this.jobs.filter((job) => job.flow?.key === key && !this.detailsOf(job).isReplaced);
+    }
+
     /**
-     * The newest job with this id.
+     * The unfinished job with this id, or else the newest.
      * @param {string} queue
      * @param {string} id
      */
     find(queue, id) {
-        const jobs = this.jobsOf(queue).filter((job) => job.id === id);
-        return jobs.at(-1);
+        const jobs = this.#withId(queue, id);
+        const unfinished = jobs.filter((job) => !ENDED.includes(job.state));
+        return unfinished[0] ?? jobs.at(-1);
     }
 
     /**
      * The job that makes this item a duplicate.
      * @param {Item} item
+     * @param {boolean} hasDedupWindow
      */
-    findOriginal({ queue, transactionId, uniqueKey }) {
-        const withId = this.find(queue, transactionId);
-        if (withId || !uniqueKey) return withId;
-        return this.jobsOf(queue).find((job) => {
-            const holdsKey = job.attempts === 0 && WAITING.includes(job.state);
-            return holdsKey && job.uniqueKey === uniqueKey;
+    findOriginal(item, hasDedupWindow) {
+        const isPlain = !item.flow && !isLater(item);
+        const withId = this.#withId(item.queue, item.transactionId).find((job) => {
+            const isRemembered = hasDedupWindow || UNRELEASED.includes(job.state);
+            const { holdsId, wasHeld } = this.detailsOf(job);
+            const isFree = !holdsId || (wasHeld && isPlain);
+            return isRemembered && !isFree;
+        });
+        if (withId || !item.uniqueKey) return withId;
+        const withKey = this.jobsOf(item.queue).filter((job) => job.uniqueKey === item.uniqueKey);
+        return withKey.find((job) => {
+            if (job.state === 'scheduled') return this.detailsOf(job).dueAt <= dueAtOf(item);
+            return job.state === 'ready' && job.attempts === 0;
         });
     }
 
@@ -92,37 +128,61 @@ export class FakeStore {
             payload: item.payload,
             uniqueKey: item.uniqueKey,
             flow: item.flow,
-            delaySeconds: item.delaySeconds,
-            runAt: item.deliverAt,
-            state: stateAt(item, item.flow),
+            state: 'scheduled',
             attempts: 0,
             failures: 0,
             lastError: null,
         };
         if (item.headers) job.headers = item.headers;
+        const place = this.jobs.length;
+        this.#details.set(job, {
+            messageId: randomUUID(),
+            place,
+            turn: place,
+            endNumber: 0,
+            createdAt: Date.now(),
+            dueAt: 0,
+            holdsId: true,
+            history: [],
+        });
         this.jobs.push(job);
+        this.move(job, item);
+        if (job.flow) this.#replaceFailures(job);
+        return job;
     }
 
     /**
-     * Replaces the scheduled job with this id, or adds one.
+     * Replaces the scheduled or held job with this id, or adds one.
      * @param {Item} item
      */
     debounce(item) {
-        const job = this.find(item.queue, item.transactionId);
-        if (job?.state !== 'scheduled') {
-            this.add(item);
+        const namesakes = this.#withId(item.queue, item.transactionId);
+        const job = namesakes.find(({ state }) => UNRELEASED.includes(state));
+        if (!job) {
+            const added = this.add(item);
+            this.detailsOf(added).holdsId = false;
             return;
         }
         job.payload = item.payload;
         if (job.headers || item.headers) job.headers = item.headers;
-        setTime(job, item);
+        this.move(job, item);
     }
 
-    /** @param {AddedJob} job */
-    cancel(job) {
-        if (['completed', 'dead'].includes(job.state)) return false;
-        job.state = 'cancelled';
-        return true;
+    /**
+     * Cancels every unfinished job with this one's id.
+     * @param {AddedJob} found
+     */
+    cancel(found) {
+        for (const job of this.#withId(found.queue, found.id)) {
+            if (ENDED.includes(job.state)) continue;
+            const details = this.detailsOf(job);
+            details.wasHeld = job.state === 'held';
+            if (job.state === 'scheduled') details.holdsId = false;
+            if (job.state === 'running') this.endAttempt(job, 'cancelled');
+            this.end(job, 'cancelled');
+            details.stop?.();
+        }
+        return found.state === 'cancelled';
     }
 
     /** @param {AddedJob} job */
@@ -132,6 +192,7 @@ export class FakeStore {
             job.state = waitsAgain ? 'held' : 'ready';
             job.attempts = 0;
             job.failures = 0;
+            delete job.progress;
             return true;
         }
         if (![...WAITING, 'held'].includes(job.state)) return false;
@@ -144,9 +205,17 @@ export class FakeStore {
      * @param {Time} time
      */
     move(job, time) {
-        if (!['scheduled', 'held', 'retrying'].includes(job.state)) return false;
-        setTime(job, time);
-        if (job.flow?.after && job.state !== 'retrying') job.state = stateAt(time, job.flow);
+        if (job.state === 'retrying') {
+            job.state = isLater(time) ? 'retrying' : 'ready';
+        } else if (UNRELEASED.includes(job.state)) {
+            const stateWhenDue = job.flow?.after ? 'held' : 'ready';
+            job.state = isLater(time) ? 'scheduled' : stateWhenDue;
+        } else {
+            return false;
+        }
+        job.delaySeconds = time.delaySeconds;
+        job.runAt = time.deliverAt;
+        this.detailsOf(job).dueAt = dueAtOf(time);
         return true;
     }
 
@@ -160,10 +229,52 @@ export class FakeStore {
         return true;
     }
 
+    /** @param {AddedJob} job */
+    startAttempt(job) {
+        job.state = 'running';
+        job.attempts += 1;
+        delete job.progress;
+        const details = this.detailsOf(job);
+        details.startedAt = Date.now();
+        details.holdsId = true;
+    }
+
+    /**
+     * Adds to the job's history. end() or retryLater() follows.
+     * @param {AddedJob} job
+     * @param {string} outcome
+     * @param {string | null} [error]
+     */
+    endAttempt(job, outcome, error = null) {
+        const { history, startedAt } = this.detailsOf(job);
+        history.push({ startedAt, endedAt: Date.now(), outcome, error });
+    }
+
+    /**
+     * @param {AddedJob} job
+     * @param {Job['state']} state
+     */
+    end(job, state) {
+        job.state = state;
+        this.#ends += 1;
+        const details = this.detailsOf(job);
+        details.endedAt = Date.now();
+        details.endNumber = this.#ends;
+    }
+
+    /**
+     * @param {AddedJob} job
+     * @param {number} [delaySeconds]
+     */
+    retryLater(job, delaySeconds) {
+        job.state = 'retrying';
+        this.detailsOf(job).dueAt = dueAtOf({ delaySeconds });
+    }
+
     /** Releases each held job whose `after` is met. */
     release() {
         for (const job of this.jobs) {
-            if (job.state === 'held' && this.#awaitedBy(job).length === 0) job.state = 'ready';
+            if (job.state === 'held' && this.awaitedBy(job).length === 0) job.state = 'ready';
         }
     }
 
@@ -171,12 +282,34 @@ export class FakeStore {
      * The jobs that hold back an `after` job. Later `after` jobs do not count.
      * @param {AddedJob} job
      */
-    #awaitedBy(job) {
-        const members = this.jobs.filter((other) => other.flow?.key === job.flow?.key);
-        const place = members.indexOf(job);
-        const ends = job.flow?.after === 'ended' ? ['completed', ...FAILED] : ['completed'];
-        return members
-            .filter((other, i) => i < place || !other.flow?.after)
+    awaitedBy(job) {
+        const { turn } = this.detailsOf(job);
+        const ends = job.flow?.after === 'ended' ? ENDED : ['completed'];
+        return this.membersOf(job.flow?.key)
+            .filter((other) => !other.flow?.after || this.detailsOf(other).turn < turn)
             .filter((other) => !ends.includes(other.state));
+    }
+
+    /**
+     * @param {string} queue
+     * @param {string} id
+     */
+    #withId(queue, id) {
+        return this.jobs.filter((job) => job.id === id && job.queue === queue);
+    }
+
+    /**
+     * A new member of a flow stands for the failed ones with its id.
+     * @param {AddedJob} job
+     */
+    #replaceFailures(job) {
+        for (const other of this.#withId(job.queue, job.id)) {
+            const isFailedMember =
+                other.flow?.key === job.flow?.key && FAILED.includes(other.state);
+            if (!isFailedMember) continue;
+            const replaced = this.detailsOf(other);
+            replaced.isReplaced = true;
+            if (job.flow?.after === 'completed') this.detailsOf(job).turn = replaced.turn;
+        }
     }
 }

@@ -19,8 +19,8 @@ from ._tasks.async_task import AsyncTask
 from ._tasks.base import decorator_of
 from ._tasks.task import Task
 from ._tasks.task_handlers import Work, as_handler, work_of
-from ._testing.fake_broker import AddedJob, FakeBroker
-from ._testing.fake_run import run_waiting
+from ._testing.fake_broker import FakeBroker
+from ._testing.fake_calls import FakeCalls
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
 from ._typing import Unpack
 from ._worker.registry import has_healthy_workers, run_worker
@@ -326,49 +326,49 @@ class AsyncJobs(Calls):
         return endpoint(self._core.broker, self._core.callers, as_handler(work), secret)
 
 
-class FakeJobs(Jobs):
-    """Keeps jobs in memory, and runs them only in `run`. `wait` returns at once, and `add_in_transaction` does not use its cursor."""
+class FakeJobs(Jobs, FakeCalls):
+    """A client that needs no broker. It keeps jobs in memory, and runs them only in `run`.
+
+    `wait` returns at once, and no call uses the transaction that it is given.
+
+    Example:
+        jobs = FakeJobs()
+        jobs.add("mail", {"to": "ada@example.com"})
+        jobs.run({"mail": send})
+        assert jobs.added("mail")[0].state == "completed"
+    """
 
     def __init__(self) -> None:
-        self._broker = FakeBroker(blocks=True)
-        self._core = Core(self._broker, is_fake=True)
+        """Starts with no jobs."""
+        self._core = Core(FakeBroker(blocks=True), is_fake=True)
         self._calls = Calls(self._core)
 
-    def added(self, queue: str | None = None) -> list[AddedJob]:
-        """The jobs that were added, oldest first."""
-        return self._broker.added(queue)
-
-    def schedules(self) -> list[dict[str, Any]]:
-        """The schedules that are set. They add no jobs."""
-        return list(self._broker.schedules.values())
-
     def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
-        """Makes one attempt at each job that waits now, whatever its delay. An `after` job waits for its flow.
+        """Makes one attempt at each job that waits now, whatever its delay.
 
-        It raises what a handler raises, and for a result that is not JSON. By default, it runs all tasks.
+        An `after` job waits for its flow. A job that a handler adds waits for the next call.
+
+        Args:
+            handlers: A list of tasks, or a dict of functions by queue. By default, all tasks.
+            around: As for `work`.
+
+        Raises:
+            TypeError: A result is not JSON.
+            Exception: Whatever a handler raises. The later jobs then stay untried.
         """
-        complete(
-            run_waiting(self._broker, self.tasks.values() if handlers is None else handlers, around)
-        )
+        complete(self._run(handlers, around))
 
 
-class AsyncFakeJobs(AsyncJobs):
-    """FakeJobs for asyncio."""
+class AsyncFakeJobs(AsyncJobs, FakeCalls):
+    """`FakeJobs` for asyncio. `added` and `schedules` are not coroutines."""
 
     def __init__(self) -> None:
-        self._broker = FakeBroker(blocks=False)
-        self._core = Core(self._broker, is_fake=True)
-
-    def added(self, queue: str | None = None) -> list[AddedJob]:
-        return self._broker.added(queue)
-
-    def schedules(self) -> list[dict[str, Any]]:
-        return list(self._broker.schedules.values())
+        """Starts with no jobs."""
+        self._core = Core(FakeBroker(blocks=False), is_fake=True)
 
     async def run(self, handlers: Work | None = None, *, around: Around | None = None) -> None:
-        await run_waiting(
-            self._broker, self.tasks.values() if handlers is None else handlers, around
-        )
+        """Like `FakeJobs.run`, in the caller's event loop."""
+        await self._run(handlers, around)
 
 
 Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)

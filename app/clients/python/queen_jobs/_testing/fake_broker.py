@@ -6,40 +6,14 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
-from .._client.input import camel_case
 from .._errors import QueenError
 from .._http.broker import Broker
 from .._http.encoding import to_json
-from .fake_store import FAILED, FakeStore, Fields
-from .fake_store import AddedJob as AddedJob
+from .fake_refusals import check_delay, check_flow, check_schedule
+from .fake_store import AddedJob, FakeStore, Fields
+from .fake_views import show_flow, show_job, show_queue
 
-DEFAULT_OPTIONS: dict[str, Any] = {"leaseScope": "message", "retryLimit": 3}
-STATES_IN_FLOW = {
-    "scheduled": ("scheduled",),
-    "held": ("held",),
-    "open": ("ready", "running", "retrying"),
-    "failed": FAILED,
-}
-
-
-def _shown(job: AddedJob) -> object:
-    shown = {
-        "queue": job.queue,
-        "transactionId": job.id,
-        "state": job.state,
-        "data": job.payload,
-        "consumerGroup": None,
-        "lastError": job.last_error,
-        "attempts": job.attempts,
-        "runAt": job.run_at,
-        "progress": job.progress,
-        "result": job.result,
-    }
-    if job.flow:
-        shown["flow"] = camel_case(job.flow)
-    if job.headers:
-        shown["headers"] = job.headers
-    return shown
+DEFAULT_OPTIONS: dict[str, Any] = {"leaseScope": "message", "retryLimit": 3, "retryDelay": 1000}
 
 
 class FakeBroker(Broker):
@@ -53,22 +27,20 @@ class FakeBroker(Broker):
         route, _, query = path.partition("?")
         names = [unquote(name) for name in route.split("/")]
         if method == "GET":
-            return self._read(names, dict(parse_qsl(query)))
-        answer = self._write(method, names, json.loads(to_json(body)))
-        self.store.release()
-        return answer
-
-    def added(self, queue: str | None) -> list[AddedJob]:
-        return list(self.store.jobs) if queue is None else self.store.jobs_of(queue)
+            answer = self._read(names, dict(parse_qsl(query)))
+        else:
+            answer = self._write(method, names, json.loads(to_json(body)))
+            self.store.release()
+        return json.loads(to_json(answer))  # A copy, which the caller may change.
 
     def _read(self, names: list[str], query: Fields) -> object:
         match names:
             case ["jobs", queue]:
-                return self._list(queue, query)
+                return show_queue(self.store, queue, query)
             case ["jobs", queue, id]:
-                return _shown(self._find(queue, id))
+                return show_job(self.store, self._find(queue, id))
             case ["flows", key]:
-                return self._flow(key, query)
+                return show_flow(self.store, key, query)
             case ["resources", "queues", queue]:
                 return {"options": self.options[queue]}
         return None
@@ -76,7 +48,7 @@ class FakeBroker(Broker):
     def _write(self, method: str, names: list[str], sent: Any) -> object:
         match [method, *names]:
             case ["POST", "push"]:
-                return [self._push(item) for item in sent["items"]]
+                return self._push_all(sent["items"])
             case ["POST", "timers"]:
                 self._set_timer(sent[0])
             case ["POST", "jobs", queue, id, action]:
@@ -91,15 +63,23 @@ class FakeBroker(Broker):
                 return self._configure(sent["queue"], sent["options"])
         return None
 
+    def _push_all(self, items: list[Fields]) -> object:
+        for item in items:
+            check_delay(item)
+            check_flow(item.get("flow", {}))
+        return [self._push(item) for item in items]
+
     def _push(self, item: Fields) -> object:
         flow = item.get("flow")
-        original = self.store.find_original(item)
+        has_dedup_window = self.options[item["queue"]].get("dedupWindowSeconds") != 0
+        original = self.store.find_original(item, has_dedup_window)
         if original:
             return {"status": "duplicate", "transaction_id": original.id, "flow": flow}
         self.store.add(item)
         return {"status": "queued", "transaction_id": item["transactionId"], "flow": flow}
 
     def _set_timer(self, timer: Fields) -> None:
+        check_delay(timer)
         self.store.debounce({**timer, "transactionId": timer["timerKey"], "payload": timer["data"]})
 
     def _find(self, queue: str, id: str) -> AddedJob:
@@ -109,6 +89,8 @@ class FakeBroker(Broker):
         return job
 
     def _act(self, job: AddedJob, action: str, sent: Fields) -> object:
+        if action == "move":
+            check_delay(sent)
         actions: dict[str, Callable[[], bool]] = {
             "cancel": lambda: self.store.cancel(job),
             "run": lambda: self.store.retry(job),
@@ -117,33 +99,10 @@ class FakeBroker(Broker):
         }
         if not actions[action]():
             raise QueenError(409, to_json({"state": job.state}))
-        return _shown(job)
-
-    def _list(self, queue: str, query: Fields) -> object:
-        jobs = self.store.jobs_of(queue)
-        limit = int(query.get("limit", 50))
-        first = int(query.get("after", -1)) + 1
-        state = query.get("state")
-        places = [i for i in range(first, len(jobs)) if state in (None, jobs[i].state)]
-        return {
-            "jobs": [_shown(jobs[i]) for i in places[:limit]],
-            "nextAfter": str(places[limit - 1]) if len(places) > limit else None,
-        }
-
-    def _flow(self, key: str, query: Fields) -> object:
-        members = [job for job in self.store.jobs if job.flow.get("key") == key]
-        counts = {
-            name: sum(job.state in states for job in members)
-            for name, states in STATES_IN_FLOW.items()
-        }
-        if counts["scheduled"] == 0:
-            del counts["scheduled"]
-        jobs = [job for job in members if job.state != "completed"]
-        if "state" in query:
-            jobs = [job for job in jobs if job.state in STATES_IN_FLOW[query["state"]]]
-        return {"key": key, **counts, "jobs": [_shown(job) for job in jobs], "nextAfter": None}
+        return show_job(self.store, job)
 
     def _schedule(self, queue: str, key: str, schedule: Fields) -> None:
+        check_schedule(schedule)
         self.schedules[queue, key] = {"queue": queue, "key": key, **schedule}
 
     def _define(self, queues: Fields) -> object:

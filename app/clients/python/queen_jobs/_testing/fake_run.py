@@ -6,10 +6,9 @@ from typing import Any
 
 from .._client.definitions import send_definitions
 from .._errors import error_text
-from .._execution.attempt import Attempt, Outcome
+from .._execution.attempt import LEASE_LOST, Attempt, Outcome
 from .._tasks.task_handlers import Work, work_of
 from .._types import Around, Handler
-from .._worker.work_options import QueueWork
 from .fake_broker import FakeBroker
 from .fake_store import WAITING, AddedJob
 
@@ -19,7 +18,7 @@ async def run_waiting(broker: FakeBroker, work: Work, around: Around | None) -> 
     for record in records:
         if record.definition:
             await send_definitions(broker, "definitions", {record.queue: record.definition})
-    active = [record for record in records if not _is_paused(broker, record)]
+    active = [record for record in records if not broker.options[record.queue].get("paused")]
     handlers = {record.queue: record.handler for record in active}
     untried = [job for queue in handlers for job in broker.store.jobs_of(queue)]
     for added in untried:
@@ -33,10 +32,6 @@ async def run_waiting(broker: FakeBroker, work: Work, around: Around | None) -> 
             broker.store.release()
 
 
-def _is_paused(broker: FakeBroker, record: QueueWork) -> bool:
-    return bool(record.definition and broker.options[record.queue].get("paused"))
-
-
 def _take_waiting(jobs: list[AddedJob]) -> AddedJob | None:
     for place, job in enumerate(jobs):
         if job.state in WAITING:
@@ -47,16 +42,16 @@ def _take_waiting(jobs: list[AddedJob]) -> AddedJob | None:
 async def _attempt(broker: FakeBroker, job: AddedJob, handler: Handler) -> None:
     """Calls the handler and stores its outcome in the job. It raises what the handler raises."""
     is_last = job.failures >= broker.options[job.queue]["retryLimit"]
-    attempt = Attempt(broker, _deliver(job), handler, is_last, fake=True)
+    broker.store.start_attempt(job)
+    attempt = Attempt(broker, _delivery_of(job), handler, is_last, fake=True)
+    broker.store.details_of(job).stop = lambda: attempt.stop(LEASE_LOST)
     outcome = await attempt.run()
     if job.state != "cancelled":
-        _settle(job, outcome, is_last)
+        _settle(broker, job, outcome, is_last)
 
 
-def _deliver(job: AddedJob) -> Any:
+def _delivery_of(job: AddedJob) -> Any:
     """Returns a Delivery. It is a copy, which the handler may change."""
-    job.state = "running"
-    job.attempts += 1
     return {
         "queue": job.queue,
         "transactionId": job.id,
@@ -70,16 +65,22 @@ def _deliver(job: AddedJob) -> Any:
     }
 
 
-def _settle(job: AddedJob, outcome: Outcome, is_last: bool) -> None:
+def _settle(broker: FakeBroker, job: AddedJob, outcome: Outcome, is_last: bool) -> None:
+    store = broker.store
     if outcome.error is not None:
-        is_final = is_last or outcome.status == "dlq"
-        job.state = "dead" if is_final else "retrying"
         job.failures += 1
         job.last_error = error_text(outcome.error)
+        store.end_attempt(job, "failed", job.last_error)
+        if is_last or outcome.status == "dlq":
+            store.end(job, "dead")
+        else:
+            store.retry_later(job, (broker.options[job.queue]["retryDelay"] or 0) / 1000)
         raise outcome.error
     if outcome.status == "retry":
-        job.state = "retrying"
         job.delay_seconds = outcome.delay_seconds
+        store.end_attempt(job, "postponed")
+        store.retry_later(job, outcome.delay_seconds or 0)
     else:
-        job.state = "completed"
         job.result = json.loads(outcome.result_json or "null")
+        store.end_attempt(job, "completed")
+        store.end(job, "completed")
