@@ -59,6 +59,16 @@ describe('the fake', () => {
         assert.match(warn.mock.calls[0].arguments[0], /task mail belongs to another client/);
     });
 
+    it('is emptied by fake() and by its restore()', async () => {
+        const jobs = new FakeJobs();
+        await jobs.schedule('mail', 'daily', 1, { everySeconds: 86400 });
+        const fake = jobs.fake();
+        await jobs.addInTransaction(null, 'mail', 1);
+        assert.deepEqual([jobs.schedules().length, jobs.added().length], [0, 1]);
+        fake.restore();
+        assert.deepEqual(jobs.added(), []);
+    });
+
     it('runs no job of a paused queue', async () => {
         const jobs = new FakeJobs();
         await jobs.createQueue('mail', { paused: true });

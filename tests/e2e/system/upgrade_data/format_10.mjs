@@ -1,7 +1,36 @@
 // What 0.10.0 was the first to store.
-import { assertKept, get, post } from './client.mjs';
+import { jobRoutes } from '../../../lib/jobs.mjs';
+import { Sqs } from '../../../lib/sqs.mjs';
+import { assertKept, get, post, queen, succeeded, take } from './client.mjs';
 
 export const FORMAT_10 = {
+    async 'the signs that only SQS has read a queue'() {
+        const QueueName = 'read-by-sqs';
+        const sqs = new Sqs(queen);
+        await queen.push(QueueName, ['a']);
+        await sqs.ok('ReceiveMessage', { QueueUrl: sqs.url(QueueName), WaitTimeSeconds: 20 });
+        return async () => {
+            await new Sqs(queen).ok('CreateQueue', { QueueName, Attributes: { VisibilityTimeout: '700' } });
+            assertKept(await get(`/api/v1/resources/queues/${QueueName}`), { options: { leaseTime: 700 } });
+        };
+    },
+
+    async "the open replays of a flow's member in two groups"() {
+        const queue = 'replayed-twice';
+        const groups = ['g', 'h'].map((consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' }));
+        const item = (id, after) => ({ queue, transactionId: id, payload: id, flow: { key: queue, after } });
+        await queen.configure(queue, { profile: 'jobs', jobHistory: false });
+        await post('/api/v1/push', { items: [item('member'), item('last', 'completed')] });
+        for (const group of groups) {
+            await (await take(queue, ['member'], group)).ack([['member', 'dlq']]);
+            succeeded(await jobRoutes(queen, queue).run('member', { consumerGroup: group.consumerGroup }));
+        }
+        return async () => {
+            for (const group of groups) await (await take(queue, ['member'], group)).complete();
+            await take(queue, ['last'], groups[0]);
+        };
+    },
+
     async 'a worker that is stuck on one of its queues'() {
         const queues = [{ queue: 'served' }, { queue: 'stuck', stuck: true }];
         await post('/api/v1/workers/stuck', { kind: 'test', host: 'h', queues });
