@@ -76,7 +76,7 @@ class _Writer:
         with_same_values = []
         refusals = []
         for by_alias in True, False:
-            text = self._draft.root.model_dump_json(
+            text: str = self._draft.root.model_dump_json(
                 by_alias=by_alias, exclude_unset=bool(omitted), round_trip=True, warnings=False
             )
             try:
