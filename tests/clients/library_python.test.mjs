@@ -30,7 +30,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it('passes test_monitoring.py', (t) => unittest(t, 'test_monitoring'));
 
-    it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'traces', 'fakes', 'schemas'].map((name) => `test_task_${name}`)));
+    it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'steps', 'transaction_objects', 'traces', 'fakes', 'schemas'].map((name) => `test_task_${name}`)));
 
     it('passes test_call_rules.py', (t) => unittest(t, 'test_call_rules'));
 

@@ -17,7 +17,7 @@ from django.utils import timezone
 from queen_jobs import PermanentError
 from shop.models import Order
 from shop.tasks import send
-from shop.views import count, fail, place_and_crash, query
+from shop.views import commit_steps, count, fail, place_and_crash, query
 
 
 def with_options(**options):
@@ -89,6 +89,11 @@ class Live(unittest.TestCase):
         counted = ended(asyncio.run(count.aenqueue(total=77)))
         self.assertEqual(counted.return_value, [1, counted.id, "MainThread"])
         self.assertEqual(self.signals(counted), ["RUNNING", "SUCCESSFUL"])
+
+    def test_once_with_steps(self):
+        result = ended(commit_steps.enqueue(["a", "b", "a"]))
+        self.assertEqual(result.return_value, [True, True, False])
+        self.assertRegex(self.worker.output(), r"shop\.views\.commit_steps .* the step 'a'")
 
     def test_failures(self):
         errors = {"plain": [KeyError] * 2, "permanent": [PermanentError], "result": [PermanentError], "crash": [ChildProcessError] * 2}

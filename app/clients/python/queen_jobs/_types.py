@@ -31,7 +31,20 @@ class AsyncSession(Protocol):
     async def execute(self, *args: Any, **kwargs: Any) -> Any: ...
 
 
-Transaction = Session | Connection
+class OpenTransaction(Protocol):
+    """What psycopg's `with connection.transaction()` and SQLAlchemy's `begin()` give."""
+
+    @property
+    def connection(self) -> object: ...
+
+
+class AsyncOpenTransaction(Protocol):
+    """Their async forms, and what asyncpg's `connection.transaction()` returns."""
+
+    async def __aenter__(self) -> object: ...
+
+
+Transaction = Session | Connection | OpenTransaction | AsyncOpenTransaction
 
 
 State = Literal[
@@ -163,23 +176,31 @@ class RunningJob:
     payload: Any = field(default=None, compare=False, repr=False)
     """Plain JSON, also if the task has a schema."""
     headers: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
-    _once: Callable[[object], object] | None = field(default=None, compare=False, repr=False)
     _attempt: object = field(default=None, compare=False, repr=False)
+    _once: Callable[[object, str | None, str], object] | None = field(
+        default=None, compare=False, repr=False
+    )
+    _task: str = field(default="", compare=False, repr=False)  # Django's tasks share queues.
+    _is_real: bool = field(default=False, compare=False, repr=False)
 
     @overload
-    def once(self, tx: AsyncSession) -> Awaitable[bool]: ...
+    def once(
+        self, tx: AsyncSession | AsyncOpenTransaction, step: str | None = None
+    ) -> Awaitable[bool]: ...
 
     @overload
-    def once(self, tx: Transaction) -> bool: ...
+    def once(self, tx: Session | Connection | OpenTransaction, step: str | None = None) -> bool: ...
 
-    def once(self, tx: object) -> object:
+    def once(self, tx: object, step: str | None = None) -> object:
         """Stores a receipt for this job in your transaction, so that its writes commit only once.
 
         Args:
-            tx: A connection, cursor or session in Queen's database. If it is async, await the call.
+            tx: A connection, cursor, session or open transaction in Queen's database.
+                If it is async, await the call.
+            step: A name for this transaction, if the handler has several.
 
         Returns:
-            False if another attempt has committed a receipt.
+            False if the job has a receipt for this step already.
 
         Raises:
             RuntimeError: `tx` has no open transaction, or the job did not come from a worker.
@@ -190,7 +211,7 @@ class RunningJob:
                 if job.once(connection):
                     charge(connection, payload)
         """
-        return self._once(tx) if self._once else FakeAnswer(True)
+        return self._once(tx, step, self._task or self.queue) if self._once else FakeAnswer(True)
 
     def postpone(self, seconds: float) -> NoReturn:
         """Ends the handler, and runs the job again later without using a retry.
@@ -220,7 +241,7 @@ def attempt_of(job: RunningJob) -> Any:
 
 def is_real(job: RunningJob) -> bool:
     """Whether the job came from a broker, and not from a unit test."""
-    return job._once is not None  # noqa: SLF001
+    return job._is_real  # noqa: SLF001
 
 
 Handler = Callable[..., object]

@@ -2,7 +2,7 @@
 import os
 import threading
 
-from django.db import connection
+from django.db import connection, transaction
 from django.dispatch import receiver
 from django.tasks import task
 from django.tasks.signals import task_finished, task_started
@@ -30,6 +30,15 @@ def place_and_crash(context, total):
     place.call(context, total)
     if context.attempt == 1:
         os._exit(1)
+
+
+@task(takes_context=True)
+def commit_steps(context, steps):
+    answers = []
+    for step in steps:
+        with transaction.atomic():
+            answers.append(context.job.once(connection, step))
+    return answers
 
 
 @task

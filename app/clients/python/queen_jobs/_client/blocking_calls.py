@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import Literal
 
 from .._http.broker import complete
-from .._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
+from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .calls import Calls
 from .core import Core
 
@@ -136,7 +136,7 @@ class BlockingCalls:
 
     def add_in_transaction(
         self,
-        cursor: Cursor | Connection,
+        cursor: Cursor | Transaction,
         queue: str,
         payload: object,
         *,
@@ -149,8 +149,9 @@ class BlockingCalls:
         """Adds a job when your transaction commits. The other arguments are those of `add`.
 
         Args:
-            cursor: A connection, cursor or session of psycopg, asyncpg, SQLAlchemy or Django.
-                It must be in Queen's database. An async one needs AsyncJobs.
+            cursor: A connection, cursor, session or open transaction of psycopg, asyncpg,
+                SQLAlchemy or Django. It must be in Queen's database.
+                An async one needs AsyncJobs.
 
         Returns:
             The id. It finds no job if another one with the same `unique_key` was waiting.

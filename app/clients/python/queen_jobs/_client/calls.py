@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 from .._errors import QueenError, is_not_found
 from .._http.broker import POLL_SECONDS, Broker, T
 from .._http.encoding import name_of, path_of, present
-from .._types import Added, Connection, Cursor, Flow, FlowStatus, Job, NewJob
+from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .core import Core, store
 from .input import camel_case, check_new_job, item_of, time_of, timer_of
 from .transactions import push_statement
@@ -136,7 +136,7 @@ class Calls:
 
     async def add_in_transaction(
         self,
-        cursor: Cursor | Connection,
+        cursor: Cursor | Transaction,
         queue: str,
         payload: object,
         *,
@@ -149,8 +149,9 @@ class Calls:
         """Adds a job when your transaction commits. The other arguments are those of `add`.
 
         Args:
-            cursor: A connection, cursor or session of psycopg, asyncpg, SQLAlchemy or Django.
-                It must be in Queen's database. An async one needs AsyncJobs.
+            cursor: A connection, cursor, session or open transaction of psycopg, asyncpg,
+                SQLAlchemy or Django. It must be in Queen's database.
+                An async one needs AsyncJobs.
 
         Returns:
             The id. It finds no job if another one with the same `unique_key` was waiting.

@@ -9,10 +9,9 @@ from concurrent.futures import Future
 from contextlib import closing, nullcontext, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
-from functools import partial
 from typing import Any, Literal, cast
 
-from .._client.receipts import once
+from .._client.receipts import Receipts
 from .._errors import JobCancelled, PermanentError, has_status, log
 from .._http.broker import Broker, complete
 from .._http.encoding import path_of, to_json
@@ -64,6 +63,7 @@ class Attempt:
         self._broker = broker
         self._delivery = delivery
         self._work = work
+        receipts = Receipts(delivery)
         self.job = RunningJob(
             id=delivery["transactionId"],
             attempt=delivery["deliveryAttempt"],
@@ -72,8 +72,9 @@ class Attempt:
             last_attempt=last,
             payload=delivery["data"],
             headers=cast("dict[str, str]", delivery.get("headers") or {}),
-            _once=None if fake else partial(once, delivery=delivery),
             _attempt=self,
+            _once=receipts.pretend if fake else receipts.once,
+            _is_real=not fake,
         )
         self.broker_url = broker.url
         self.consumer_group = delivery.get("consumerGroup")

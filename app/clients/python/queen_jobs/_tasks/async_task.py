@@ -388,7 +388,7 @@ def _take_tx(options: BatchOptions) -> Transaction | None:
     """
     if "tx" in options and options["tx"] is None:
         raise TypeError(
-            "tx is None; pass a session or a connection, such as django.db.connection, "
-            "or leave tx out"
+            "tx is None, which Django's atomic() and asyncpg's transaction() give to `as`; "
+            "pass a session or a connection, such as django.db.connection, or leave tx out"
         )
     return options.pop("tx", None)

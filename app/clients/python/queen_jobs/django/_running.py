@@ -54,6 +54,7 @@ class _Run:
         )
         self.args = list(self.result.args)
         if self.result.task.takes_context:
+            job = replace(job, _task=self.result.task.module_path)
             self.args.insert(0, Context(task_result=self.result, job=job))
 
     def start(self) -> None:
