@@ -1,7 +1,8 @@
 // The Node package's requests beside real tracers and mocks. library_monitoring.test.mjs runs it.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Jobs } from 'queen-jobs';
+import { context, propagation } from '@opentelemetry/api';
+import { FakeJobs, Jobs } from 'queen-jobs';
 import { getGlobalDispatcher, MockAgent, setGlobalDispatcher } from 'undici';
 import { envelopes, exporter, Sentry } from './monitor.mjs';
 import { resultsOf, startStub } from './stub_broker.mjs';
@@ -23,6 +24,32 @@ it('shares adds, and repeats one after a hang-up', async (t) => {
     stub.doomConnections();
     await jobs.add('mail', 1);
     assert.deepEqual(stub.sizes(), [1, 1, 1, 6]);
+});
+
+it('leaves out baggage that would make the headers of a job too large', async () => {
+    const task = new FakeJobs().define('mail');
+    async function keepsBaggage(length) {
+        const baggage = propagation.createBaggage({ visitor: { value: 'x'.repeat(length) } });
+        const visit = propagation.setBaggage(context.active(), baggage);
+        const id = await context.with(visit, () => task.add(1));
+        return 'baggage' in (await task.get(id)).headers;
+    }
+    assert.deepEqual([await keepsBaggage(10), await keepsBaggage(4000)], [true, false]);
+});
+
+it('gives a span the class of whatever a handler throws', async () => {
+    class Bounced extends Error {}
+    for (const [thrown, type] of [
+        [new Bounced(), 'Bounced'],
+        ['a string', '_OTHER'],
+        [undefined, '_OTHER'],
+    ]) {
+        const jobs = new FakeJobs();
+        const task = jobs.define('mail', { retryLimit: 0 });
+        await task.add(1);
+        await jobs.run([task.handle(() => Promise.reject(thrown))]).catch(() => {});
+        assert.equal(exporter.getFinishedSpans().at(-1).attributes['error.type'], type);
+    }
 });
 
 const MOCKS = {
