@@ -114,6 +114,16 @@ class Refusals(ScriptedCase):
             self.broker.post("/configure").respond(json={"options": options})
             self.assertRaisesRegex(RuntimeError, "did not become", self.jobs.create_queue, "mail")
 
+    def test_a_task_reports_an_old_broker_and_a_protected_queue(self):
+        task = self.jobs.task("mail")(print)
+        create = self.broker.post("/definitions/create").respond(404, json={"code": "no_such_route"})
+        self.assertRaisesRegex(RuntimeError, "0.9.0 or later", task.add, 1)
+        self.assertFalse(self.push.called)
+
+        create.respond(json={"warnings": [], "queues": {}})
+        self.broker.post("/configure").respond(json={"options": {"protected": True}})
+        self.assertRaisesRegex(RuntimeError, "is protected", task.pause)
+
     def test_an_error_can_pass_between_processes(self):
         error = QueenError(409, '{"state": "dead"}')
         copy = pickle.loads(pickle.dumps(error))
@@ -231,3 +241,29 @@ class Postponing(unittest.TestCase):
             self.assertRaises(JobPostponed, job.postpone, seconds)
         for seconds in -1, year + 1, math.nan, "1":
             self.assertRaises(ValueError, job.postpone, seconds)
+
+
+class Definitions(unittest.TestCase):
+    def test_a_wrong_one_raises_at_once(self):
+        for options, message in [
+            ({"rate_limit": 5}, "rate_limit must be a dict"),
+            ({"schedules": {"nightly": "0 2 * * *"}}, "a schedule must be a dict"),
+            ({"schema": dict}, "schema must be"),
+        ]:
+            with self.subTest(options), self.assertRaisesRegex(TypeError, message):
+                FakeJobs().task("mail", **options)(print)
+
+    def test_a_callable_object_may_be_defined_again_but_not_replaced(self):
+        class Mailer:
+            def __call__(self, payload):
+                return "sent"
+
+        define = FakeJobs().task("mail")
+        define(Mailer())
+        self.assertEqual(define(Mailer())(1), "sent")
+        self.assertRaisesRegex(ValueError, "defined twice", define, lambda payload: None)
+
+    def test_around_must_be_a_function(self):
+        jobs = FakeJobs()
+        jobs.task("mail")(print)
+        self.assertRaisesRegex(TypeError, "around must be", jobs.run, around="tasks:around")

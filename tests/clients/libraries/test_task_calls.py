@@ -11,7 +11,7 @@ class Calls(TaskCase):
     def test_jobs_have_one_vocabulary(self):
         task, payload = self.task(), {"camelCase": [{"innerName": 1}]}
         self.assertEqual((task.get("a"), task.list(), task.cancel("a")), (None, {"jobs": [], "next_after": None}, False))
-        required = {name for name, kind in TaskJob.__annotations__.items() if "NotRequired" not in kind}
+        required = TaskJob.__required_keys__
         for state, options in ("ready", {}), ("scheduled", {"delay_seconds": 3600}):
             id = task.add(payload, headers={"Tenant": "7"}, **options)
             for job in task.get(id), task.list(state=state)["jobs"][0]:
