@@ -91,7 +91,8 @@ class _Run:
 
     def _decides(self) -> bool:
         """What a stopped or postponed task does is no outcome."""
-        return not (self._job.signal.is_set() or postponement_of(self._job) is not None)
+        is_postponed = postponement_of(self._job) is not None
+        return not (self._job.signal.is_set() or is_postponed)
 
     def _send(self, signal: Any, **fields: object) -> None:
         update(self.result, **fields)
