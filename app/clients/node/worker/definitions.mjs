@@ -23,6 +23,10 @@ import { toJson } from '../http/json.mjs';
 /** Each request is one transaction, which locks its queues. */
 const TASKS_IN_A_REQUEST = 100;
 
+/** A request that fails after this time may be too much for a busy database. Later ones shrink. */
+const SLOW_MS = 10_000;
+const FEWEST_TASKS_IN_A_REQUEST = 10;
+
 /** The time between tries to make the worker known to a broker that may have no record of it. */
 const REGISTER_MS = 30_000;
 
@@ -30,6 +34,7 @@ export class Definitions {
     #broker;
     #workerId;
     #startedAt = performance.now();
+    #batchSize = TASKS_IN_A_REQUEST;
 
     /**
      * The tasks whose definitions the broker has accepted.
@@ -123,8 +128,10 @@ export class Definitions {
      */
     async #send(tasks, post) {
         const sent = { descriptions: new Map(), problems: new Map() };
-        for (let first = 0; first < tasks.length; first += TASKS_IN_A_REQUEST) {
-            await this.#sendBatch(tasks.slice(first, first + TASKS_IN_A_REQUEST), post, sent);
+        const rest = [...tasks];
+        while (rest.length > 0) {
+            const batch = rest.splice(0, this.#batchSize);
+            await this.#sendBatch(batch, post, sent);
         }
         return sent;
     }
@@ -137,6 +144,7 @@ export class Definitions {
      */
     async #sendBatch(tasks, post, sent) {
         const queues = Object.fromEntries(tasks.map((task) => [task.queue, task.definition]));
+        const start = performance.now();
         try {
             const answer = await post(queues);
             for (const task of tasks) {
@@ -144,6 +152,10 @@ export class Definitions {
                 if (answer?.queues) sent.descriptions.set(task.queue, answer.queues[task.queue]);
             }
         } catch (error) {
+            if (performance.now() - start >= SLOW_MS) {
+                const halved = Math.floor(this.#batchSize / 2);
+                this.#batchSize = Math.max(halved, FEWEST_TASKS_IN_A_REQUEST);
+            }
             const othersMayPass = tasks.length > 1 && (refusesContent(error) || !isJson(queues));
             if (othersMayPass) {
                 const half = Math.ceil(tasks.length / 2);

@@ -68,8 +68,9 @@ export class Preparation {
 
     /** @param {Sent} sent */
     #rememberOptions({ descriptions }) {
-        for (const [queue, { options }] of descriptions)
+        for (const [queue, { options }] of descriptions) {
             this.#parts.queues.remember(queue, options);
+        }
     }
 
     /** @returns {Promise<Map<string, string>>} the problem of each queue that failed */

@@ -4,6 +4,13 @@ import { Sqs } from '../../../lib/sqs.mjs';
 import { assertKept, get, post, queen, succeeded, take } from './client.mjs';
 
 export const FORMAT_10 = {
+    async 'the worker of a definition'() {
+        const define = (id, uptimeMs, retryLimit) =>
+            post(`/api/v1/workers/${id}/definitions?uptimeMs=${uptimeMs}`, { queues: { deployed: { options: { retryLimit } } } });
+        await define('later', 0, 7);
+        return async () => assertKept((await define('earlier', 86_400_000, 1)).queues.deployed.options, { retryLimit: 7 });
+    },
+
     async 'the signs that only SQS has read a queue'() {
         const QueueName = 'read-by-sqs';
         const sqs = new Sqs(queen);

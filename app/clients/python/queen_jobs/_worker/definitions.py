@@ -17,6 +17,9 @@ from .._http.encoding import to_json
 from .work_options import QueueWork
 
 TASKS_IN_A_REQUEST = 100  # Each request is one transaction, which locks its queues.
+# A request that fails after this time may be too much for a busy database. Later ones shrink.
+SLOW_SECONDS = 10
+FEWEST_TASKS_IN_A_REQUEST = 10
 # The time between tries to make the worker known to a broker that may have no record of it.
 REGISTER_SECONDS = 30
 
@@ -36,6 +39,7 @@ class Definitions:
         self._broker = broker
         self._worker_id = worker_id
         self._started_at = time.monotonic()
+        self._batch_size = TASKS_IN_A_REQUEST
         # The tasks whose definitions the broker has accepted, by queue.
         self._accepted: dict[str, QueueWork] = {}
         # When to send them all again, because the broker may have no record of some.
@@ -113,16 +117,21 @@ class Definitions:
     async def _send(self, tasks: list[QueueWork], post: Post) -> Sent:
         """Never raises."""
         sent = Sent()
-        for first in range(0, len(tasks), TASKS_IN_A_REQUEST):
-            await self._send_batch(tasks[first : first + TASKS_IN_A_REQUEST], post, sent)
+        while tasks:
+            batch = tasks[: self._batch_size]
+            tasks = tasks[self._batch_size :]
+            await self._send_batch(batch, post, sent)
         return sent
 
     async def _send_batch(self, tasks: list[QueueWork], post: Post, sent: Sent) -> None:
         """The broker refuses a request whole, so it is halved until the task at fault is alone."""
         queues = {task.queue: task.definition for task in tasks}
+        start = time.monotonic()
         try:
             answer = await post(queues)
         except Exception as error:
+            if time.monotonic() - start >= SLOW_SECONDS:
+                self._batch_size = max(self._batch_size // 2, FEWEST_TASKS_IN_A_REQUEST)
             others_may_pass = len(tasks) > 1 and (_refuses_content(error) or not _is_json(queues))
             if others_may_pass:
                 half = math.ceil(len(tasks) / 2)
