@@ -13,7 +13,8 @@ if TYPE_CHECKING:
     StoredPayload: TypeAlias = T
 else:
     # FastAPI validates what a route returns. A deleted or invalid payload must not fail the route.
-    StoredPayload = T | Any
+    # With Any instead of object, pydantic would drop T from the OpenAPI schema.
+    StoredPayload = T | object
 
 
 class RateLimit(TypedDict):
