@@ -44,6 +44,12 @@ describe('the backend for Django', { timeout: 600000, skip: !python && 'needs Py
     }
     const queue = (name) => fetch(`${context.instance.url}/api/v1/resources/queues/${name}`);
 
+    it('exports its released names, also through the file in the examples', async () => {
+        const program = 'from queen_jobs.django import Backend, Context; print(Backend.__name__, Context.__name__)';
+        const options = { cwd: `${checkout}/docs/examples`, env: { ...process.env, PYTHONPATH: packages } };
+        assert.match(await run(python, ['-c', program], options), /^Backend Context$/m);
+    });
+
     it("passes a project's tests without the schema or the broker", async (t) => {
         await manage(t, 'test');
         for (const name of ['default', 'mail']) assert.equal((await queue(name)).status, 404);
