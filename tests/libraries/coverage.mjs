@@ -6,7 +6,7 @@ const IS_MEASURED = Boolean(NODE_V8_COVERAGE || COVERAGE_PROCESS_START);
 const SAVE_MS = 3000; // A frozen driver never saves.
 const SAVE_AT_SIGNAL = `
     import { takeCoverage } from 'node:v8';
-    process.on('SIGUSR2', () => {
+    process.on('SIGALRM', () => {
         takeCoverage();
         process.kill(process.pid, 'SIGKILL');
     });`;
@@ -18,7 +18,7 @@ export const COVERAGE_ENV = IS_MEASURED
 /** Kills a driver that was started with COVERAGE_ENV. */
 export async function killDriver({ child, ended }) {
     if (IS_MEASURED) {
-        child.kill('SIGUSR2');
+        child.kill('SIGALRM');
         await Promise.race([ended, sleep(SAVE_MS)]);
     }
     child.kill('SIGKILL');

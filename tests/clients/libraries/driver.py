@@ -213,7 +213,7 @@ async def async_read_token():
 settings = {"group": os.environ.get("GROUP"), "token": (read_token, async_read_token)[ASYNC] if "TOKEN_FILE" in os.environ else None}
 jobs = (FakeJobs, AsyncFakeJobs)[ASYNC]() if "FAKE" in os.environ else (Jobs, AsyncJobs)[ASYNC](**settings)
 if "COVERAGE_PROCESS_START" in os.environ:
-    signal.signal(signal.SIGUSR2, save_coverage_and_die)
+    signal.signal(signal.SIGALRM, save_coverage_and_die)
 if "HEALTH" in os.environ:
     threading.Thread(target=report_health, daemon=True).start()
 if "SECOND_QUEUE" in os.environ:
