@@ -1134,7 +1134,7 @@ create table queen.worker_queues (
     place int not null,
     queue text not null,
     consumer_group text not null,
-    stuck boolean not null default false, -- the worker can start no job of this queue
+    stuck boolean not null default false,
     primary key (worker, place),
     foreign key (worker) references workers(key) on delete cascade
 );
