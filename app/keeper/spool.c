@@ -52,8 +52,9 @@ struct spool {
 };
 
 PG_STATEMENT(check_statement, "spool_check",
-             "select needs_key, spread, dedups from queen.spool_queues_v1($1)", PG_TEXT_ARRAY);
-enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS };
+             "select needs_key, spread, dedups, is_ordered from queen.spool_queues_v1($1)",
+             PG_TEXT_ARRAY);
+enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS, CHECK_IS_ORDERED };
 
 PG_STATEMENT(store_statement, "spool_store",
              "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
@@ -292,7 +293,8 @@ static bool batch_spread(struct spool *spool, const PGresult *r)
     spool->checked = true;
     for (int row = 0; row < PQntuples(r); row++)
         spool_batch_spread(b, b->segments[row], pg_get_int4(r, row, CHECK_SPREAD),
-                           pg_get_bool(r, row, CHECK_DEDUPS));
+                           pg_get_bool(r, row, CHECK_DEDUPS),
+                           pg_get_bool(r, row, CHECK_IS_ORDERED));
     spool_batch_order(b);
     spool->sent = mem_realloc(spool->sent, b->count * sizeof(struct batch_segment *));
     return b->spread_digest != 0;

@@ -98,17 +98,20 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
     return true;
 }
 
-/* A segment holds an id once. So a repeat that is no duplicate stays in Default. */
-void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups)
+/* A segment holds an id once. So a repeat that is no duplicate stays where it is. */
+void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups,
+                        bool is_ordered)
 {
-    if (spread == 0 || !slice_is(s->partition, DEFAULT_PARTITION))
+    bool leaves_default = spread != 0 && slice_is(s->partition, DEFAULT_PARTITION);
+    bool leaves_jobs = is_ordered && slice_is(s->partition, JOB_PARTITION);
+    if (!leaves_default && !leaves_jobs)
         return;
+    struct slice label = partition_label(s->partition);
     size_t left = 0;
     for (size_t i = 0; i < s->count; i++) {
         const struct txn_hash *hash = &s->items[i].message.hash;
         struct spool_record place = {.queue = s->queue,
-                                     .partition =
-                                         spread_partition(&b->arena, s->partition, spread, hash)};
+                                     .partition = spread_partition(&b->arena, label, spread, hash)};
         struct batch_segment *target = segment_of(b, &place);
         if (segment_claim_id(b, target, *hash))
             segment_add_item(target, s->items[i]);
@@ -117,7 +120,7 @@ void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t 
     }
     s->count = left;
     s->settled = left == 0;
-    b->spread_digest = b->spread_digest * 8191 + (uint64_t)spread;
+    b->spread_digest = b->spread_digest * 8191 + (uint64_t)spread + leaves_jobs;
 }
 
 static int item_compare(const void *left, const void *right)

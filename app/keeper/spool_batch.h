@@ -43,9 +43,11 @@ void spool_batch_clear(struct spool_batch *b);
 MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record *record);
 
 /* Moves the items of a segment for Default to the segments of their partitions, which it adds to
- * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window. */
-void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread,
-                        bool dedups);
+ * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window.
+ * is_ordered: it exists and is no job queue, so items for the job partition are moved too. A worker
+ * binds a task's items for that partition when it cannot look up their queue. */
+void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups,
+                        bool is_ordered);
 
 /* Restores the order of the spool in segments that spool_batch_spread() has added to. */
 void spool_batch_order(struct spool_batch *b);

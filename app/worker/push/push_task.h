@@ -3,7 +3,7 @@
  * It costs no statement if the worker's lists show the queue as the task expects it. A missing
  * queue can thus go unnoticed: just after its deletion, or while PostgreSQL is away. The items are
  * then bound for the job partition, for which log_queue_create_v1 creates a job queue. That also
- * holds for their records in the spool. */
+ * holds for their records in the spool, which the drain moves if it finds an ordered queue. */
 #ifndef WORKER_PUSH_TASK_H
 #define WORKER_PUSH_TASK_H
 

@@ -133,4 +133,20 @@ describe('the requests of a task', () => {
         for (const queue of [missing, ordered]) await c.queen.take(queue, ['a'], {}, { waitMs: 30000 });
         assert.notEqual((await optionsOf(ordered)).leaseScope, 'message');
     });
+
+    it('keep the order and the deduplication of an ordered queue through the spool', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        await duringOutage(keyless, async () => {
+            for (const transactionId of 'ab') await push(queue, { transactionId }, { host: keyless });
+            await keyless.queen.post('/api/v1/push', { items: [{ queue, transactionId: 'c', payload: 1 }] });
+            await push(queue, { transactionId: 'd' }, { host: keyless });
+        });
+        await until(async () => {
+            const { json } = await push(queue, { transactionId: 'a' }, { host: keyless });
+            return json[0].status === 'duplicate';
+        }, 'the spool has drained');
+        await c.queen.take(queue, [...'abcd'], { batch: 10, partitions: 1 });
+        assert.equal((await c.queen.pop(queue)).status, 204);
+    });
 });
