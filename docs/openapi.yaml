@@ -2935,6 +2935,7 @@ paths:
         A replay needs `queue`. One call moves up to `limit` dead letters (500, at most 1,000) or about 4 MiB to the end of their partitions, in their original order and in
         one transaction. Repeat it until `remaining` is 0, passing the first answer's `to` so that messages that fail again are left alone. Repeated and concurrent calls
         replay each dead letter once. Those without a payload stay and are counted in `unreadable`.
+        A job with a receipt also stays if its group does not read the queue. The last call warns of such jobs, and earlier ones may count them in `remaining`.
         With a filter, each call counts the remaining matches, so a larger `limit` helps when there are very many dead letters.
 
         **Without `onlyFailedGroup`, every group of the queue receives a replayed message again**; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages

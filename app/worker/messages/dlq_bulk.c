@@ -4,6 +4,7 @@
 #include "worker/messages/dlq.h"
 
 #include "base/clock.h"
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
@@ -16,7 +17,7 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
-    "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups,"
+    "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups, stranded,"
     " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id)"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
@@ -28,6 +29,7 @@ enum {
     PLAN_UNREADABLE,
     PLAN_UPTO,
     PLAN_GROUPS,
+    PLAN_STRANDED,
     PLAN_HELD,
     PLAN_KEEPS_ID
 };
@@ -55,6 +57,7 @@ struct bulk {
     struct uuid start_at; /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
     int64_t replayable, unreadable, upto_us;
+    int64_t stranded; /* dlq_is_stranded_v1 */
     bool has_next;
     struct uuid next;
     struct slice groups; /* a JSON array */
@@ -71,6 +74,11 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
 static int bulk_answer(const struct bulk *bulk, struct buf *body)
 {
     audit_done(bulk->admin.audit, (int64_t)bulk->letter_count);
+    if (bulk->stranded > 0)
+        request_warn(bulk->admin.r,
+                     "jobs with a receipt that stay dead, because their group does not read the "
+                     "queue: %lld; start its consumer, and replay them again",
+                     (long long)bulk->stranded);
     BUF_PUT_LITERAL(body, "{\"success\":true,\"dryRun\":");
     json_write_bool(body, bulk->dry_run);
     buf_printf(body, ",\"replayed\":%zu,\"remaining\":%lld,\"unreadable\":%lld,\"to\":",
@@ -185,6 +193,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     }
     bulk->replayable = pg_get_int8(r, 0, PLAN_REPLAYABLE);
     bulk->unreadable = pg_get_int8(r, 0, PLAN_UNREADABLE);
+    bulk->stranded = pg_get_int8(r, 0, PLAN_STRANDED);
     bulk->upto_us = pg_get_time_us(r, 0, PLAN_UPTO);
     bulk->has_next = !pg_is_null(r, 0, LETTER_ID);
     if (bulk->has_next)

@@ -73,18 +73,65 @@ for (const route of ['by id', 'by address', 'in bulk']) {
             await flow.ack(holder);
             assert.deepEqual(await consumer.handle('completed'), REFUSED);
         });
+    });
+}
 
-        it('leaves the job dead if its group was removed', async () => {
+describe('a job whose group was removed', { concurrency: true }, () => {
+    const unsubscribe = (queue) => finish(c, ['unsubscribe', queue, '--group', 'g', '--yes'], { warns: true });
+
+    /* Only the first of its dead jobs has a receipt. */
+    async function queueWithoutGroup() {
+        const { queue, consumer } = await deadJob();
+        await c.queen.push(queue, ['b']);
+        await consumer.handle('dlq', { once: false });
+        await unsubscribe(queue);
+        return queue;
+    }
+
+    for (const route of ['by id', 'by address']) {
+        it(`is not replayed ${route}`, async () => {
             const { queue } = await deadJob();
-            await finish(c, ['unsubscribe', queue, '--group', 'g', '--yes'], { warns: true });
+            await unsubscribe(queue);
             const [letter] = await deadLetters(c.queen, queue);
             const { path, body } = replayRequests(letter)[route];
             const answer = await c.queen.post(path, body);
             assert.equal(answer.status, 400);
             assert.match(answer.json.error, /receipt.*"g" does not read the queue/);
         });
+    }
+
+    for (const filter of [[], ['--cause', 'declined']]) {
+        it(`stays dead while queenctl replays the others ${filter.join(' ')}`, async () => {
+            const queue = await queueWithoutGroup();
+            const { out, err } = await finish(c, ['dlq', 'replay', queue, ...filter, '--yes'], { warns: true });
+            assert.equal(out, 'Replayed 1, 0 remaining.\n');
+            assert.match(err, /their group does not read the queue: 1/);
+            assert.deepEqual((await deadLetters(c.queen, queue)).map((letter) => letter.transactionId), ['a']);
+        });
+    }
+
+    it('fills no step, and is replayed once its group is back', async () => {
+        const queue = await queueWithoutGroup();
+        const step = async () => (await replay(queue, 'in bulk', { limit: 1 })).json;
+        assert.equal((await step()).replayed, 1);
+        const { replayed, remaining } = await step();
+        assert.deepEqual([replayed, remaining], [0, 0]);
+
+        await c.queen.pop(queue, { consumerGroup: 'g', subscriptionMode: 'new' });
+        await step();
+        assert.deepEqual(await consumerOf(c.queen, queue).handle('completed'), REFUSED);
     });
-}
+
+    it('returns to another group in which it died', async () => {
+        const { queue } = await deadJob();
+        const other = consumerOf(c.queen, queue, 'other');
+        await other.handle('dlq');
+        await unsubscribe(queue);
+        const { json } = await replay(queue, 'in bulk');
+        assert.deepEqual([json.replayed, json.remaining], [1, 0]);
+        assert.deepEqual(await other.handle('completed'), REFUSED);
+    });
+});
 
 describe('a replay', { concurrency: true }, () => {
     it('by queenctl keeps the id', async () => {

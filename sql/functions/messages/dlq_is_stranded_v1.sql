@@ -1,0 +1,13 @@
+-- dlq_is_stranded_v1: whether a dead letter must wait for the return of its group. Its job has a
+-- receipt, so a copy for the other groups would write again. The planner inlines the function.
+--
+-- Parameters: p_letter   as of dlq_selects_v1
+--             p_readers  the groups that read its queue
+-- Tables:     those of dlq_keeps_id_v1
+-- Locks:      none
+create or replace function queen.dlq_is_stranded_v1(p_letter queen.log_dlq, p_readers text[])
+returns boolean
+language sql stable
+as $$
+    select p_letter.consumer_group <> all (p_readers) and queen.dlq_keeps_id_v1(p_letter.id);
+$$;
