@@ -31,7 +31,9 @@ begin
                   from queen.queues q join queen.queue_definitions d on d.queue_id = q.id where q.name = any (p_queues)
                   order by 1, 2) as k (queue, key),
                  lateral (select from queen.schedules s where s.queue = k.queue and s.key = k.key for update) as l;
-    return query select * from queen.definitions_create_v1(p_queues, p_options, p_may_configure => true);
+    return query
+    select * from queen.definitions_create_v1(p_queues, p_options, p_may_configure => true, p_locks_all => true);
+    -- Another call may have created one of them meanwhile.
     perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
     if p_worker is not null then
         v_worker := queen.defining_worker_add_v1(p_worker, p_uptime_ms, p_queues);

@@ -32,7 +32,8 @@ begin
                 from (select distinct o.queue
                       from (select x.queue, x.job_queue from queen.outbox x
                             where x.id >= outbox_read_v1.id order by x.id limit p_most_rows) as o
-                      where o.job_queue order by 1) as n;
+                      where o.job_queue and (select true from queen.queues q where q.name = o.queue) is null
+                      order by 1) as n;
             end if;
             dedups := true;
             spread := case when partition = 'Default' then queen.queue_spread_v1(queue) else 0 end;
