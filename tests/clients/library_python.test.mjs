@@ -26,7 +26,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     for (const module of ['test_children', 'test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
-    it('passes the tests of requests', (t) => unittest(t, ['test_requests', 'test_gunicorn']));
+    it('passes the tests of requests', (t) => unittest(t, ['test_requests', 'test_secrets', 'test_gunicorn']));
 
     it('passes test_monitoring.py', (t) => unittest(t, 'test_monitoring'));
 

@@ -2,6 +2,7 @@
 
 import monitor
 import sentry_sdk
+import test_secrets
 from case import until
 from task_case import TaskCase
 
@@ -28,3 +29,16 @@ class Reports(TaskCase):
         sentry_sdk.flush()
         self.assertIn("/api/v1/push", "".join(monitor.envelopes))
         self.assertNotIn("/api/v1/pop", "".join(monitor.envelopes))
+
+
+class BlockingSecrets(test_secrets.Blocking):
+    def assert_hidden(self, error):
+        monitor.envelopes.clear()
+        sentry_sdk.capture_exception(error)
+        report = "".join(monitor.envelopes)
+        self.assertTrue('"vars"' in report)
+        self.assertEqual(report.count(test_secrets.TOKEN), 0, test_secrets.places_of_token(error))
+
+
+class AsyncSecrets(BlockingSecrets):
+    blocks = False

@@ -17,7 +17,15 @@ import httpx
 
 from .._errors import QueenError, log
 from .connections import Request
-from .credentials import FirstToken, Token, bearer, split_url, without_secret
+from .credentials import (
+    FirstToken,
+    Token,
+    bearer,
+    current_token,
+    drop_frames,
+    split_url,
+    without_secret,
+)
 from .encoding import to_json
 from .patches import HTTPX, Patch, patch_of
 from .transport import is_hang_up, send
@@ -116,7 +124,8 @@ class Broker:
     async def _new_authorization(self, seconds: float) -> str | None:
         if self._basic:
             return self._basic
-        return await bearer(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
+        token = await current_token(self._token, seconds, blocks=self.blocks, loop=self.token_loop)
+        return bearer(token)
 
     async def request(
         self, method: str, path: str, body: object = None, seconds: float = REQUEST_SECONDS
@@ -155,8 +164,10 @@ class Broker:
                 "Queen's URL is not valid; percent-encode its password"
             ) from None
         except httpx.ReadTimeout as error:
+            drop_frames(error)
             raise TimeoutError(f"Queen did not answer within {request.seconds} seconds") from error
         except httpx.RequestError as error:
+            drop_frames(error)
             host = httpx.URL(self._url).netloc.decode()
             raise URLError(f"no answer from Queen at {host}: {error!r}") from error
         return _content_of(response, request)

@@ -17,6 +17,13 @@ URL_WITH_USER = re.compile(
 )
 
 
+class Secret(str):
+    """Error trackers and debug pages show the repr of each local variable."""
+
+    def __repr__(self) -> str:
+        return "[token]"
+
+
 class FirstToken:
     """The token of a call's first request. It also tells whose call that is."""
 
@@ -31,12 +38,13 @@ def split_url(url: str) -> tuple[str, str | None]:
     if not parts:
         return url, None
     credentials = unquote_to_bytes(f"{parts['user']}:{parts['password'] or ''}")
-    return parts["scheme"] + parts["rest"], f"Basic {base64.b64encode(credentials).decode()}"
+    authorization = Secret(f"Basic {base64.b64encode(credentials).decode()}")
+    return parts["scheme"] + parts["rest"], authorization
 
 
-async def bearer(
+async def current_token(
     token: Token, seconds: float, *, blocks: bool, loop: asyncio.AbstractEventLoop | None
-) -> str | None:
+) -> Secret:
     """An async function runs in `loop`, if given, because it may use that loop's connections."""
     value: object = token
     if callable(token):
@@ -45,18 +53,27 @@ async def bearer(
         value = await _await_token(value, seconds, blocks=blocks, loop=loop)
     if isinstance(value, bytes):
         value = value.decode(errors="replace")
+    return Secret(str(value or "").strip())
 
-    text = str(value or "").strip()
-    fits_header = text.isascii() and text.isprintable()
+
+def bearer(token: Secret) -> Secret | None:
+    fits_header = token.isascii() and token.isprintable()
     if not fits_header:
         raise ValueError("the token has a character that a header cannot hold")
-    return f"Bearer {text}" if text else None
+    return Secret(f"Bearer {token}") if token else None
 
 
 def without_secret(text: str, authorization: str | None) -> str:
     """A proxy's error page may repeat the request's headers."""
     _scheme, _, secret = (authorization or "").partition(" ")
     return text.replace(secret, "[token]") if len(secret) >= MIN_SECRET_LENGTH else text
+
+
+def drop_frames(error: BaseException | None) -> None:
+    """The frames of an HTTP library hold the request's bytes, and so its token."""
+    while error and error.__traceback__:
+        error.__traceback__ = None
+        error = error.__cause__
 
 
 async def _await_token(
