@@ -8,6 +8,10 @@ import { checkout } from '../lib/instance.mjs';
 import { unique, until } from '../lib/queen.mjs';
 import { COVERAGE_ENV, killDriver } from './coverage.mjs';
 
+// It only ends a test that hangs. On a busy machine, a worker with tracers can take a minute to load.
+const PATIENCE_MS = 300_000;
+const OPEN_STATES = ['held', 'scheduled', 'ready', 'running', 'retrying'];
+
 export class Form {
     constructor(context, name, project, command, env) {
         Object.assign(this, { context, name, project, command, env });
@@ -18,7 +22,7 @@ export class Form {
         const driver = start(this.context, ['-C', this.project, ...this.command, ...args],
             { program: 'env', env: { QUEEN_URL: url, DATABASE_URL: `postgresql://queen@/queen?host=${runDir}/postgres`, ...COVERAGE_ENV, ...this.env, ...env } });
         t.after(() => killDriver(driver));
-        driver.until = (check, what = check) => until(check, () => `${what}\n${driver.out.slice(-2000)}${driver.err.slice(-2000)}`, 60000);
+        driver.until = (check, what = check) => until(check, () => `${what}\n${driver.out.slice(-2000)}${driver.err.slice(-2000)}`, PATIENCE_MS);
         driver.says = (text) => driver.until(() => (driver.out + driver.err).includes(text), text);
         driver.starts = () => driver.out.match(/(?<=^start ).*/gm) ?? [];
         driver.becomesHealthy = (wanted) => driver.until(() => driver.out.match(/(?<=^healthy ).*/gm)?.at(-1) === `${wanted}`, `healthy ${wanted}`);
@@ -75,13 +79,17 @@ export async function stop(worker) {
 /* Adds and reads jobs without the library. A payload names what the driver's handler does. */
 export function jobsOf(context) {
     const get = async (queue, id, query = '') => (await context.queen.get(`/api/v1/jobs/${queue}/${id}${query}`)).json;
+    async function poll(queue, id) {
+        const job = await get(queue, id, '?wait=true');
+        return !OPEN_STATES.includes(job.state) && job;
+    }
     return {
         async add(queue, payloads, fields) {
             const { json } = await context.queen.post('/api/v1/push', { items: payloads.map((payload) => ({ queue, payload, ...fields })) });
             return json.map((result) => result.transaction_id);
         },
         get,
-        ended: (queue, id) => get(queue, id, '?wait=true'),
+        ended: (queue, id) => until(() => poll(queue, id), `the job ${id} ends`, PATIENCE_MS),
         outcomes: async (queue, id) => (await get(queue, id)).history.map(({ outcome }) => outcome),
         counts: async (queue) => (await context.queen.get(`/api/v1/jobs/${queue}?limit=0`)).json.counts,
     };
