@@ -13,22 +13,40 @@ export function openTelemetry() {
 }
 
 /**
+ * Makes the request exactly once, whatever the tracers do.
  * @template Result
- * @param {() => Result} call
- * @returns {Result}
+ * @param {() => Promise<Result>} request
+ * @returns {Promise<Result>}
  */
-export function untraced(call) {
+export function untraced(request) {
+    /** @type {Promise<Result> | undefined} */
+    let result;
+    function startOnce() {
+        result ??= new Promise((resolve) => {
+            resolve(request());
+        });
+        return result;
+    }
+
+    try {
+        withoutOpenTelemetry(() => withoutSentry(startOnce));
+    } catch {
+        // A tracer has changed its internals, so the request gets a span.
+    }
+    return startOnce();
+}
+
+/** @param {() => void} call */
+function withoutOpenTelemetry(call) {
     const { context } = openTelemetry();
-    if (!context) return withoutSentry(call);
+    if (!context) return call();
     const suppressed = context.active().setValue(SUPPRESS_TRACING, true);
-    return context.with(suppressed, () => withoutSentry(call));
+    return context.with(suppressed, call);
 }
 
 /**
  * Does what Sentry.suppressTracing() does where Sentry runs without OpenTelemetry.
- * @template Result
- * @param {() => Result} call
- * @returns {Result}
+ * @param {() => void} call
  */
 function withoutSentry(call) {
     const sentry = Reflect.get(globalThis, '__SENTRY__');
@@ -40,6 +58,6 @@ function withoutSentry(call) {
         if (scope !== outer) {
             scope.setSDKProcessingMetadata?.({ __SENTRY_SUPPRESS_TRACING__: true });
         }
-        return call();
+        call();
     });
 }
