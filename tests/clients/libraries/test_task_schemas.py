@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Annotated, Literal, NamedTuple
 from zoneinfo import ZoneInfo
 
-from pydantic import BaseModel, ConfigDict, Field, RootModel, create_model, field_serializer, field_validator
+from pydantic import BaseModel, ConfigDict, Discriminator, Field, RootModel, Tag, create_model, field_serializer, field_validator
 from queen_jobs import FakeJobs
 from task_case import TaskCase
 
@@ -103,6 +103,14 @@ class UnsetFields(TaskCase):
         [label] = received(holding(set[Label], {Label(text="a")})).value
         self.assertEqual(changes(label), {"text": "a"})
         self.assert_arrives_alike(create_model("Outer", patch=(Patch, Field(default_factory=Patch)))())
+
+    def test_but_for_one_that_the_code_of_the_model_looks_up(self):
+        def kind_of(pet):
+            return pet["kind"] if isinstance(pet, dict) else pet.kind
+
+        pets = Annotated[Cat, Tag("cat")] | Annotated[Dog, Tag("dog")]
+        arrived = received(holding(Annotated[pets, Discriminator(kind_of)], Dog(name="Rex")))
+        self.assertEqual(changes(arrived.value), {"name": "Rex", "kind": "dog"})
 
     def test_with_aliases_and_extra_fields(self):
         class Aliased(Patch):

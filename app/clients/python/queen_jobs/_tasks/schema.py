@@ -47,7 +47,7 @@ class _Writer:
     def write(self) -> str:
         every_default = [default for _, defaults in self._defaults for default in defaults]
         distinct = list(dict.fromkeys(every_default))
-        with suppress(ValueError):
+        with suppress(Exception):  # A validator that misses a field may raise anything.
             return self._write_without(set(distinct))
 
         # Some are needed. Literals are omitted last, so that a union keeps its tag and no more.
@@ -62,7 +62,7 @@ class _Writer:
     def _can_omit(self, omitted: set[Default]) -> bool:
         try:
             self._write_without(omitted)
-        except ValueError:
+        except Exception:
             return False
         return True
 
