@@ -36,6 +36,16 @@ static void push_task_make_jobs(struct push_call *push)
             item->partition = SLICE_LITERAL(JOB_PARTITION);
 }
 
+/* Leaves the look-up to the drain of the spool. Otherwise the database could return in time to
+ * store jobs in an ordered queue. */
+static void push_task_defer(struct push_call *push, void (*next)(struct push_call *push))
+{
+    if (push->w->settings.spool)
+        push->spools = true;
+    push_task_make_jobs(push);
+    next(push);
+}
+
 static void queue_look_build(struct pg_job *job, struct pg_params *params)
 {
     pg_param_text(params, TABLE_OWNER(job, struct queue_look, pg.job)->push->items->queue);
@@ -51,8 +61,11 @@ static void queue_look_done(struct pg_job *job, const struct pg_outcome *outcome
         push_task_check(push, look->next);
         return;
     }
-    enum task_queue queue =
-        outcome->status == PG_DONE ? task_guard_read(outcome->result) : TASK_QUEUE_OF_JOBS;
+    if (outcome->status != PG_DONE) {
+        push_task_defer(push, look->next);
+        return;
+    }
+    enum task_queue queue = task_guard_read(outcome->result);
     if (queue == TASK_QUEUE_MISSING) {
         push->done(push, PUSH_CALL_NO_QUEUE);
         return;
@@ -65,9 +78,9 @@ static void queue_look_done(struct pg_job *job, const struct pg_outcome *outcome
 void push_task_check(struct push_call *push, void (*next)(struct push_call *push))
 {
     struct worker *w = push->w;
-    if (!key_guard_can_decide(w, push->r) || !pg_lane_connected(w->push_lane)) {
-        push_task_make_jobs(push);
-        next(push);
+    bool outage = pg_lane_down_for(w->push_lane, w->settings.push_spool_after_ms);
+    if (outage || !key_guard_can_decide(w, push->r)) {
+        push_task_defer(push, next);
         return;
     }
     struct queue_look *look = arena_alloc(request_arena(push->r), sizeof *look);

@@ -13,7 +13,7 @@
 bool push_task_is_in_doubt(const struct push_call *push);
 
 /* Ends the call if the queue is missing. Otherwise it calls next(), possibly from within, and may
- * have changed the items' partitions. All items are for one queue. */
+ * have changed the items' partitions and `spools`. All items are for one queue. */
 void push_task_check(struct push_call *push, void (*next)(struct push_call *push));
 
 #endif

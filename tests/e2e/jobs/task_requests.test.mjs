@@ -15,6 +15,7 @@ const JOB_KINDS = {
 describe('the requests of a task', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
     const keyless = useFarHost(c, { workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '0' } });
+    const patient = useFarHost(c, { workers: 1 });
 
     const send = (method, path, body, { task = 'plain', host = c } = {}) =>
         host.queen.request(method, `/api/v1/${path}`, { headers: { 'Queen-Task': task }, body: JSON.stringify(body) });
@@ -22,6 +23,12 @@ describe('the requests of a task', () => {
     const create = (queue, options) => c.queen.post('/api/v1/definitions/create', { queues: { [queue]: { options } } });
     const optionsOf = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options;
     const assertNoQueue = ({ status, json, text }) => assert.deepEqual([status, json?.code], [404, 'no_such_queue'], text);
+
+    /* The queue must have the message a. A repeat of it waits behind the spool, or joins it. */
+    const untilDrained = (host, queue) => until(async () => {
+        const { json } = await push(queue, { transactionId: 'a' }, { host });
+        return json[0].status === 'duplicate';
+    }, 'the spool has drained');
 
     describe('with a database', { concurrency: true }, () => {
         it('are refused until the queue exists', async () => {
@@ -142,11 +149,20 @@ describe('the requests of a task', () => {
             await keyless.queen.post('/api/v1/push', { items: [{ queue, transactionId: 'c', payload: 1 }] });
             await push(queue, { transactionId: 'd' }, { host: keyless });
         });
-        await until(async () => {
-            const { json } = await push(queue, { transactionId: 'a' }, { host: keyless });
-            return json[0].status === 'duplicate';
-        }, 'the spool has drained');
+        await untilDrained(keyless, queue);
         await c.queen.take(queue, [...'abcd'], { batch: 10, partitions: 1 });
         assert.equal((await c.queen.pop(queue)).status, 204);
+    });
+
+    it('keep the order of an ordered queue through an outage that is too short for the spool', async () => {
+        const queue = unique();
+        await patient.queen.push(queue, ['a']);
+        let waiting;
+        await duringOutage(patient, async () => {
+            waiting = push(queue, { transactionId: 'b' }, { host: patient });
+        });
+        await waiting;
+        await untilDrained(patient, queue);
+        await c.queen.take(queue, ['a', 'b'], { batch: 10, partitions: 1 });
     });
 });
