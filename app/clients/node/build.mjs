@@ -18,26 +18,53 @@ const INSTALLED_TOOLS = '../../../tests/node_modules';
  * For each NAME that a release has used, these are the modules that now have its types.
  */
 const TYPE_PATHS = {
+    acks: ['worker/acks'],
     attempt: ['execution/attempt', 'types'],
     broker: ['http/broker'],
     database: ['client/database', 'types'],
     definitions: ['client/definitions', 'http/broker'],
+    demand: ['worker/demand'],
     endpoint: ['execution/endpoint'],
     errors: ['errors'],
     fake: ['index'],
     fake_broker: ['testing/fake_broker'],
     fake_run: ['testing/fake_run'],
     groups: ['client/groups'],
+    headers: ['client/headers'],
+    heartbeat: ['worker/heartbeat'],
     index: ['index'],
     input: ['client/input', 'client/items', 'types'],
     jobs: ['jobs', 'types'],
+    json: ['http/json'],
+    leases: ['worker/leases'],
+    process_wide: ['execution/process_wide'],
     queues: ['client/queues', 'http/broker'],
+    receipts: ['client/receipts'],
+    reports: ['worker/reports'],
     schema: ['tasks/schema'],
+    shared_adds: ['http/shared_adds'],
+    source: ['worker/source'],
+    starts: ['worker/starts'],
+    stray_errors: ['execution/stray_errors'],
+    suspects: ['worker/suspects'],
     task: ['tasks/task', 'types'],
     task_handlers: ['tasks/task_handlers'],
     task_options: ['tasks/task_options'],
+    tracing: ['tasks/tracing'],
+    transport: ['http/transport'],
+    turns: ['worker/turns'],
+    waiting: ['worker/waiting'],
     work_options: ['worker/work_options'],
     worker: ['worker/worker'],
+};
+
+/** For each NAME, the single types that have moved to another module, or have a new name. */
+const MOVED_TYPES = {
+    errors: { 'JobPostponed as Postponed': 'errors' },
+    fake_broker: { WAITING: 'testing/fake_store' },
+    input: { pathOf: 'http/paths', queryOf: 'http/paths' },
+    shared_adds: { Add: 'http/lane' },
+    worker: { Finished: 'worker/ack_batches', Message: 'worker/acks', Slot: 'worker/slot' },
 };
 
 /**
@@ -100,6 +127,12 @@ function writeTypePaths(stage) {
     for (const [name, modules] of Object.entries(TYPE_PATHS)) {
         const lines = modules.map((module) => `export * from './types/${module}.js';\n`);
         fs.writeFileSync(`${stage}/dist/${name}.d.ts`, lines.join(''));
+    }
+    for (const [name, types] of Object.entries(MOVED_TYPES)) {
+        for (const [type, module] of Object.entries(types)) {
+            const line = `export type { ${type} } from './types/${module}.js';\n`;
+            fs.appendFileSync(`${stage}/dist/${name}.d.ts`, line);
+        }
     }
     // `import` and `require` share their declarations, so that a Task of one fits the other.
     fs.writeFileSync(`${stage}/dist/index.d.mts`, "export * from './index.js';\n");

@@ -137,7 +137,7 @@
 
 /**
  * Gets each failure of an attempt, also a timeout.
- * @typedef {(error: unknown, job: RunningJob) => unknown} OnError
+ * @typedef {(error: unknown, job: Required<RunningJob>) => unknown} OnError
  */
 
 /**

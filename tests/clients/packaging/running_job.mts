@@ -31,3 +31,6 @@ export async function charge(job: RunningJob, tx: Transaction) {
 
 const tenantOf = (job: { headers: Record<string, string> }) => job.headers.tenant;
 new Jobs().define('mail').handle((_payload, job) => tenantOf(job));
+new Jobs().work({ mail: (_payload, job) => tenantOf(job) });
+new Jobs().work([], { around: (job) => tenantOf(job), onError: (_error, job) => tenantOf(job) });
+new Jobs().work(handlers, { onError: (_error, job: RunningJob) => job.id });

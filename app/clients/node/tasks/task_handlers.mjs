@@ -12,14 +12,18 @@ import { inSpan } from './tracing.mjs';
  * @typedef {QueueWork} TaskHandler
  */
 
-/** @typedef {Handlers | readonly TaskHandler[]} Work */
+/**
+ * @typedef {(payload: any, job: Required<RunningJob>) => unknown} WorkerHandler
+ * @typedef {Record<string, WorkerHandler> | readonly TaskHandler[]} Work
+ */
 
 /**
  * Wraps each attempt. `run` calls the handler, and what this function returns is the job's result.
- * @typedef {(job: RunningJob, run: () => Promise<unknown>) => unknown} Around
+ * @template [Job=RunningJob]
+ * @typedef {(job: Job, run: () => Promise<unknown>) => unknown} Around
  */
 
-/** @typedef {WorkerOptions & { around?: Around }} WorkOptions */
+/** @typedef {WorkerOptions & { around?: Around<Required<RunningJob>> }} WorkOptions */
 
 /**
  * A running worker.
@@ -50,7 +54,7 @@ export function workOf(work, given) {
     const isValidAround = around == null || typeof around === 'function';
     if (!isValidAround) throw new TypeError('around must be a function that takes job and run');
 
-    const records = work.map((record) => wrap(record, around));
+    const records = work.map((record) => wrap(record, /** @type {Around} */ (around)));
     return [records, { contain, holdSlots, ...options }];
 }
 

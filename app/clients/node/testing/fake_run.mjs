@@ -63,7 +63,8 @@ export class Fake {
         const isForeign = task instanceof Task && !this.#ownTasks.has(task);
         if (isForeign && jobs.length === 0) {
             this.#broker.warn(
-                `Queen warns: the task ${task.name} belongs to another client, so this fake does not get its jobs`,
+                `Queen warns: the task ${task.name} belongs to another client, ` +
+                    'so this fake does not get its jobs',
             );
         }
         return jobs;

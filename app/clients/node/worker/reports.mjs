@@ -40,7 +40,7 @@ export class Reports {
             fields,
         );
         try {
-            await this.#onError?.(error, job);
+            await this.#onError?.(error, /** @type {Required<RunningJob>} */ (job));
         } catch (thrown) {
             this.warn(
                 `onError failed for the job ${job.id} of ${job.queue}: ${errorText(thrown)}`,
