@@ -20,7 +20,10 @@ export async function startRelay(t, target, tls) {
         return relay.onPush({ response, forward, pass });
     });
     await once(relay.server.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => relay.server.close().closeAllConnections());
+    t.after(() => {
+        relay.server.close();
+        relay.server.closeAllConnections();
+    });
     relay.url = `http${tls ? 's' : ''}://127.0.0.1:${relay.server.address().port}`;
     return relay;
 }

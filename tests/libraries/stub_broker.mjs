@@ -34,7 +34,10 @@ export async function startStub(t) {
         return stub.onRequest({ method, url, response, answer });
     });
     await once(stub.server.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => stub.server.close().closeAllConnections());
+    t.after(() => {
+        stub.server.close();
+        stub.server.closeAllConnections();
+    });
     stub.url = `http://127.0.0.1:${stub.server.address().port}`;
     return stub;
 }
