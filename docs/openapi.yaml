@@ -621,6 +621,7 @@ paths:
         '201':
           description: Created
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PushResult'}}}}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         '429': {$ref: '#/components/responses/QueueFull'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/pop/queue/{queue}:
@@ -689,6 +690,7 @@ paths:
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Batch'}}}
         '204': {description: No message is available.}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/pop/queue/{queue}/partition/{partition}:
     get:
@@ -719,6 +721,7 @@ paths:
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Batch'}}}
         '204': {description: No message is available.}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/pop/queues:
     post:
@@ -763,6 +766,7 @@ paths:
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Batch'}}}
         '204': {description: No message is available.}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/pop:
     get:
@@ -1192,6 +1196,7 @@ paths:
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
                   pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/export:
@@ -3735,6 +3740,7 @@ paths:
                 required: [results]
                 properties:
                   results: {type: array, items: {$ref: '#/components/schemas/TimerResult'}}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/timers/{queue}:
     get:
@@ -3896,6 +3902,7 @@ paths:
         '200':
           description: OK
           content: {application/json: {schema: {$ref: '#/components/schemas/Schedule'}}}
+        '404': {$ref: '#/components/responses/NoTaskQueue'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
     get:
@@ -5884,6 +5891,11 @@ components:
                     consumerGroups: {type: array, items: {type: string}, description: From the oldest to the newest}
     NotFound:
       description: It does not exist.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    NoTaskQueue:
+      description: The request has the header Queen-Task, and its queue does not exist.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
