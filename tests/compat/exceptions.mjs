@@ -280,7 +280,7 @@ const WRONG_REFUSALS = [
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
     {
-        releases: [...SEVENTH, '6036d3ea'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
+        releases: [...SEVENTH, '6036d3ea', '0395f1c3'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
         error: "[…]+ [ + '--[…]' + ] - []", corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
     },
     ...[
