@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from .._errors import QueenError, is_not_found
 from .._http.broker import POLL_SECONDS, Broker, T
 from .._http.encoding import name_of, path_of, present
+from .._http.shared_adds import Push
 from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .core import Core, store
 from .input import camel_case, check_new_job, item_of, time_of, timer_of
@@ -408,7 +409,8 @@ class Calls:
         )
 
     async def _push(self, queue: str, items: list[dict[str, Any]]) -> list[Added]:
-        return await self._write(queue, lambda broker: store(broker, queue, items))
+        push = Push(queue, items)
+        return await self._write(queue, lambda broker: store(broker, push))
 
     async def _write(self, queue: str, write: Callable[[Broker], Awaitable[T]]) -> T:
         """Writes to a queue, and warns unless it is a job queue."""

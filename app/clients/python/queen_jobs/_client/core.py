@@ -3,10 +3,9 @@
 import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
 
 from .._http.broker import Broker
-from .._http.shared_adds import push
+from .._http.shared_adds import Push, send_push
 from .._types import Added
 from .callers import Callers
 from .database import execute
@@ -42,10 +41,10 @@ class Core:
         await result
 
 
-async def store(broker: Broker, queue: str, items: list[dict[str, Any]]) -> list[Added]:
+async def store(broker: Broker, push: Push) -> list[Added]:
     """Pushes the items, and raises unless each is stored or is a duplicate."""
-    results = await push(broker, queue, items)
-    for item, result in zip(items, results, strict=False):
+    results = await send_push(broker, push)
+    for item, result in zip(push.items, results, strict=False):
         if result["status"] == "failed":
             raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
         if "flow" in item and not result.get("flow"):

@@ -70,6 +70,12 @@ class Broker:
         self.task: TaskKind | None = None
         self.first_token: FirstToken | None = None
 
+    def __copy__(self) -> "Broker":
+        """Each call makes a copy, and the default way takes several times as long."""
+        other = object.__new__(type(self))
+        other.__dict__ = dict(vars(self))
+        return other
+
     def with_mode(self, *, blocks: bool) -> "Broker":
         other = copy.copy(self)
         other.blocks = blocks

@@ -4,9 +4,11 @@ import json
 from typing import Any
 from urllib.parse import quote
 
+_encoder = json.JSONEncoder(allow_nan=False, separators=(",", ":"))
+
 
 def to_json(value: object) -> str:
-    return json.dumps(value, allow_nan=False, separators=(",", ":"))
+    return _encoder.encode(value)
 
 
 def present(**fields: object) -> dict[str, Any]:

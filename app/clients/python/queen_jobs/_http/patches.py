@@ -1,5 +1,6 @@
 """Finds out what the application's tracers and mocks have done to an HTTP library."""
 
+import functools
 import sys
 from enum import IntEnum
 from types import FunctionType
@@ -43,13 +44,26 @@ def patch_of(methods: Methods) -> Patch:
     for module, class_name, name in methods:
         owner = getattr(sys.modules.get(module), class_name, None)
         method = getattr(owner, name, None)
-        while _is_tracer(method):
-            strongest = Patch.TRACER
-            method = getattr(method, "__wrapped__", None)
-        is_replaced = method is not None and not f"{_module_of(method)}.".startswith(f"{module}.")
-        if is_replaced:
-            return Patch.MOCK
+        if method is None:
+            continue
+        is_function = type(method) is FunctionType
+        patch = _judge_function(method, module) if is_function else _judge(method, module)
+        if patch > strongest:
+            strongest = patch
     return strongest
+
+
+def _judge(method: Any, module: str) -> Patch:
+    patch = Patch.NONE
+    while _is_tracer(method):
+        patch = Patch.TRACER
+        method = getattr(method, "__wrapped__", None)
+    is_replaced = method is not None and not f"{_module_of(method)}.".startswith(f"{module}.")
+    return Patch.MOCK if is_replaced else patch
+
+
+# Every add asks. Only a function can be a key, because a proxy equals the function that it wraps.
+_judge_function = functools.lru_cache(_judge)
 
 
 def _is_tracer(method: Any) -> bool:

@@ -1,5 +1,6 @@
 """Sends pushes. It decides which adds may share a request, and which push may be repeated."""
 
+import json
 import time
 from dataclasses import dataclass
 from datetime import datetime
@@ -16,20 +17,29 @@ LOOKUP_SECONDS = 10
 SAFE_WINDOW_SECONDS = 120  # Covers a push, the look-up and the repeat.
 
 
-async def push(broker: Broker, queue: str, items: list[dict[str, Any]]) -> Results:
+class Push:
+    """Jobs for one queue. They are encoded at once, before the caller can change a payload."""
+
+    def __init__(self, queue: str, items: list[dict[str, Any]]) -> None:
+        self.queue = queue
+        self.items = items
+        self.json = to_json(items)
+
+
+async def send_push(broker: Broker, push: Push) -> Results:
     """Returns the broker's result for each item."""
     if broker.is_mocked():  # A mock must see each job.
-        return list(await broker.request("POST", "push", {"items": items}))
-    text = to_json(items)[1:-1]  # Before the caller can change a payload.
-    kinds = {_kind_of(item) for item in items}
+        return list(await broker.request("POST", "push", {"items": json.loads(push.json)}))
+    text = push.json[1:-1]
+    kinds = {_kind_of(item) for item in push.items}
     authorization = await broker.authorization()
-    target = _Target(broker, queue, authorization, is_plain=kinds == {"plain"})
-    if len(items) != 1:
+    target = _Target(broker, push.queue, authorization, is_plain=kinds == {"plain"})
+    if len(push.items) != 1:
         return await target.post(text)
 
-    [item] = items
+    [item] = push.items
     names = {str(item[field]) for field in ("transactionId", "uniqueKey") if field in item}
-    lane = (broker.url, broker.task, authorization, queue, *kinds)
+    lane = (broker.url, broker.task, authorization, push.queue, *kinds)
     return await share(lane, Add(text, names, target.post, broker.blocks))
 
 

@@ -15,6 +15,7 @@ from .._client.transactions import add_statement
 from .._errors import QueenError, is_not_found
 from .._http.broker import Broker
 from .._http.encoding import name_of, path_of, present, to_json
+from .._http.shared_adds import Push
 from .._task_types import (
     AddOptions,
     BatchOptions,
@@ -370,8 +371,8 @@ class AsyncTask(BaseTask[T, P, R]):
         if tx is not None and self.options.get("encryption_enabled"):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
         if tx is None or self._core.is_fake:
-            copy = _copy_of(items)
-            return await self._with_queue(lambda broker: store(broker, self.name, copy))
+            push = Push(self.name, items)
+            return await self._with_queue(lambda broker: store(broker, push))
         await self._core.execute(tx, add_statement(self.name, items), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
 
