@@ -1,7 +1,8 @@
--- dlq_flows_lock_v1: locks the strict jobs of some dead letters. A replay does so first, because a fire may hold such
--- a row while it waits for a partition or a cursor.
+-- dlq_flows_lock_v1: locks the rows in flows of some dead letters' jobs. A replay does so first, because a fire may
+-- hold such a row while it waits for a partition or a cursor. Without the lock, the replay could skip its row and
+-- complete unnoticed.
 --
--- Returns:    whether there are any
+-- Returns:    whether any of them is strict
 -- Tables:     log_dlq, flow_jobs (read)
 -- Locks:      flow_jobs FOR UPDATE ascending by queue and id, as pushes take them
 create or replace function queen.dlq_flows_lock_v1(p_ids uuid[])
@@ -9,12 +10,13 @@ returns boolean
 language plpgsql
 as $$
 declare
-    c_jobs constant uuid[] := array(select f.message_id
-                                    from unnest(p_ids) as u (id), queen.flow_job_of_letter_v1(u.id) as f
-                                    where f.is_strict);
+    v_jobs uuid[];
+    v_has_strict boolean;
 begin
-    perform from queen.flow_jobs f where f.message_id = any (c_jobs)
+    select array_agg(f.message_id), bool_or(f.is_strict) is true into v_jobs, v_has_strict
+    from unnest(p_ids) as u (id), queen.flow_job_of_letter_v1(u.id) as f;
+    perform from queen.flow_jobs f where f.message_id = any (v_jobs)
     order by f.queue, coalesce(f.job_id, f.timer_key), f.message_id for update;
-    return c_jobs <> '{}';
+    return v_has_strict;
 end
 $$;

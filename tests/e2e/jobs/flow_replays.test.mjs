@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { flowKey } from '../../lib/flow_key.mjs';
+import { countBlocked, hold } from '../../lib/hold.mjs';
 import { passHours } from '../../lib/internals/clock.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { lockFailedJobsSql } from '../../lib/internals/flow_rows.mjs';
+import { until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen({ workers: 1 });
 const as = (consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' });
@@ -66,4 +68,24 @@ describe('the job after a member that has long been dead', { concurrency: 4 }, (
             await flow.is(starts ? { z: 'open' } : { a: 'failed', z: 'held' });
         });
     }
+});
+
+describe('a replay that meets the keeper at its job', () => {
+    it('still counts, even if it completes before the keeper looks again', async (t) => {
+        const flow = await deadInBoth({});
+        await passHours(c.instance, 2, false);
+        await STEPS.runs(flow, 'g');
+        await STEPS.completes(flow, 'g');
+        await flow.is({ a: 'failed', z: 'held' });
+
+        const unlock = await hold(c.instance, lockFailedJobsSql(flow.queue));
+        t.after(unlock);
+        let hasEnded = false;
+        const replay = STEPS.runs(flow, 'h')
+            .then(() => STEPS.completes(flow, 'h'))
+            .finally(() => (hasEnded = true));
+        await until(async () => hasEnded || await countBlocked(c.instance) > 0, 'the replay ends or waits');
+        await Promise.all([unlock(), replay]);
+        await flow.is({ z: 'open' });
+    });
 });

@@ -19,6 +19,9 @@ export async function settledFlow(instance, key) {
 /** Locks a held job as a cancel does. @type {(queue: string, id: string) => string} */
 export const lockHeldJobSql = (queue, id) => `select from queen.log_timers where queue = '${queue}' and timer_key = '${id}' for update`;
 
+/** Locks failed jobs as the keeper's step does. @type {(queue: string) => string} */
+export const lockFailedJobsSql = (queue) => `select from queen.flow_jobs where queue = '${queue}' and state = 'failed' for update`;
+
 /** Lets a key's cooldowns run out. @param {import('../instance.mjs').Instance} instance @param {string} key */
 export const endCooldowns = (instance, key) => instance.psql(`
     update queen.flow_jobs set ended_at = ended_at - (cools_until - now()), cools_until = now()
