@@ -25,6 +25,9 @@ from .child import serve
 from .probe import start_probe
 from .supervisor import Supervisor
 
+NamesOf = Callable[[str], list[str]]
+"""Returns the names by which --queues and --exclude-queues select one of the broker's queues."""
+
 
 class CannotWork(Exception):
     """Ends the command without a traceback."""
@@ -39,7 +42,8 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="N",
         help="child processes, each with one job at a time (default: one a core)",
     )
-    add("--queues", type=lambda text: text.split(","), metavar="A,B", help="run only these queues")
+    add("--queues", type=_list_of, metavar="A,B", help="run only these queues")
+    add("--exclude-queues", type=_list_of, metavar="A,B", help="run all queues but these")
     add(
         "--timeout-seconds",
         type=float,
@@ -74,6 +78,10 @@ def _count_cores() -> int:
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
+
+
+def _list_of(text: str) -> list[str]:
+    return text.split(",")
 
 
 def _address_of(text: str) -> tuple[str, int]:
@@ -118,6 +126,7 @@ def work(
     records_of: Callable[[Around | None], list[QueueWork]],
     given: Namespace,
     on_lost: OnError | None = None,
+    names_of: NamesOf = lambda queue: [queue],
 ) -> None:
     """Runs this process as the parent or as a child.
 
@@ -131,7 +140,7 @@ def work(
     if descriptor:
         _run_child(client, records, int(descriptor), on_error)
         return
-    chosen = _choose(records, given.queues)
+    chosen = _choose(records, given, names_of)
     options = _options_of(given, _parent_reporter(on_error, on_lost))
     _run_parent(client, chosen, options, given.health)
 
@@ -160,14 +169,21 @@ def _run_parent(
             raise CannotWork(failure)
 
 
-def _choose(records: list[QueueWork], queues: list[str] | None) -> list[QueueWork]:
-    if not queues:
-        return records
-    known = [record.queue for record in records]
-    for queue in queues:
-        if queue not in known:
-            raise CannotWork(f"--queues names {queue!r}, but the queues are {', '.join(known)}")
-    return [record for record in records if record.queue in queues]
+def _choose(records: list[QueueWork], given: Namespace, names_of: NamesOf) -> list[QueueWork]:
+    known = dict.fromkeys(name for record in records for name in names_of(record.queue))
+
+    def select(option: str, names: list[str]) -> list[QueueWork]:
+        for name in names:
+            if name not in known:
+                raise CannotWork(f"{option} names {name!r}, but the queues are {', '.join(known)}")
+        return [record for record in records if set(names).intersection(names_of(record.queue))]
+
+    included = select("--queues", given.queues) if given.queues else records
+    excluded = select("--exclude-queues", given.exclude_queues or [])
+    chosen = [record for record in included if record not in excluded]
+    if not chosen:
+        raise CannotWork("--exclude-queues leaves no queue to run")
+    return chosen
 
 
 def _parent_reporter(on_error: OnError | None, on_lost: OnError | None) -> OnError:
