@@ -2,7 +2,8 @@
 //
 //   QUEEN_BENCH_MINUTES (10)
 import { sleep } from '../lib/wait.mjs';
-import { EMPTY_JOBS, ratesOf } from './libraries.mjs';
+import { contest } from './contest.mjs';
+import { EMPTY_JOBS } from './libraries.mjs';
 import { startProcess } from './libraries/process.mjs';
 import { taskJobs } from './library_systems.mjs';
 import { alterSystem, onPlainInstance } from './measure.mjs';
@@ -50,7 +51,7 @@ async function watch(instance, rate) {
 }
 
 export async function endurance() {
-  const { Queen: peak } = await ratesOf('Node', EMPTY_JOBS, ['Queen']);
+  const { Queen: peak } = await contest('Node', EMPTY_JOBS, ['Queen']);
   console.log(`The peak is ${peak} jobs a second.`);
   await onPlainInstance({ workers: '' }, (instance) => watch(instance, peak / 2));
 }

@@ -1,6 +1,8 @@
 // Queen's tasks, pg-boss and BullMQ on Valkey, behind the interface of job_systems.mjs.
-import { Jobs } from '../../app/clients/node/index.mjs';
+import { checkout } from '../lib/instance.mjs';
 import { databaseOf, requirePeer } from './job_systems.mjs';
+
+const { Jobs } = await import(`${process.env.QUEEN_BENCH_TREE ?? checkout}/app/clients/node/index.mjs`);
 
 const PG_BOSS_FETCHERS = 10;
 
@@ -8,16 +10,25 @@ const PG_BOSS_FETCHERS = 10;
  * @typedef {{keyOf: (job: Job) => string, concurrency: number}} Limit of the jobs that have the same key
  * @typedef {import('./job_systems.mjs').JobSystem & {fanIn: (members: Job[], final: Job) => Promise<unknown>}} FlowSystem */
 
-/** @param {{url: string}} instance @param {string} queue @param {{limit?: Limit}} [settings] @returns {Promise<FlowSystem>} */
-export async function taskJobs({ url }, queue, { limit } = {}) {
-  const jobs = new Jobs({ url }), task = jobs.define(queue);
+/** Jobs take turns among the tasks.
+ * @param {{url: string}} instance @param {string} queue @param {{limit?: Limit, names?: string[]}} [settings] names of the tasks
+ * @returns {Promise<FlowSystem>} */
+export async function taskJobs({ url }, queue, { limit, names = [queue] } = {}) {
+  const jobs = new Jobs({ url });
+  const tasks = names.map((name) => jobs.define(name));
+  const taskOf = (/** @type {Job} */ { n = 0 }) => tasks.at(n % tasks.length);
   const flowOf = (/** @type {Job} */ job) => limit && { flow: { key: `${queue}-${limit.keyOf(job)}`, concurrency: limit.concurrency } };
+  async function addMany(/** @type {Job[]} */ payloads) {
+    for (const task of tasks) {
+      const own = payloads.filter((payload) => taskOf(payload) === task);
+      await task.addMany(own.map((payload) => ({ payload, ...flowOf(payload) })));
+    }
+  }
   return {
-    add: (payloads) => (payloads.length === 1 ? task.add(payloads[0], flowOf(payloads[0]))
-      : task.addMany(payloads.map((payload) => ({ payload, ...flowOf(payload) })))),
-    fanIn: (members, final) => task.addMany(
+    add: (payloads) => (payloads.length === 1 ? taskOf(payloads[0]).add(payloads[0], flowOf(payloads[0])) : addMany(payloads)),
+    fanIn: (members, final) => tasks[0].addMany(
       [...members.map((payload) => ({ payload, flow: { key: queue } })), { payload: final, flow: { key: queue, after: 'completed' } }]),
-    consume: async (concurrency, handle) => jobs.work([task.handle((job) => handle(job))], { concurrency }).stop,
+    consume: async (concurrency, handle) => jobs.work(tasks.map((task) => task.handle((job) => handle(job))), { concurrency }).stop,
   };
 }
 

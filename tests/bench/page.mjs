@@ -71,6 +71,7 @@ const asReported = (heading) => (results) => results.table(heading);
 /** By the names of SECTIONS in published.mjs, and then by the page's headings. @type {Record<string, Record<string, Table[]>>} */
 const TABLES = {
   jobs: { 'Job libraries': libraries },
+  tasks: { 'Many tasks and flows': [asReported('Backlogs'), asReported('Arrivals')] },
   endurance: { 'A long run': [asReported('Endurance')] },
   waits: { 'Waits of jobs': [waits] },
   everyday: { 'Everyday load': [asReported('Everyday'), applications] },

@@ -21,6 +21,7 @@ import { sustained } from './soak.mjs';
 import { sqs } from './sqs.mjs';
 import { standby } from './standby.mjs';
 import { statements } from './statements.mjs';
+import { tasks } from './tasks.mjs';
 import { waits } from './waits.mjs';
 import { work } from './work.mjs';
 
@@ -35,6 +36,7 @@ export const PARTS = {
   jobs,
   latency,
   libraries,
+  tasks,
   sqs,
   sustained,
   work,

@@ -23,6 +23,7 @@ export const SECTIONS = {
   waits: onBothDisks(['waits']),
   jobs: [...['^Node, add', '^Node, .*slots', '^Python, add', '^Python, .*slots'].map((loads, i) => run('libraries', loads, 0, i + 1)),
     run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
+  tasks: ['^Node', '^Python'].map((loads, i) => run('tasks', loads, 0, i + 1)),
   endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
   flows: [run('flows')],
   everyday: [run('everyday', EVERYDAY_LOADS)],

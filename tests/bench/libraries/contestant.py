@@ -1,7 +1,8 @@
-"""Answers each Run of libraries.mjs with a Python library's jobs per second, as contestant.mjs does for Node."""
+"""Answers each Run of contest.mjs with a Python library's figure, as contestant.mjs does for Node."""
 
 import asyncio
 import json
+import statistics
 import sys
 import time
 from collections.abc import Callable
@@ -10,9 +11,9 @@ import uvloop
 from systems import SYSTEMS, Run, execute
 
 
-async def first_job(count: Callable[[], int]) -> None:
+async def until(condition: Callable[[], object]) -> None:
     async with asyncio.timeout(60):
-        while not count():
+        while not condition():
             await asyncio.sleep(0.01)
 
 
@@ -23,12 +24,12 @@ async def rate_of(run: Run, count: Callable[[], int]) -> float:
             await asyncio.sleep(0.01)
         return (count() - before) / (time.monotonic() - began)
 
-    await first_job(count)
+    await until(count)
     await during(run["warmupSeconds"], 0.2)
     return await during(run["seconds"], 0.95)
 
 
-async def measure(run: Run) -> float:
+async def measure_rate(run: Run) -> float:
     added = 0
     ended: set[int] = set()
 
@@ -54,9 +55,41 @@ async def measure(run: Run) -> float:
             rate = tasks.create_task(rate_of(run, ended.__len__))
         stop = asyncio.Event()
         tasks.create_task(system.work(run.get("slots", 10), stop))
-        await asyncio.gather(rate, first_job(ended.__len__))
+        await asyncio.gather(rate, until(ended.__len__))
         stop.set()
     return rate.result()
+
+
+async def measure_wait(run: Run) -> float:
+    """The median wait in ms."""
+    added_at: dict[int, float] = {}
+    started_at: dict[int, float] = {}
+
+    async def handle(n: int) -> None:
+        started_at[n] = time.monotonic()
+
+    async with SYSTEMS[run["system"]](run, handle) as system, asyncio.TaskGroup() as tasks:
+        stop = asyncio.Event()
+        tasks.create_task(system.work(run["slots"], stop))
+        await system.add_many(range(run["tasks"]))
+        await until(lambda: len(started_at) == run["tasks"])
+        started_at.clear()
+
+        began = time.monotonic()
+        adds = []
+        for arrival in run["arrivals"]:
+            due = arrival["dueMs"] / 1000
+            await asyncio.sleep(began + due - time.monotonic())
+            if due >= run["warmupSeconds"]:
+                added_at[arrival["n"]] = time.monotonic()
+            adds.append(asyncio.ensure_future(system.add(arrival["n"])))
+        await asyncio.gather(*adds, until(lambda: len(started_at) == len(adds)))
+        stop.set()
+    return 1000 * statistics.median(started_at[n] - at for n, at in added_at.items())
+
+
+async def measure(run: Run) -> float:
+    return await (measure_wait(run) if "arrivals" in run else measure_rate(run))
 
 
 with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

@@ -8,10 +8,12 @@ import { checkout } from '../../lib/instance.mjs';
 
 const ANSWER_LIMIT_MS = 180_000;
 
-/** @param {string} script in this folder @returns {Promise<{ask: (request: object) => Promise<any>, end: () => Promise<unknown>}>} */
-export async function startProcess(script) {
+/** @param {string} script in this folder
+ * @param {string} [tree] whose packages it uses
+ * @returns {Promise<{ask: (request: object) => Promise<any>, end: () => Promise<unknown>}>} */
+export async function startProcess(script, tree = checkout) {
   const program = script.endsWith('.py') ? await pythonWith('bench') : process.execPath;
-  const env = { ...process.env, PYTHONPATH: path.join(checkout, 'app/clients/python') };
+  const env = { ...process.env, QUEEN_BENCH_TREE: tree, PYTHONPATH: path.join(tree, 'app/clients/python') };
   const child = spawn(program, [path.join(checkout, 'tests/bench/libraries', script)], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator](), ended = once(child, 'exit');
   child.stdin.on('error', () => {}); // ask() reports the missing answer

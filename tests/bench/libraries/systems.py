@@ -44,12 +44,17 @@ async def with_queen(run: Run, handle: Handler) -> AsyncIterator[System]:
 
     jobs = AsyncJobs(url=run["url"])
 
-    @jobs.task(run["name"])
-    async def task(payload: dict[str, int]) -> None:
+    async def handler(payload: dict[str, int]) -> None:
         await handle(payload["n"])
 
-    yield System(run["database"], lambda n: task.add({"n": n}), lambda numbers: task.add_many({"payload": {"n": n}} for n in numbers),
-                 lambda slots, stop: jobs.work([task], concurrency=slots, stop=stop))
+    tasks = [jobs.task(f"{run['name']}-{i}")(handler) for i in range(run["tasks"])]
+
+    async def add_many(numbers: range) -> None:
+        for i, task in enumerate(tasks):
+            await task.add_many({"payload": {"n": n}} for n in numbers if n % len(tasks) == i)
+
+    yield System(run["database"], lambda n: tasks[n % len(tasks)].add({"n": n}), add_many,
+                 lambda slots, stop: jobs.work(tasks, concurrency=slots, stop=stop))
 
 
 @asynccontextmanager
@@ -79,10 +84,14 @@ async def with_pgqueuer(run: Run, handle: Handler) -> AsyncIterator[System]:
     async def task(job: Any) -> None:
         await handle(int(job.payload))
 
+    def entrypoint(n: int) -> str:
+        return f"job{n % run['tasks']}"
+
     async def work(slots: int, stop: asyncio.Event) -> None:
         manager = QueueManager(queries)
         manager.shutdown = stop
-        manager.entrypoint("job")(task)
+        for n in range(run["tasks"]):
+            manager.entrypoint(entrypoint(n))(task)
         await manager.run(batch_size=slots // 2, max_concurrent_tasks=slots)  # the largest batch that it allows
 
     async def keep_session(connection: object) -> None:
@@ -92,8 +101,8 @@ async def with_pgqueuer(run: Run, handle: Handler) -> AsyncIterator[System]:
         connection = await asyncpg.connect(database)
         queries = Queries(AsyncpgDriver(connection) if run.get("callers") == 1 else AsyncpgPoolDriver(pool))
         await queries.install()
-        yield System(database, lambda n: queries.enqueue("job", b"%d" % n),
-                     lambda numbers: queries.enqueue(["job"] * len(numbers), [b"%d" % n for n in numbers], [0] * len(numbers)), work)
+        yield System(database, lambda n: queries.enqueue(entrypoint(n), b"%d" % n),
+                     lambda numbers: queries.enqueue(list(map(entrypoint, numbers)), [b"%d" % n for n in numbers], [0] * len(numbers)), work)
         await connection.close()
 
 
