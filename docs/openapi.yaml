@@ -846,6 +846,7 @@ paths:
                   description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                 error: {type: string, description: The reason kept with a dead letter.}
                 delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                unstarted: {$ref: '#/components/schemas/AckUnstarted'}
                 result: {$ref: '#/components/schemas/JobResult'}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 answer: {type: string, enum: [counts]}
@@ -1046,6 +1047,7 @@ paths:
                             description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                           error: {type: string, description: The reason kept with a dead letter.}
                           delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                          unstarted: {$ref: '#/components/schemas/AckUnstarted'}
                           result: {$ref: '#/components/schemas/JobResult'}
                           consumerGroup: {$ref: '#/components/schemas/Name'}
                 requiredLeases: {type: array, items: {type: string}}
@@ -5936,6 +5938,7 @@ components:
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
     AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 315,360,000 is moved into that range.'}
+    AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
@@ -6130,6 +6133,7 @@ components:
           description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
         error: {type: string, description: The reason kept with a dead letter.}
         delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+        unstarted: {$ref: '#/components/schemas/AckUnstarted'}
         result: {$ref: '#/components/schemas/JobResult'}
         consumerGroup: {$ref: '#/components/schemas/Name'}
     Next:

@@ -186,6 +186,8 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
     BUF_PUT_LITERAL(body, ",\"acknowledgments\":[");
     for (struct task *task; (task = task_take(tasks)) != NULL;) {
         task_write_ack(body, task);
+        if (task_is_unstarted(task)) /* 0.9.0 does not know the field */
+            call->client.expected_warning = "\"unstarted\"";
         if (task->job.result.dropped) /* the job's report says so */
             call->client.expected_warning = "result was dropped";
         buf_putc(body, TAILQ_EMPTY(tasks) ? ']' : ',');

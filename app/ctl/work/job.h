@@ -40,6 +40,7 @@ struct job {
     /* The handler's result. */
     enum job_outcome outcome;
     enum job_fault fault;
+    bool was_sent;    /* with JOB_UNSTARTED: the handler may have crashed on it after all */
     struct buf error; /* any bytes; empty for a completed job */
     struct result result;
     int64_t delay_s;

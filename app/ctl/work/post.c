@@ -177,9 +177,10 @@ static void exchange_judge_failure(const struct exchange *exchange, const struct
     struct job *job = exchange->job;
     long answer_bytes = 0;
     curl_easy_getinfo(connection->channel.curl, CURLINFO_HEADER_SIZE, &answer_bytes);
+    job->was_sent = channel_has_sent(&connection->channel);
     if (result == CURLE_ABORTED_BY_CALLBACK)
         job_end(job, JOB_STOPPED, "the request was abandoned");
-    else if (!channel_has_sent(&connection->channel))
+    else if (!job->was_sent)
         job_end(job, JOB_UNSTARTED, "cannot reach %s: %s", post->shown_url, connection->error);
     else if (result == CURLE_OPERATION_TIMEDOUT)
         job_end(job, JOB_FAILED, "timed out after %lld s", (long long)post->handler.timeout_s);

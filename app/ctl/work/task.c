@@ -51,6 +51,13 @@ struct task *task_take(struct tasks *tasks)
     return task;
 }
 
+bool task_is_unstarted(const struct task *task)
+{
+    if (task->job.outcome == JOB_STOPPED)
+        return task->number == 0;
+    return task->job.outcome == JOB_UNSTARTED && !task->job.was_sent;
+}
+
 void task_write_ack(struct buf *body, const struct task *task)
 {
     static const char *const ids[] = {"transactionId", "partitionId", "leaseId"};
@@ -72,6 +79,8 @@ void task_write_ack(struct buf *body, const struct task *task)
         else
             json_write_string(body, buf_slice(&job->error));
     }
+    if (task_is_unstarted(task))
+        BUF_PUT_LITERAL(body, ",\"unstarted\":true");
     if (job->result.text.n > 0) {
         BUF_PUT_LITERAL(body, ",\"result\":");
         buf_put_slice(body, buf_slice(&job->result.text));

@@ -56,12 +56,27 @@ static void ack_results_write(struct buf *json, struct ack_item *const *items, s
         buf_putc(json, '}');
 }
 
+static void ack_unstarted_write(struct buf *json, struct ack_item *const *items, size_t count)
+{
+    size_t written = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!items[i]->unstarted)
+            continue;
+        buf_put_slice(json, slice_of(written++ > 0 ? "," : ",\"unstarted\":{"));
+        ack_key_write(json, items[i]);
+        BUF_PUT_LITERAL(json, "true");
+    }
+    if (written > 0)
+        buf_putc(json, '}');
+}
+
 void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
 {
     bool first = true;
     buf_putc(json, '{');
     ack_delays_write(json, items, count);
     ack_results_write(json, items, count);
+    ack_unstarted_write(json, items, count);
     for (size_t i = 0; i < count; i++) {
         const struct ack_item *item = items[i];
         if (item->status == ACK_COMPLETED || item->reason.n == 0)

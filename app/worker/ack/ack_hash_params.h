@@ -1,4 +1,4 @@
-/* The parameter of log_ack_by_hash_v1 that holds error texts, delays and results. */
+/* The parameter of log_ack_by_hash_v1 that holds error texts, delays, results and unstarted. */
 #ifndef WORKER_ACK_HASH_PARAMS_H
 #define WORKER_ACK_HASH_PARAMS_H
 

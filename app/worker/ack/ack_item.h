@@ -35,6 +35,7 @@ struct ack_item {
     struct uuid partition_id;
     bool lacks_partition; /* the client has sent no usable id: the item is ACK_UNRESOLVABLE */
     enum ack_status status;
+    bool unstarted;      /* only with ACK_RETRY: the delivery counts as no attempt */
     struct slice reason; /* why it failed; empty = none */
     int64_t delay_ms;    /* -1 = the queue decides; otherwise from ack_item_set_delay() */
     struct slice result; /* from ack_item_set_result(): as stored; p NULL = none, empty = dropped */

@@ -7,9 +7,9 @@
 
 PG_STATEMENT(job_statement, "ack_jobs",
              "select ordinal, outcome, queue"
-             " from queen.job_ack_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+             " from queen.job_ack_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
              PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
-             PG_INT8_ARRAY, PG_BYTEA_ARRAY);
+             PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_BOOL_ARRAY);
 enum { JOB_ORDINAL, JOB_OUTCOME, JOB_QUEUE };
 
 static void job_build(struct pg_job *job, struct pg_params *params)
@@ -26,6 +26,7 @@ static void job_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY_IF(params, PG_TEXT, g->count, items[i]->reason.n > 0, ack_error_cut(items[i]->reason));
     PG_ARRAY_IF(params, PG_INT8, g->count, items[i]->delay_ms >= 0, items[i]->delay_ms);
     PG_ARRAY_IF(params, PG_BYTEA, g->count, items[i]->result.p != NULL, items[i]->result);
+    PG_ARRAY(params, PG_BOOL, g->count, items[i]->unstarted);
 }
 
 static void job_verdict(struct ack_item *item, struct slice outcome)

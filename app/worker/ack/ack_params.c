@@ -42,8 +42,26 @@ void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct 
         ack_item_set_result(item, w, arena, is_job, v.raw);
 }
 
+void ack_unstarted_read(struct json_value v, struct ack_item *item)
+{
+    struct err err;
+    if (!json_present(v))
+        return;
+    if (!json_field_bool(v, "unstarted", &item->unstarted, &err))
+        input_warn("%s, so it was ignored", err.text);
+    if (item->unstarted && item->status != ACK_RETRY) {
+        input_warn("unstarted was ignored: it needs the status retry");
+        item->unstarted = false;
+    }
+    if (item->unstarted && item->reason.n > 0) {
+        input_warn("error was ignored: an unstarted message keeps its last error");
+        item->reason = (struct slice){0};
+    }
+}
+
 struct ack_fields {
     struct json_value transaction_id, partition_id, status, lease_id, reason, delay, result;
+    struct json_value unstarted;
 };
 
 static bool ack_item_read(const struct ack_call *call, struct ack_item *item, struct json_value v,
@@ -57,6 +75,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
                                         {"error", &f.reason},
                                         {"delaySeconds", &f.delay},
                                         {"result", &f.result},
+                                        {"unstarted", &f.unstarted},
                                         {"consumerGroup", NULL},
                                         {"answer", NULL}};
     /* Only a single ack has the last two beside the other fields. */
@@ -78,6 +97,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
         item->partition_id = (struct uuid){0};
     item->status = ack_status_of(f.status, status);
     ack_delay_read(f.delay, arena, item);
+    ack_unstarted_read(f.unstarted, item);
     ack_result_read(call->w, f.result, job_id_offset(&item->partition_id) >= 0, arena, item);
     return true;
 }

@@ -23,5 +23,7 @@ enum ack_status ack_status_of(struct json_value v, struct slice text);
 void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item);
 void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct arena *arena,
                      struct ack_item *item);
+/* Reads unstarted into an item that has its status and reason. */
+void ack_unstarted_read(struct json_value v, struct ack_item *item);
 
 #endif

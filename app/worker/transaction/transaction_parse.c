@@ -192,6 +192,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     struct ack_item *ack = &t->acks[t->ack_count++];
     struct txn_entry *entry = &t->entries[t->entry_count];
     struct json_value transaction_id, partition_id, status, group, lease_id, reason, delay, result;
+    struct json_value unstarted;
     const struct json_field fields[] = {{"transactionId", &transaction_id},
                                         {"partitionId", &partition_id},
                                         {"status", &status},
@@ -199,6 +200,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
                                         {"leaseId", &lease_id},
                                         {"error", &reason},
                                         {"result", &result},
+                                        {"unstarted", &unstarted},
                                         {"delaySeconds", &delay},
                                         {"type", NULL}};
     struct slice partition = {0}, status_text = {0}, lease = SLICE_LITERAL("");
@@ -221,6 +223,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     ack->status = ack_status_of(status, status_text);
     ack_delay_read(delay, p->arena, ack);
     json_field_prose(reason, p->arena, &ack->reason);
+    ack_unstarted_read(unstarted, ack);
     entry->ack = ack;
     name_lease(p, lease);
     if (!uuid_read(partition, &key.partition_id)) {

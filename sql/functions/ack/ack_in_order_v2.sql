@@ -53,6 +53,11 @@ begin
         end if;
     elsif p_signal.status = 'retry' then
         v_pause := coalesce(case when p_signal.offset >= (select p.log_start from queen.log_partition_v1(p_row.partition_id) as p) then v_delay end, '0');
+        -- A batch has one count, so the attempt stands if an open message before this one may have run.
+        if queen.ack_is_unstarted_v1(p_errors, p_signal.hashes ->> 0, p_signal.status)
+           and (p_signal.offset = p_new + 1 or p_row.lease_conflated) then
+            p_row.attempt_count := greatest(p_row.attempt_count - 1, 0);
+        end if;
     elsif p_signal.status is null and p_new >= p_row.batch_end then
         if p_row.lease_conflated then
             p_result := p_result || jsonb_build_object('conflated', p_new - p_row.committed - 1);

@@ -5,7 +5,7 @@
 --             p_hashes   16-byte hashes; p_statuses: completed, failed, retry, dlq; aligned
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
 --             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own.
---                        "delays" has their delaySeconds in the same way.
+--                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold

@@ -44,7 +44,8 @@ begin
     from span s
     cross join lateral (
         select array_agg(m.off) as offsets, array_agg(m.hash) as hashes, array_agg(m.status) as statuses,
-               array_agg(p_errors ->> m.token) as errors, array_agg(round(1000 * (c_delays -> m.token)::numeric)::bigint) as delays
+               array_agg(p_errors ->> m.token) as errors, array_agg(round(1000 * (c_delays -> m.token)::numeric)::bigint) as delays,
+               array_agg(queen.ack_is_unstarted_v1(p_errors, m.token, m.status)) as unstarted
         from (select c.off, c.status, c.hash, c.token from counted c where c.status <> 'completed'
               union all
               select o.off, 'retry', null, null
@@ -87,7 +88,7 @@ begin
     where c.partition_id = c_id and c.consumer_group = p_cursor.consumer_group and c.generation = p_cursor.generation;
 
     if exists (select from queen.job_ack_v1(c_id, p_cursor.consumer_group, '', coalesce(v_rows.offsets, '{}'), v_rows.hashes,
-                                            v_rows.statuses, v_rows.errors, v_rows.delays) as a
+                                            v_rows.statuses, v_rows.errors, v_rows.delays, p_unstarted => v_rows.unstarted) as a
                where a.outcome = 'dying') then
         v_letters := queen.job_dying_v1(c_id, p_cursor.worker_id);
         update queen.log_consumers c set released_signal = 'dlq'

@@ -24,7 +24,9 @@ begin
     into v_answer
     from queen.job_ack_v1(p_partition_id, p_group, p_worker, array_fill(p_offset, array[cardinality(p_hashes)]), p_hashes, p_statuses,
                           array(select p_errors ->> t from unnest(c_tokens) as t),
-                          array(select round(1000 * (p_errors -> 'delays' -> t)::numeric)::bigint from unnest(c_tokens) as t)) as a;
+                          array(select round(1000 * (p_errors -> 'delays' -> t)::numeric)::bigint from unnest(c_tokens) as t),
+                          p_unstarted => array(select queen.ack_is_unstarted_v1(p_errors, u.token, u.status)
+                                               from unnest(c_tokens, p_statuses) as u (token, status))) as a;
     return v_answer;
 end
 $$;

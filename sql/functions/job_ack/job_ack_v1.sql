@@ -1,17 +1,19 @@
 -- job_ack_v1: the authoritative ack of rows: each item names one, and affects no other.
 --
 -- Parameters: p_partition_id, p_group  the cursor; p_worker  the lease id; '' = none
---             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results  aligned; the last three may be NULL
+--             p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results, p_unstarted  aligned; the last four may be NULL
+--             p_unstarted  true only beside retry: the delivery counts as no attempt
 -- Returns:    a row for each item. outcome: of job_outcome_v1, or for a message without a row:
 --             noop (it is completed again, or by job_late_success_v1), dead (it has a dead letter), stale (any other nack), unknown (there is no such cursor).
 --             queue: its name, if waiting polls should look again
 -- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over completed.
 -- Tables:     log_jobs (update, delete), log_failures, job_attempts (insert), log_dlq, queues, log_groups (read), those of job_cursor_settle_v1,
---             job_late_ack_v1, job_late_success_v1, job_letters_acked_v1, job_attempt_entry_v1 and job_attempts_trim_v1
+--             job_late_ack_v1, job_late_success_v1, job_letters_acked_v1, jobs_front_v1, job_attempt_entry_v1 and job_attempts_trim_v1
 -- Locks, in order: the cursor FOR UPDATE, unless only delivered jobs are completed; log_jobs FOR UPDATE ascending by offset;
 --             those of job_renew_acked_v1
 create or replace function queen.job_ack_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[], p_hashes bytea[],
-                                            p_statuses text[], p_errors text[], p_delays_ms bigint[], p_results bytea[] default null)
+                                            p_statuses text[], p_errors text[], p_delays_ms bigint[], p_results bytea[] default null,
+                                            p_unstarted boolean[] default null)
 returns table (ordinal int, outcome text, queue text)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -25,6 +27,7 @@ declare
     v_group_id bigint;
     v_cursor queen.log_consumers;
     v_now timestamptz;
+    v_front timestamptz; -- of jobs_front_v1; NULL = no item is unstarted
     v_outcomes text[];
     v_renews text[];
     v_listed bigint[];
@@ -67,6 +70,9 @@ begin
                         where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.o
                         limit 1 for update) as j;
     v_now := clock_timestamp();
+    if true = any (p_unstarted) then
+        v_front := queen.jobs_front_v1(v_cursor, v_group_id, v_now);
+    end if;
 
     with items as materialized (
         select u.*, j.job, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
@@ -78,7 +84,8 @@ begin
                     when u.status = 'completed' then 'noop'
                     when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off) then 'dead'
                     else 'stale' end as outcome
-        from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results) with ordinality as u (off, hash, status, error, delay_ms, result, ord)
+        from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results, p_unstarted)
+             with ordinality as u (off, hash, status, error, delay_ms, result, unstarted, ord)
         left join lateral (select x as job, x.ctid as place from queen.log_jobs x
                            where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.off
                            limit 1) as j on true
@@ -91,8 +98,11 @@ begin
         where j.ctid = d.place and d.wins and d.outcome = 'completed' and j.reason is null
     ), nacked as (
         update queen.log_jobs j
-        set due_at = case when d.outcome = 'dropped' then 'infinity' else v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms) end,
-            reason = nullif(d.outcome, 'postponed'), leased_at = null, ended_at = v_now,
+        set due_at = case when d.outcome = 'dropped' then 'infinity'
+                          when d.unstarted and coalesce(d.delay_ms, 0) = 0 and queen.job_is_first_delivery_v1(d.job) then v_front
+                          else v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms) end,
+            reason = nullif(d.outcome, 'postponed'), leased_at = null,
+            attempts = j.attempts - (d.unstarted is true)::int, ended_at = case when d.unstarted then j.ended_at else v_now end,
             failures = j.failures + (d.status = 'failed')::int, last_error = coalesce(d.error, j.last_error), renews = null
         from decided d
         where j.ctid = d.place and d.wins and d.outcome in ('postponed', 'dropped')
@@ -103,7 +113,7 @@ begin
         select e.*
         from decided d, queen.job_attempt_entry_v1(v_queue, d.job, replace(d.status, 'retry', 'postponed'),
                                                    case when d.status <> 'completed' then d.error end, d.result, d.hash, v_now) as e
-        where d.wins and d.outcome <> 'dying'
+        where d.wins and d.outcome <> 'dying' and d.unstarted is not true
         returning "offset", attempts
     )
     select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
@@ -132,7 +142,7 @@ begin
         perform queen.job_renew_acked_v1(v_renews);
     end if;
     if c_settles then
-        perform queen.job_cursor_settle_v1(p_partition_id, p_group, v_group_id, v_now, p_offsets[1]);
+        perform queen.job_cursor_settle_v1(p_partition_id, p_group, v_group_id, coalesce(v_front, v_now), p_offsets[1]);
     end if;
     return query
     select o.ord::int, o.outcome, case when c_settles or v_queue.max_concurrency > 0 then v_queue.name end

@@ -7,6 +7,7 @@
 --             p_claims   their numbers
 -- Returns:    as job_redeliver_v2 and job_deal_v2, with the claim's width. A claim that minPopWaitTime holds has only hold_ms.
 -- Algorithm:  when it is the new jobs' turn, they get as many claims as they can use, and due rows get the others.
+--             Jobs that were given back unstarted go first, and use no turn.
 -- Tables:     those of the functions called
 -- Locks, in order: the cursor FOR UPDATE, those of group_admit_v1 and job_redeliver_v2
 create or replace function queen.job_claim_v2(p_queue queen.queues, p_seen queen.log_consumers, p_group_id bigint, p_start bigint, p_last bigint,
@@ -29,6 +30,7 @@ declare
     v_open int[] := p_claims;               -- those that have nothing yet
     v_ids uuid[] := '{}';                   -- of the jobs that count for a limit
     v_owed int := 0;                        -- claims that are kept for new jobs
+    v_take_turns boolean := true;           -- due rows and new jobs do
     v_full_ms int;                          -- until minPopWaitTime ends
 begin
     select * into v_cursor from queen.log_consumers c
@@ -50,7 +52,10 @@ begin
     if p_queue.min_pop_wait_time > 0 and p_oldest > v_now - interval '1 hour' then
         v_full_ms := p_queue.min_pop_wait_time - 1000 * extract(epoch from v_now - p_oldest);
     end if;
-    if p_oldest is not null and queen.cursor_owes_turn_v1(v_cursor) and (v_full_ms > 0) is not true then
+    if p_due and p_oldest is not null then
+        v_take_turns := queen.jobs_unstarted_at_v1(v_cursor, p_group_id, v_now) is null;
+    end if;
+    if v_take_turns and p_oldest is not null and queen.cursor_owes_turn_v1(v_cursor) and (v_full_ms > 0) is not true then
         v_owed := least(greatest(p_last - p_start + 1, 0), cardinality(p_claims), v_room);
     end if;
     if not p_due then
@@ -62,6 +67,8 @@ begin
         loop
             if take >= 0 then
                 v_cursor.released_at := v_now;
+            end if;
+            if take >= 0 and v_take_turns then
                 v_cursor.passed_over := case when p_oldest is not null then queen.cursor_passed_over_v1(v_cursor.passed_over, p_start - 1) end;
             end if;
             return next;

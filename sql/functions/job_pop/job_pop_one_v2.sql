@@ -30,6 +30,7 @@ declare
     v_admitted record;
     v_ids uuid[];       -- of the jobs that count for a limit; NULL = there is none
     v_dealt int;
+    v_take_turns boolean := true; -- as in job_claim_v2
 begin
     select q, g.id as group_id, p.last_offset, d.due, k as cursor into v_seen
     from queen.queues q
@@ -63,7 +64,10 @@ begin
     end if;
     v_now := clock_timestamp();
 
-    if v_seen.due and v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor) then
+    if v_seen.due and v_cursor.committed < v_seen.last_offset then
+        v_take_turns := queen.jobs_unstarted_at_v1(v_cursor, v_seen.group_id, v_now) is null;
+    end if;
+    if v_take_turns and v_seen.due and v_cursor.committed < v_seen.last_offset and queen.cursor_owes_turn_v1(v_cursor) then
         if v_cursor.committed + cardinality(p_pops.workers) > v_seen.last_offset then
             return; -- new jobs and due rows share the claims
         end if;
@@ -88,6 +92,8 @@ begin
             end if;
             if v_out.take >= 0 then
                 v_cursor.released_at := v_now;
+            end if;
+            if v_out.take >= 0 and v_take_turns then
                 v_cursor.passed_over := case when v_cursor.committed < v_seen.last_offset
                                              then queen.cursor_passed_over_v1(v_cursor.passed_over, v_cursor.committed) end;
             end if;

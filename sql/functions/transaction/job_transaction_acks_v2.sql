@@ -37,7 +37,8 @@ begin
         select j.id, j.name, j.lease, array_agg(j.ord) as places, array_agg(j.off) as offsets, array_agg(a.hash) as hashes,
                array_agg(a.status) as statuses, array_agg(j.errors ->> encode(a.hash, 'hex')) as errors,
                array_agg(round(1000 * (j.errors -> 'delays' -> encode(a.hash, 'hex'))::numeric)::bigint) as delays,
-               array_agg(decode(j.errors -> 'results' ->> encode(a.hash, 'hex'), 'base64')) as results
+               array_agg(decode(j.errors -> 'results' ->> encode(a.hash, 'hex'), 'base64')) as results,
+               array_agg(queen.ack_is_unstarted_v1(j.errors, encode(a.hash, 'hex'), a.status)) as unstarted
         from jobs j
         cross join lateral (select substr(j.hashes, 16 * n - 15, 16) as hash, queen.ack_status_word_v1(substr(j.statuses, n, 1)) as status
                             from generate_series(1, length(j.statuses)) as n) as a
@@ -45,7 +46,8 @@ begin
     loop
         v_outcomes := array(select a.outcome
                             from queen.job_ack_v1(v_lease.id, v_lease.name, v_lease.lease, v_lease.offsets, v_lease.hashes,
-                                                  v_lease.statuses, v_lease.errors, v_lease.delays, v_lease.results) as a
+                                                  v_lease.statuses, v_lease.errors, v_lease.delays, v_lease.results,
+                                                  v_lease.unstarted) as a
                             order by a.ordinal);
         missing := null;
         if 'completed' <> any (v_outcomes) then

@@ -34,7 +34,7 @@ as $$
     select l.partition_id, l.partition, l.consumer_group, l.head, l.lag, l.oldest,
            greatest(queen.cursor_active_at_v1(l.cursor, p_now), l.active_at),
            case when c.attempt_offset = l.head then c.attempt_count
-                when c.attempt_offset < l.head and greatest(c.batch_end, c.released_end) >= l.head then 1
+                when c.attempt_offset < l.head and greatest(c.batch_end, c.released_end) >= l.head then least(c.attempt_count, 1)
                 else 0 end,
            coalesce(c.batch_retry_count, 0), x.expired_end is not null,
            case when c.lease_conflated and c.batch_end is not null

@@ -21,6 +21,7 @@ export function ack(cursor, lease, marks) {
     recordCoverage(cursor, lease, plan);
 
     cursor.completeBefore(plan.next);
+    if (plan.nack?.unstarted && plan.nack.offset === plan.next) batch.attempt--;
     const dlq = plan.nack?.offset < batch?.end && cursor.nack(plan.nack.offset, plan.nack.status);
     if (liveLease) {
         const dropped = !dlq && cursor.next > plan.next;

@@ -54,7 +54,7 @@ const JOB_CASES = {
     'flow job': ['completed', 'dead', 'cancelled', 'skipped', 'cleared', 'too old', 'open after a failure', 'forgotten',
         'still failed after its retention', 'added again', 'replayed as held'],
     'held job': ['run', 'cancel'],
-    'job delivered': ['again', 'as a replay', 'cut by a limit'],
+    'job delivered': ['again', 'as a replay', 'cut by a limit', 'after it was given back'],
     'retry delivered': ['again', 'as a replay'],
     'stepped aside': ['nacked', 'unnamed', 'after failures in order'],
     'job ack': ['success', 'success dlq', 'success noop', 'invalid or expired lease', 'already committed', 'repeated nack'],

@@ -38,6 +38,18 @@ export const FORMAT_10 = {
         };
     },
 
+    async 'a job that was given back unstarted'() {
+        const queue = 'given-back';
+        await queen.configure(queue, { profile: 'jobs' });
+        await queen.push(queue, ['first', 'second']);
+        const [{ transactionId, partitionId, leaseId }] = (await take(queue, ['first'], { batch: 1 })).messages;
+        await post('/api/v1/ack', { transactionId, partitionId, leaseId, status: 'retry', unstarted: true });
+        return async () => {
+            const [message] = (await take(queue, ['first'], { batch: 1 })).messages;
+            assertKept(message, { deliveryAttempt: 1 });
+        };
+    },
+
     async 'a worker that is stuck on one of its queues'() {
         const queues = [{ queue: 'served' }, { queue: 'stuck', stuck: true }];
         await post('/api/v1/workers/stuck', { kind: 'test', host: 'h', queues });

@@ -37,6 +37,11 @@ export class JobCursor {
     /* What a pop may deliver that began with `offset` and had `count` messages. */
     deliver(lease, offset, count) {
         const { rows, flow, released: fresh, queue } = this;
+        const unstarted = rows.nextUnstarted(offset);
+        if (unstarted) {
+            queue.saw('job delivered: after it was given back');
+            return [rows.deliver(unstarted, lease)];
+        }
         const due = rows.mayGoFirst(fresh.length > 0, offset), row = rows.due(offset, due) ?? due[0];
         if (row) {
             queue.saw(`job delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);

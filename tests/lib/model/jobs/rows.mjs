@@ -6,6 +6,8 @@ import { HOUR } from '../options.mjs';
 const MESSAGES_FOR_A_ROW = 4; // new messages that earn a due row its delivery
 const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0, failures: 0, expiries: 0, error: undefined, copiedAt: null };
 
+const isUnstarted = ({ attempts, copiedAt }) => attempts === 0 && copiedAt === null;
+
 export class Rows {
     all = new Map(); // by offset: NEW_ROW's members, with offset, id and body. The id of a replayed copy is known once it is delivered.
 
@@ -73,6 +75,14 @@ export class Rows {
         return !contested || (known && (lastTurn.isRow || head > lastTurn.head) ? !lastTurn.isRow : isRow) ? due : [];
     }
 
+    /* The job without an attempt that goes before all others, outside the turns. One that was given back with a delay may do so too. */
+    nextUnstarted(offset) {
+        const unstarted = this.inState('ready').filter(isUnstarted).sort((a, b) => a.offset - b.offset);
+        const row = unstarted.find((one) => one.isAtFront || one.offset === offset);
+        if (row) this.lastTurn = null;
+        return row;
+    }
+
     /* The due row at this offset, if none of `others` is older. Within an hour, the random part of a pause decides. */
     due(offset, others) {
         const hourOf = ({ dueAt }) => Math.floor(dueAt / HOUR);
@@ -111,7 +121,11 @@ export class Rows {
     }
 
     /* Applies a mark to its row, and returns whether that became a dead letter. */
-    settle(row, { status, error, delaySeconds, result }) {
+    settle(row, { status, error, delaySeconds, result, unstarted }) {
+        if (unstarted) {
+            this.#takeBack(row, delaySeconds);
+            return false;
+        }
         this.record(row, { retry: 'postponed', dlq: 'failed' }[status] ?? status, { error, result });
         this.queue.saw(`settled: ${status}`);
         const { retryLimit, deadLetterQueue } = this.queue.options;
@@ -130,6 +144,12 @@ export class Rows {
         if (status === 'failed') row.failures++;
         Object.assign(row, { dueAt: this.queue.now + pause, leased: false, error: error ?? row.error });
         return false;
+    }
+
+    #takeBack(row, delaySeconds = 0) {
+        Object.assign(row, { attempts: row.attempts - 1, leased: false, dueAt: this.queue.now + delaySeconds });
+        row.isAtFront = isUnstarted(row) && delaySeconds === 0;
+        if (row.isAtFront) row.dueAt = Math.min(...this.inState('ready').map(({ dueAt }) => dueAt));
     }
 
     #pause(retriesUsed) {

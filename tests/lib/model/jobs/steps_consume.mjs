@@ -16,7 +16,7 @@ const RECENT = 10; // deliveries that a slow client may come back to
 export const isJobId = (partitionId) => partitionId[14] === '8';
 const messageText = ({ offset, id, body, attempt, error }) => `@${offset} ${id} ${body} #${attempt} ${error ?? ''}`;
 const resultText = (result) => [result.error?.split(':')[0], ...['success', 'dlq', 'noop'].filter((flag) => result[flag])].filter(Boolean).join(' ');
-const ackText = ({ cursor, lease }, marks) => `${cursor.name} L${lease?.grantedAt} [${marks.map((m) => `${m.id}:${m.status}${m.delaySeconds ? ' later' : ''}`)}]`;
+const ackText = ({ cursor, lease }, marks) => `${cursor.name} L${lease?.grantedAt} [${marks.map((m) => `${m.id}:${m.status}${m.delaySeconds ? ' later' : ''}${m.unstarted ? ' unstarted' : ''}`)}]`;
 
 export const listLetters = async (t) => (await t.call('GET', `/dlq?queue=${t.queue}&limit=1000`)).messages;
 
@@ -102,15 +102,16 @@ function someMarks({ random, model }, { isBatch, cursor }, messages) {
         const status = random.pick(STATUSES);
         const delaySeconds = !staysInOrder && ['failed', 'retry'].includes(status) && random.chance(0.25) ? 1.5 * HOUR : undefined;
         const result = cursor instanceof JobCursor && status === 'completed' && offset % 3 === 0 ? model.nextEvent() : undefined;
-        return { offset, id, partitionId, status, delaySeconds, result, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
+        const unstarted = status === 'retry' && offset % 3 !== 2;
+        return { offset, id, partitionId, status, delaySeconds, result, unstarted, error: !staysInOrder && status === 'failed' ? `e${model.nextEvent()}` : undefined };
     });
     const firstNack = marks.find(({ status }) => status !== 'completed'); // a plain retry stays in order in any mode
     if (isBatch && firstNack?.status === 'retry' && !firstNack.delaySeconds) for (const mark of marks) mark.error = undefined;
     return random.chance(0.5) ? marks.reverse() : marks;
 }
 
-const ackItems = ({ cursor, lease }, marks) => marks.map(({ id, partitionId, status, error, delaySeconds, result }) => (
-    { transactionId: id, partitionId, leaseId: lease?.id, consumerGroup: cursor.group, status, error, delaySeconds, result }));
+const ackItems = ({ cursor, lease }, marks) => marks.map(({ id, partitionId, status, error, delaySeconds, result, unstarted }) => (
+    { transactionId: id, partitionId, leaseId: lease?.id, consumerGroup: cursor.group, status, error, delaySeconds, result, unstarted }));
 
 function sendAcks(t, delivery, marks, host) {
     const body = { consumerGroup: delivery.cursor.group, acknowledgments: ackItems(delivery, marks) };
