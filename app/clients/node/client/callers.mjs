@@ -15,6 +15,8 @@ export class Callers {
     #broker;
     #group;
     #memory = new Memory();
+    /** @type {Map<Broker['task'], Caller>} */
+    #withFixedToken = new Map();
 
     /**
      * @param {Broker} broker
@@ -39,6 +41,21 @@ export class Callers {
             // The call's first request reports the error of the token function.
             return this.#callerOf(broker, new Memory());
         }
+    }
+
+    /**
+     * The caller of one call of a task. With a fixed token, calls share theirs.
+     * @param {Broker['task']} kind
+     * @returns {Caller | Promise<Caller>}
+     */
+    forTask(kind) {
+        if (this.#broker.hasTokenFunction) return this.current(this.#broker.forCall(kind));
+        let caller = this.#withFixedToken.get(kind);
+        if (!caller) {
+            caller = this.#callerOf(this.#broker.forCall(kind), this.#memory);
+            this.#withFixedToken.set(kind, caller);
+        }
+        return caller;
     }
 
     /** An add in a transaction has no token. */

@@ -372,10 +372,9 @@ export class Task {
      */
     async #withQueue(connection, call) {
         const kind = this.#options.encryptionEnabled ? 'encrypted' : 'plain';
-        const broker = connection.broker.forCall(kind);
-        const caller = await connection.callers.current(broker);
+        const caller = await connection.callers.forTask(kind);
         const queue = new TaskQueue(caller, this.name, this.#definition.options);
-        return queue.use(() => call(broker));
+        return queue.use(() => call(caller.broker));
     }
 
     /**
