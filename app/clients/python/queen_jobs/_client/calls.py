@@ -414,9 +414,8 @@ class Calls:
 
     async def _write(self, queue: str, write: Callable[[Broker], Awaitable[T]]) -> T:
         """Writes to a queue, and warns unless it is a job queue."""
-        broker = self._core.broker.for_call()
-        result = await write(broker)
-        caller = await self._core.callers.current(broker)
+        caller = await self._core.callers.current()
+        result = await write(caller.broker)
         await caller.queues.check(queue)
         return result
 

@@ -39,12 +39,14 @@ def time_of(
     delay_seconds: float | None, run_at: datetime | None, *, required: bool = False
 ) -> dict[str, Any]:
     """Returns the field that says when a job is due, if it has a time."""
+    if delay_seconds is None and run_at is None:
+        if required:
+            raise TypeError("delay_seconds or run_at is required")
+        return {}
     if _is_nan_or_infinite(delay_seconds):
         raise ValueError("delay_seconds must be a finite number")
     if run_at is None:
-        if required and delay_seconds is None:
-            raise TypeError("delay_seconds or run_at is required")
-        return camel_case(present(delay_seconds=delay_seconds))
+        return camel_case({"delay_seconds": delay_seconds})
     if delay_seconds is not None:
         raise TypeError("give delay_seconds or run_at, not both")
     if not isinstance(run_at, datetime) or run_at.utcoffset() is None:

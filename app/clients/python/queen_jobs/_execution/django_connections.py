@@ -6,7 +6,7 @@ It never imports Django.
 import asyncio
 import sys
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
 from typing import Any
 
 from .._errors import log
@@ -30,9 +30,13 @@ def with_fresh_connections(call: Callable[[], T]) -> T:
         _close_old(shared=False)
 
 
-@asynccontextmanager
-async def fresh_shared_connections() -> AsyncIterator[None]:
+def fresh_shared_connections() -> AbstractAsyncContextManager[None]:
     """For async handlers, whose queries all go through the one thread of sync_to_async."""
+    return _cleaning_shared_thread() if "django" in sys.modules else nullcontext()
+
+
+@asynccontextmanager
+async def _cleaning_shared_thread() -> AsyncIterator[None]:
     await _clean_shared_thread()
     job = object()
     _async_jobs.add(job)

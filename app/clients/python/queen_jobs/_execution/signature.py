@@ -31,9 +31,10 @@ def job_parameter(work: Callable[..., object]) -> Parameter | None:
 def takes_job(work: Callable[..., object]) -> bool:
     """Reading a signature costs more than a short job."""
     try:
-        if work not in _takes_job:
-            _takes_job[work] = bool(job_parameter(work))
-        return _takes_job[work]
+        verdict = _takes_job.get(work)
+        if verdict is None:
+            verdict = _takes_job.setdefault(work, bool(job_parameter(work)))
+        return verdict
     except TypeError:  # It has no hash, or no weak reference.
         return bool(job_parameter(work))
 

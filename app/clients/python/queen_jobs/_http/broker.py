@@ -6,6 +6,7 @@ Every call is written once, as a coroutine. With a blocking Broker it never susp
 
 import asyncio
 import copy
+import json
 import random
 import time
 from collections.abc import Coroutine
@@ -16,9 +17,8 @@ from urllib.error import URLError
 import httpx
 
 from .._errors import QueenError, log
-from .connections import Request
+from .connections import Request, Response
 from .credentials import (
-    FirstToken,
     Token,
     bearer,
     current_token,
@@ -68,13 +68,8 @@ class Broker:
         self.is_traced = True
         # Marks all requests as those of a task, so that none creates an ordered queue.
         self.task: TaskKind | None = None
-        self.first_token: FirstToken | None = None
-
-    def __copy__(self) -> "Broker":
-        """Each call makes a copy, and the default way takes several times as long."""
-        other = object.__new__(type(self))
-        other.__dict__ = dict(vars(self))
-        return other
+        self._authorization: str | None = None
+        self._knows_authorization = False  # Whether that header serves the next request.
 
     def with_mode(self, *, blocks: bool) -> "Broker":
         other = copy.copy(self)
@@ -87,11 +82,9 @@ class Broker:
         other.is_traced = False
         return other
 
-    def for_call(self, task: TaskKind | None = None) -> "Broker":
-        """Returns a copy for the requests of one call, which keeps its first token."""
+    def for_task(self, task: TaskKind | None) -> "Broker":
         other = copy.copy(self)
         other.task = task
-        other.first_token = FirstToken()
         return other
 
     @property
@@ -113,19 +106,19 @@ class Broker:
         return not self._url or patch_of(HTTPX) is Patch.MOCK
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
-        """Returns the header for the next request."""
-        if self.first_token and not self.first_token.is_used:
-            self.first_token.is_used = True
-            return await self.first_authorization(seconds)
-        return await self._new_authorization(seconds)
+        """Returns the header for one request. A token function is called for each."""
+        if self._knows_authorization:
+            self._knows_authorization = not self.has_token_function
+            return self._authorization
+        if self.has_token_function:
+            return await self._new_authorization(seconds)
+        return await self.next_authorization(seconds)
 
-    async def first_authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
-        """Returns the header of a call's first request, before or after that is made."""
-        first = self.first_token or FirstToken()
-        if not first.is_known:
-            first.authorization = await self._new_authorization(seconds)
-            first.is_known = True
-        return first.authorization
+    async def next_authorization(self, seconds: float) -> str | None:
+        """Returns the header that the next request will have, which tells whose call it is."""
+        self._authorization = await self._new_authorization(seconds)
+        self._knows_authorization = True
+        return self._authorization
 
     async def _new_authorization(self, seconds: float) -> str | None:
         if self._basic:
@@ -178,7 +171,7 @@ class Broker:
             raise URLError(f"no answer from Queen at {host}: {error!r}") from error
         return _content_of(response, request)
 
-    async def _send_or_repeat(self, request: Request) -> httpx.Response:
+    async def _send_or_repeat(self, request: Request) -> Response:
         """Repeats a harmless request once after a hang-up."""
         sent_at = time.monotonic()
         try:
@@ -192,11 +185,10 @@ class Broker:
         return await send(request.repeated(), blocks=self.blocks)
 
 
-def _content_of(response: httpx.Response, request: Request) -> Any:
-    warning = response.headers.get("Queen-Warning")
-    if warning:
-        log.warning("Queen warns: %s", warning)
-    if not response.is_success:
-        text = without_secret(response.text, request.headers.get("Authorization"))
-        raise QueenError(response.status_code, text)
-    return None if response.status_code == 204 else response.json()
+def _content_of(response: Response, request: Request) -> Any:
+    if response.warning:
+        log.warning("Queen warns: %s", response.warning)
+    if not httpx.codes.is_success(response.status):
+        text = without_secret(response.text(), request.headers.get("Authorization"))
+        raise QueenError(response.status, text)
+    return None if response.status == 204 else json.loads(response.content)

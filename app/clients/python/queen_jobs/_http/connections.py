@@ -11,6 +11,7 @@ import socket
 import ssl
 from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol, TypeVar
 from urllib.parse import urlsplit
 from urllib.request import getproxies, proxy_bypass
@@ -37,6 +38,17 @@ class Request(NamedTuple):
 
     def repeated(self) -> "Request":
         return self._replace(is_repeat=True)
+
+
+@dataclass(repr=False)  # A proxy's error page may repeat the token.
+class Response:
+    status: int
+    content: bytes  # Decompressed.
+    content_type: str
+    warning: str | None
+
+    def text(self) -> str:
+        return _read_by_httpx(self.content, b"Content-Type", self.content_type).text
 
 
 class _Closable(Protocol):
@@ -72,14 +84,17 @@ def note_socket(sockets: WeakSet[socket.socket], transport: Any) -> None:
         sockets.add(transport.get_extra_info("socket")._sock)  # noqa: SLF001
 
 
-def response_of(status: int, header: Callable[[str], str | None], content: bytes) -> httpx.Response:
-    """httpx decompresses and decodes the content."""
-    headers = []
-    for name in ("Content-Encoding", "Content-Type", "Queen-Warning"):
-        value = header(name)
-        if value:
-            headers.append((name.encode(), value.encode(errors="replace")))
-    return httpx.Response(status, headers=headers, content=content)
+def response_of(status: int, header: Callable[[str], str | None], content: bytes) -> Response:
+    """`content` is as it has arrived."""
+    encoding = header("Content-Encoding")
+    if encoding:
+        content = _read_by_httpx(content, b"Content-Encoding", encoding).content
+    return Response(status, content, header("Content-Type") or "", header("Queen-Warning"))
+
+
+def _read_by_httpx(content: bytes, header: bytes, value: str) -> httpx.Response:
+    """httpx knows the compressions and character sets, but is too slow for every answer."""
+    return httpx.Response(200, headers={header: value.encode(errors="replace")}, content=content)
 
 
 def blocking_client(url: str) -> httpx.Client:

@@ -24,14 +24,6 @@ class Secret(str):
         return "[token]"
 
 
-class FirstToken:
-    """The token of a call's first request. It also tells whose call that is."""
-
-    authorization: str | None = None
-    is_known = False
-    is_used = False
-
-
 def split_url(url: str) -> tuple[str, str | None]:
     """Moves a user and a password into a header, because httpx logs each URL."""
     parts = URL_WITH_USER.fullmatch(url)

@@ -15,6 +15,7 @@ from yarl import URL
 from .connections import (
     IDLE_SECONDS,
     Request,
+    Response,
     client_of_loop,
     note_socket,
     response_of,
@@ -96,7 +97,7 @@ class _Client:
     async def aclose(self) -> None:
         await self._session.close()
 
-    async def send(self, request: Request) -> httpx.Response:
+    async def send(self, request: Request) -> Response:
         await self._notice_closed_connections()
         try:
             response = await self._exchange(request)
@@ -115,7 +116,7 @@ class _Client:
             for _ in range(3):
                 await asyncio.sleep(0)
 
-    async def _exchange(self, request: Request) -> httpx.Response:
+    async def _exchange(self, request: Request) -> Response:
         seconds = request.seconds
         # Only the total covers writing.
         timeout = aiohttp.ClientTimeout(total=3 * seconds, connect=seconds, sock_read=seconds)
@@ -130,6 +131,6 @@ class _Client:
             return response_of(answer.status, answer.headers.get, await answer.read())
 
 
-async def send(request: Request) -> httpx.Response:
+async def send(request: Request) -> Response:
     client = await client_of_loop(_Client, request.url)
     return await client.send(request)

@@ -11,13 +11,13 @@ from urllib.parse import urlsplit
 
 import httpx
 
-from .connections import IDLE_SECONDS, MAX_IDLE, Request, response_of, tls_context
+from .connections import IDLE_SECONDS, MAX_IDLE, Request, Response, response_of, tls_context
 
 # By process and URL, each with the time of its last answer. The newest is on the right.
 _idle: dict[tuple[int, str], deque[tuple[HTTPConnection, float]]] = defaultdict(deque)
 
 
-async def send(request: Request) -> httpx.Response:
+async def send(request: Request) -> Response:
     """Never suspends."""
     idle = _idle[os.getpid(), request.url]
     connection = _take(idle) or _connect(request)
@@ -45,7 +45,7 @@ def _error_of(error: Exception) -> httpx.RequestError:
     return httpx.ReadError(str(error))
 
 
-def _exchange(connection: HTTPConnection, request: Request) -> httpx.Response:
+def _exchange(connection: HTTPConnection, request: Request) -> Response:
     path = urlsplit(request.url).path + request.path
     connection.sock.settimeout(request.seconds)
     with suppress(ConnectionError):  # The server may have refused the body, with an answer.

@@ -36,15 +36,15 @@ class Add(NamedTuple):
     blocks: bool  # Whether the caller waits in a thread, and not in an event loop.
 
 
-async def share(lane: Hashable, add: Add) -> Results:
+def share(lane: Hashable, add: Add) -> Awaitable[Results]:
     """Returns what a push of only this job would."""
     if len(add.text) >= MAX_BYTES:
-        return await add.post(add.text)
+        return add.post(add.text)
     pid = os.getpid()
     if pid not in _lanes_by_process:
         _lanes_by_process.setdefault(pid, _Lanes())  # Another thread may be faster.
     loop = None if add.blocks else asyncio.get_running_loop()
-    return await _lanes_by_process[pid].add((loop, lane), add)
+    return _lanes_by_process[pid].add((loop, lane), add)
 
 
 class _Batch:

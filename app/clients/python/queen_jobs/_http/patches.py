@@ -1,35 +1,30 @@
 """Finds out what the application's tracers and mocks have done to an HTTP library."""
 
-import functools
 import sys
 from enum import IntEnum
 from types import FunctionType
 from typing import Any
 
-Methods = list[tuple[str, str, str]]  # Each has a module, a class and a name.
+Methods = dict[tuple[str, str], list[str]]  # Their names, by module and class.
 
 # What mocks and tracers replace.
-HTTPX: Methods = [
-    ("httpx", "Client", "send"),
-    ("httpx", "Client", "_send_single_request"),
-    ("httpx", "Client", "_transport_for_url"),
-    ("httpx", "HTTPTransport", "handle_request"),
-    ("httpx", "AsyncClient", "send"),
-    ("httpx", "AsyncClient", "_send_single_request"),
-    ("httpx", "AsyncClient", "_transport_for_url"),
-    ("httpx", "AsyncHTTPTransport", "handle_async_request"),
-    ("httpcore", "ConnectionPool", "handle_request"),
-    ("httpcore", "AsyncConnectionPool", "handle_async_request"),
-]
-AIOHTTP: Methods = [
-    ("aiohttp", "ClientSession", "request"),
-    ("aiohttp", "ClientSession", "_request"),
-    ("aiohttp", "TCPConnector", "_resolve_host"),
-]
-HTTP_CLIENT: Methods = [
-    ("http.client", "HTTPConnection", "request"),
-    ("http.client", "HTTPConnection", "getresponse"),
-]
+HTTPX: Methods = {
+    ("httpx", "Client"): ["send", "_send_single_request", "_transport_for_url"],
+    ("httpx", "HTTPTransport"): ["handle_request"],
+    ("httpx", "AsyncClient"): ["send", "_send_single_request", "_transport_for_url"],
+    ("httpx", "AsyncHTTPTransport"): ["handle_async_request"],
+    ("httpcore", "ConnectionPool"): ["handle_request"],
+    ("httpcore", "AsyncConnectionPool"): ["handle_async_request"],
+}
+AIOHTTP: Methods = {
+    ("aiohttp", "ClientSession"): ["request", "_request"],
+    ("aiohttp", "TCPConnector"): ["_resolve_host"],
+}
+HTTP_CLIENT: Methods = {("http.client", "HTTPConnection"): ["request", "getresponse"]}
+
+# The methods that are known to be no patches, because every add asks. They are listed by id,
+# because a proxy equals the function that it wraps.
+_originals: dict[int, object] = {}
 
 
 class Patch(IntEnum):
@@ -41,15 +36,15 @@ class Patch(IntEnum):
 def patch_of(methods: Methods) -> Patch:
     """Returns the strongest patch. A library that is not loaded has none."""
     strongest = Patch.NONE
-    for module, class_name, name in methods:
+    for (module, class_name), names in methods.items():
         owner = getattr(sys.modules.get(module), class_name, None)
-        method = getattr(owner, name, None)
-        if method is None:
-            continue
-        is_function = type(method) is FunctionType
-        patch = _judge_function(method, module) if is_function else _judge(method, module)
-        if patch > strongest:
-            strongest = patch
+        for name in names:
+            method = getattr(owner, name, None)
+            if id(method) not in _originals:
+                patch = _judge(method, module)
+                if patch is Patch.NONE:
+                    _originals[id(method)] = method
+                strongest = max(strongest, patch)
     return strongest
 
 
@@ -60,10 +55,6 @@ def _judge(method: Any, module: str) -> Patch:
         method = getattr(method, "__wrapped__", None)
     is_replaced = method is not None and not f"{_module_of(method)}.".startswith(f"{module}.")
     return Patch.MOCK if is_replaced else patch
-
-
-# Every add asks. Only a function can be a key, because a proxy equals the function that it wraps.
-_judge_function = functools.lru_cache(_judge)
 
 
 def _is_tracer(method: Any) -> bool:

@@ -11,14 +11,14 @@ from collections.abc import Awaitable, Callable
 import httpx
 
 from . import direct_blocking
-from .connections import Request, async_client, blocking_client, proxy_for, settings_for
+from .connections import Request, Response, async_client, blocking_client, proxy_for, settings_for
 from .patches import AIOHTTP, HTTP_CLIENT, HTTPX, Patch, patch_of
 
 MAX_DIRECT_BYTES = 1 << 20  # httpx gives each part of a long upload its own timeout.
 PLAIN_URL = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?(/[\w-][\w.-]*)*", re.ASCII)
 PLAIN_PATH = re.compile(r"[\w%/?&=+.~-]{1,8000}", re.ASCII)
 
-Sender = Callable[[Request], Awaitable[httpx.Response]]
+Sender = Callable[[Request], Awaitable[Response]]
 
 _httpx_log = logging.getLogger("httpx")
 
@@ -28,15 +28,21 @@ def is_hang_up(error: BaseException | None) -> bool:
     return isinstance(error, (httpx.RemoteProtocolError, httpx.ReadError, httpx.WriteError))
 
 
-async def send(request: Request, *, blocks: bool) -> httpx.Response:
+async def send(request: Request, *, blocks: bool) -> Response:
     """Raises the exceptions of httpx, whichever way it takes."""
     direct = _direct_sender(blocks=blocks) if _may_bypass_httpx(request) else None
     if direct:
         response = await direct(request)
-        must_follow = request.is_read and response.is_redirect
+        must_follow = request.is_read and httpx.codes.is_redirect(response.status)
         if not must_follow:
             return response
-    return _send_by_blocking_httpx(request) if blocks else await _send_by_async_httpx(request)
+    answer = _send_by_blocking_httpx(request) if blocks else await _send_by_async_httpx(request)
+    return Response(
+        answer.status_code,
+        answer.content,
+        answer.headers.get("Content-Type", ""),
+        answer.headers.get("Queen-Warning"),
+    )
 
 
 def _may_bypass_httpx(request: Request) -> bool:

@@ -346,10 +346,8 @@ class AsyncTask(BaseTask[T, P, R]):
 
     async def _with_queue(self, call: Callable[[Broker], Awaitable[Answer]]) -> Answer:
         is_encrypted = self.options.get("encryption_enabled")
-        broker = self._core.broker.for_call("encrypted" if is_encrypted else "plain")
-        caller = await self._core.callers.current(broker)
-        queue = TaskQueue(caller, self.name, self._definition.queue_options)
-        return await queue.use(lambda: call(broker))
+        caller = await self._core.callers.current("encrypted" if is_encrypted else "plain")
+        return await TaskQueue(caller, self.name, self._definition.queue_options).use(call)
 
     def _item_of(
         self,

@@ -8,10 +8,9 @@ from typing import Any, TypeVar
 
 from .._client.callers import Caller
 from .._client.definitions import send_definitions
-from .._client.memory import Memory
 from .._client.queues import KEEP_SECONDS, LOOKUP_SECONDS
 from .._errors import QueenError, is_queue_missing
-from .._http.broker import REQUEST_SECONDS
+from .._http.broker import REQUEST_SECONDS, Broker
 
 FIRST_USE_SECONDS = 3  # For one that can do without an answer. A new queue takes about a second.
 UNANSWERED_SECONDS = 10  # After a first use without an answer, the next comes this much later.
@@ -25,31 +24,32 @@ class TaskQueue:
         self._broker = caller.broker
         self._name = name
         self._options = options
-        self._known_until: Memory[float] = caller.memory.section(f"{caller.broker.task} tasks")
-        self._requests: Memory[asyncio.Task[None]] = self._known_until.section("requests")
+        self._known_until = caller.task_queues
+        self._requests = caller.creations
 
-    async def use(self, call: Callable[[], Awaitable[T]]) -> T:
+    async def use(self, call: Callable[[Broker], Awaitable[T]]) -> T:
         """Makes a call that needs the queue. If the queue was deleted, it is created again."""
-        await self._create_if_due()
-        for _ in range(MAX_RECREATIONS):
-            try:
-                return await call()
-            except QueenError as error:
-                if not is_queue_missing(error):
-                    raise
-            await self._share(self._create)
-        return await call()
-
-    async def _create_if_due(self) -> None:
-        """It is due each minute, because a host of 0.9.0 does not report a missing queue."""
         known_until = self._known_until.get(self._name)
         if known_until is None:
             is_encrypted = self._broker.task == "encrypted"
             await self._share(self._create if is_encrypted else self._create_unless_away)
         elif known_until < time.monotonic():
-            self._trust_for(KEEP_SECONDS)
-            with suppress(Exception):  # A queue that existed before most likely still does.
-                await self._create(LOOKUP_SECONDS)
+            await self._confirm()
+
+        for _ in range(MAX_RECREATIONS):
+            try:
+                return await call(self._broker)
+            except QueenError as error:
+                if not is_queue_missing(error):
+                    raise
+            await self._share(self._create)
+        return await call(self._broker)
+
+    async def _confirm(self) -> None:
+        """It is due each minute, because a host of 0.9.0 does not report a missing queue."""
+        self._trust_for(KEEP_SECONDS)
+        with suppress(Exception):  # A queue that existed before most likely still does.
+            await self._create(LOOKUP_SECONDS)
 
     async def _create_unless_away(self) -> None:
         """Without its database, the broker can create no queue, but it can still spool a job."""

@@ -30,9 +30,10 @@ class _AnyCase(UserDict[str, str]):
 
 def trace_headers() -> dict[str, str]:
     """Returns the headers that carry the caller's trace."""
+    if not _is_tracing():
+        return {}
     headers: dict[str, str] = {}
-    if _is_tracing():
-        _api("propagate").inject(headers)
+    _api("propagate").inject(headers)
     return {name: value for name, value in headers.items() if len(value) <= MAX_HEADER_LENGTH}
 
 

@@ -32,14 +32,16 @@ class AckAnswer(NamedTuple):
 
 
 def ack_of(message: Message, outcome: Outcome) -> Ack:
-    ack = present(
-        transactionId=message["transactionId"],
-        partitionId=message["partitionId"],
-        leaseId=message["leaseId"],
-        status=outcome.status,
-        delaySeconds=outcome.delay_seconds,
-        result=outcome.result_json and json.loads(outcome.result_json),
-    )
+    ack: Ack = {
+        "transactionId": message["transactionId"],
+        "partitionId": message["partitionId"],
+        "leaseId": message["leaseId"],
+        "status": outcome.status,
+    }
+    if outcome.delay_seconds is not None:
+        ack["delaySeconds"] = outcome.delay_seconds
+    if outcome.result_json:
+        ack["result"] = json.loads(outcome.result_json)
     if outcome.error is not None:
         ack["error"] = _storable_text(outcome.error)
     return ack

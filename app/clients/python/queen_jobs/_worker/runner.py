@@ -18,6 +18,9 @@ from .source import Source
 from .state import State
 from .turns import Turns
 
+# A job gets a timer only this long before its timeout, because most end much earlier.
+TIMER_SECONDS = 0.5
+
 
 class Runner:
     def __init__(
@@ -53,6 +56,12 @@ class Runner:
         self._state.suspects.admit(slot, max_deliveries)
         self.turns.take(slot)
 
+    def check_timeouts(self) -> None:
+        """Must be called several times in TIMER_SECONDS."""
+        for slot in self.turns.running:
+            if not slot.timer and not slot.outcome.done():
+                self._check_timeout(slot)
+
     def _begin_turn(self, slot: Slot) -> None:
         slot.task = self._state.spawn(self._run(slot))
         self._check_timeout(slot)
@@ -61,6 +70,8 @@ class Runner:
         """The timeout counts from the handler's start, which a blocked loop can delay."""
         limit = slot.source.work.timeout_seconds or self._state.options.timeout_seconds
         used = 0 if slot.started_at is None else time.monotonic() - slot.started_at
+        if limit - used > TIMER_SECONDS:
+            return
         if used < limit:
             loop = asyncio.get_running_loop()
             slot.timer = loop.call_later(limit - used, self._check_timeout, slot)

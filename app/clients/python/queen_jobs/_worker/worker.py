@@ -146,6 +146,7 @@ class Worker:
         while True:
             await asyncio.sleep(CHECK_SECONDS)
             self._runner.turns.give_back(only_late=True)
+            self._runner.check_timeouts()
             for slot in self._state.slots:
                 self._leases.check(slot)
             blocked_loop.check()
