@@ -28,6 +28,8 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it('passes the tests of requests', (t) => unittest(t, ['test_requests', 'test_secrets', 'test_gunicorn']));
 
+    it('passes test_child_programs.py', (t) => unittest(t, 'test_child_programs'));
+
     it('passes test_monitoring.py', (t) => unittest(t, 'test_monitoring'));
 
     it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'steps', 'transaction_objects', 'traces', 'fakes', 'schemas'].map((name) => `test_task_${name}`)));

@@ -15,7 +15,7 @@ from .._client.receipts import Receipts
 from .._errors import JobCancelled, PermanentError, has_status, log
 from .._http.broker import Broker, complete
 from .._http.encoding import path_of, to_json
-from .._http.threads import in_thread
+from .._http.threads import T, in_thread
 from .._types import Delivery, Handler, RunningJob, postponement_of
 from .django_connections import fresh_shared_connections, with_fresh_connections
 from .loop_guard import LoopGuard
@@ -54,6 +54,7 @@ class _Reported:
 
 class Attempt:
     ends_when_stopped = False  # If so, the ack waits for its end, so that no retry can overlap it.
+    stack_at_timeout = ""  # Only a child process reports one.
 
     def __init__(
         self, broker: Broker, delivery: Delivery, work: Handler, last: bool, *, fake: bool = False
@@ -117,6 +118,10 @@ class Attempt:
     @property
     def uses_handler_loop(self) -> bool:
         return self._request_loop is not None
+
+    def start_plain(self, call: Callable[[], T]) -> Future[T]:
+        """Starts a task's plain function from the event loop, as inside an async `around`."""
+        return in_thread(call)
 
     def owns(self, task: asyncio.Task[Any]) -> bool:
         """Whether it is the handler's task, or was started from it. Any thread may call it."""
@@ -214,9 +219,12 @@ class Attempt:
         if self.stop_reason:
             raise JobCancelled(self.stop_reason)
 
+    def _is_in_loop(self) -> bool:
+        return threading.get_ident() == self._task_thread
+
     def _progress(self, value: object) -> Awaitable[None]:
         self._raise_if_stopped()
-        if threading.get_ident() != self._task_thread:
+        if not self._is_in_loop():
             complete(self._report(self._broker.with_mode(blocks=True), value))
             self._raise_if_stopped()
             return _Reported()

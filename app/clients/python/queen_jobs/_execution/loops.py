@@ -137,12 +137,12 @@ def start_request_loop(call: Coroutine[Any, Any, None]) -> Future[None]:
             try:
                 loop.run_until_complete(call)
             finally:
-                loop.run_until_complete(_shut_down(loop))
+                loop.run_until_complete(shut_down(loop))
 
     return in_thread(run)
 
 
-async def _shut_down(loop: asyncio.AbstractEventLoop) -> None:
+async def shut_down(loop: asyncio.AbstractEventLoop) -> None:
     while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
         for task in tasks:
             task.cancel()

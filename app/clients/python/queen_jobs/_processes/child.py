@@ -1,77 +1,80 @@
 """A child process makes one attempt at a time, until the worker closes its channel."""
 
-import asyncio
-import socket
+import inspect
 from collections.abc import Mapping
 from contextlib import closing
+from functools import partial
 
-from .._errors import error_text, log
-from .._execution.attempt import Attempt
-from .._execution.loops import HandlerLoop
+from .._errors import error_text
+from .._execution.attempt import Outcome
 from .._http.broker import Broker
-from .._http.threads import off_loop
-from .._tasks.tracing import flush_spans
 from .._types import Delivery, Handler, OnError, RunningJob
-from .._worker.reports import Reports
-from .channel import Channel
+from .._worker.reports import begin_on_error, finish_on_error, log_failure
+from .channel import BlockingChannel, Message
+from .interrupts import Interrupts
+from .limits import Limits
+from .main_attempt import MainAttempt
+from .main_thread import MainThread
 
 
-async def serve(
-    descriptor: int, broker: Broker, handlers: Mapping[str, Handler], on_error: OnError | None
-) -> None:
-    channel = await Channel.open(socket.socket(fileno=descriptor))
-    with closing(channel), closing(HandlerLoop(contain=False)) as handler_loop:
-        broker = broker.in_background()
-        broker.token_loop = handler_loop.loop
-        runner = _Runner(channel, handler_loop, on_error)
-        channel.send(ready=True)
-        while message := await channel.receive():
-            if "job" in message:
-                delivery: Delivery = message["job"]
-                handler = handlers.get(delivery["queue"], _missing)
-                attempt = Attempt(broker, delivery, handler, message["last"])
-                runner.start(attempt)
-            else:
-                attempt.stop(message["stop"], timed_out=message.get("timed_out", False))
-                await off_loop(flush_spans)  # The worker kills this process unless the job ends.
-                channel.send(flushed=True)
-
-
-class _Runner:
-    """Runs attempts, and tells the worker how each has ended."""
-
+class JobServer:
     def __init__(
-        self, channel: Channel, handler_loop: HandlerLoop, on_error: OnError | None
+        self,
+        descriptors: str,
+        broker: Broker,
+        handlers: Mapping[str, Handler],
+        on_error: OnError | None,
+        limits: Limits,
     ) -> None:
-        self._channel = channel
-        self._handler_loop = handler_loop
-        self._reports = Reports(on_error, handler_loop, asyncio.create_task)
-        self._running: asyncio.Task[None] | None = None  # The loop holds a task only weakly.
+        for_jobs, for_stops = map(int, descriptors.split(","))
+        self._channel = BlockingChannel(for_jobs)
+        self._interrupts = Interrupts(BlockingChannel(for_stops), self._channel)
+        self._main = MainThread()
+        self._broker = broker.in_background()
+        self._broker.token_loop = self._main.loop
+        self._handlers = handlers
+        self._on_error = on_error
+        self._limits = limits
+        self._jobs = 0
 
-    def start(self, attempt: Attempt) -> None:
-        self._running = asyncio.create_task(self._run(attempt))
-        self._running.add_done_callback(self._leave_if_failed)
+    def serve(self) -> None:
+        with closing(self._main), closing(self._channel):
+            self._channel.send(ready=True)
+            while message := self._receive():
+                self._run(message["job"], message["last"])
 
-    async def _run(self, attempt: Attempt) -> None:
-        outcome = await attempt.run(self._handler_loop)
-        if self._handler_loop.is_closing():
-            return  # The worker sees a crash.
+    def _receive(self) -> Message | None:
+        self._main.idle_until_readable(self._channel.descriptor)
+        return self._channel.receive()
+
+    def _run(self, delivery: Delivery, is_last: bool) -> None:
+        handler = self._handlers.get(delivery["queue"], _missing)
+        attempt = MainAttempt(self._main, self._broker, delivery, handler, is_last)
+        self._interrupts.begin_job(attempt)
+        outcome = attempt.run_to_end()
+        self._interrupts.end_job()
+        self._jobs += 1
         if attempt.stop_reason:
             self._channel.send(stopped=attempt.stop_reason)
-            return
-        error = outcome.take_error()
-        text = None if error is None else error_text(error)
-        self._channel.send(outcome=vars(outcome), error=text)
-        if error is not None:
-            report = self._reports.call_on_error(attempt.job, error)
-            if report:
-                await report
-        self._channel.send(ready=True)
+        elif outcome.error is None:
+            self._channel.send(outcome=vars(outcome), **self._readiness())
+        else:
+            self._report(attempt.job, outcome, outcome.error)
+            self._channel.send(**self._readiness())
 
-    def _leave_if_failed(self, task: asyncio.Task[None]) -> None:
-        if not task.cancelled() and task.exception():
-            log.error("A child process cannot run its job", exc_info=task.exception())
-            self._channel.close()
+    def _report(self, job: RunningJob, outcome: Outcome, error: BaseException) -> None:
+        """The outcome goes first, so that a slow log or on_error cannot cause a timeout."""
+        outcome.take_error()
+        self._channel.send(outcome=vars(outcome), error=error_text(error))
+        log_failure(job, error)
+        if self._on_error:
+            on_error = partial(self._on_error, error, job)
+            rest = self._main.run_plain(partial(begin_on_error, on_error, job))
+            if inspect.isawaitable(rest):
+                self._main.run_async(finish_on_error(rest, job))
+
+    def _readiness(self) -> Message:
+        return {"spent": True} if self._limits.are_reached(self._jobs) else {"ready": True}
 
 
 def _missing(payload: object, job: RunningJob) -> None:

@@ -8,59 +8,53 @@ from .._errors import FailedInChild
 from .._execution.attempt import Attempt, Outcome
 from .._execution.loops import HandlerLoop
 from .._tasks.tracing import replace_lost_span
-from .children import Child, Children
-
-# For a handler to clean up. The ack must still fit into the worker's CLEANUP_SECONDS.
-STOP_SECONDS = 1
+from .channel import Message
+from .child_process import Child
+from .children import Children
 
 
 class ChildAttempt(Attempt):
+    """Belongs to the worker's request loop."""
+
     ends_when_stopped = True
 
-    def __init__(
-        self, children: Children, loop: asyncio.AbstractEventLoop, *args: Any, **kwargs: Any
-    ) -> None:
-        super().__init__(*args, **kwargs)
+    def __init__(self, children: Children, *args: Any) -> None:
+        super().__init__(*args)
         self._children = children
-        self._loop = loop
         self._child: Child | None = None
-
-    async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
-        outcome = asyncio.run_coroutine_threadsafe(self._run_in_child(), self._loop)
-        return await asyncio.wrap_future(outcome)
+        self._answer: asyncio.Future[Message | None] | None = None
 
     def stop(self, reason: str, *, timed_out: bool = False) -> None:
         if self.ended or self.stop_reason:
             return
         super().stop(reason, timed_out=timed_out)
-        self._loop.call_soon_threadsafe(self._stop_child)
+        # A child that has answered may already have its next job.
+        is_in_child = self._answer is not None and not self._answer.done()
+        if self._child and is_in_child:
+            self._child.stop_job(reason, timed_out=timed_out)
 
-    def _stop_child(self) -> None:
-        if self.ended:
-            return  # The child may have its next job.
-        if self._child and self._child.has_job():
-            self._child.channel.send(stop=self.stop_reason, timed_out=self.timed_out)
-            self._child.kill_after(STOP_SECONDS, self.stop_reason)
-
-    async def _run_in_child(self) -> Outcome:
+    async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
         child = await self._children.take(lambda: self.stop_reason)
         if not child:
             return self._end(Outcome("retry"))
         self._child = child
         self.started_at = time.monotonic()
         start_ns = time.time_ns()
-        answer = await child.ask(job=self._delivery, last=self.job.last_attempt)
+        self._answer = child.ask(job=self._delivery, last=self.job.last_attempt)
+        answer = await self._answer
         if answer:
             return self._end(_outcome_of(answer))
         self.stop_reason = self.stop_reason or child.stop_reason
+        if self.timed_out:
+            self.stack_at_timeout = child.stack
         crash = ChildProcessError(f"the job's process {child.fate()}")
         if not child.has_span:
             replace_lost_span(self, start_ns, crash)
         return self._end(Outcome("failed", error=crash))
 
 
-def _outcome_of(answer: dict[str, Any]) -> Outcome:
+def _outcome_of(answer: Message) -> Outcome:
     outcome = Outcome(**answer["outcome"])
-    if answer["error"]:
+    if "error" in answer:
         outcome.error = FailedInChild(answer["error"])
     return outcome

@@ -15,13 +15,14 @@ from typing import Any
 
 from .._checks import check_range
 from .._client.core import Core
-from .._errors import FailedInChild
 from .._execution.loops import run_in_own_loop
 from .._types import Around, OnError, RunningJob
 from .._worker.stopping import stop_requests
 from .._worker.work_options import MAX_JOBS, QueueWork, WorkOptions
 from .channel import VARIABLE
-from .child import serve
+from .child import JobServer
+from .child_process import INTERRUPT_SECONDS
+from .limits import Limits
 from .probe import start_probe
 from .supervisor import Supervisor
 
@@ -64,6 +65,18 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="S",
         help="a killed worker's jobs run again after this time (default: 60)",
     )
+    add(
+        "--max-jobs-per-child",
+        type=_limit_of,
+        metavar="N",
+        help="replace a child after this many jobs (default: no limit)",
+    )
+    add(
+        "--max-memory-per-child",
+        type=_limit_of,
+        metavar="MIB",
+        help="replace a child that has more resident memory after a job (default: no limit)",
+    )
     add("--around", metavar="MODULE:NAME", help="a function (job, run) that wraps each attempt")
     add("--on-error", metavar="MODULE:NAME", help="a function (error, job) that gets each failure")
     add(
@@ -82,6 +95,12 @@ def _count_cores() -> int:
 
 def _list_of(text: str) -> list[str]:
     return text.split(",")
+
+
+def _limit_of(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise ArgumentTypeError("must be a whole number of at least 1, without a unit")
+    return int(text)
 
 
 def _address_of(text: str) -> tuple[str, int]:
@@ -136,22 +155,17 @@ def work(
     on_error = _function_of(given.on_error)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # A kill must not lose what jobs have printed.
-    descriptor = os.environ.pop(VARIABLE, None)
-    if descriptor:
-        _run_child(client, records, int(descriptor), on_error)
+    descriptors = os.environ.pop(VARIABLE, None)
+    if descriptors:
+        handlers = {record.queue: record.handler for record in records}
+        limits = Limits(given.max_jobs_per_child, given.max_memory_per_child)
+        # systemd signals every process, but only the parent decides when a job ends.
+        with stop_requests(None):
+            JobServer(descriptors, client.broker, handlers, on_error, limits).serve()
         return
     chosen = _choose(records, given, names_of)
     options = _options_of(given, _parent_reporter(on_error, on_lost))
     _run_parent(client, chosen, options, given.health)
-
-
-def _run_child(
-    client: Core, records: list[QueueWork], descriptor: int, on_error: OnError | None
-) -> None:
-    handlers = {record.queue: record.handler for record in records}
-    # systemd signals every process, but only the parent decides when a job ends.
-    with stop_requests(None):
-        run_in_own_loop(serve(descriptor, client.broker, handlers, on_error), contain=False)
 
 
 def _run_parent(
@@ -188,8 +202,6 @@ def _choose(records: list[QueueWork], given: Namespace, names_of: NamesOf) -> li
 
 def _parent_reporter(on_error: OnError | None, on_lost: OnError | None) -> OnError:
     def report(error: BaseException, job: RunningJob) -> object:
-        if isinstance(error, FailedInChild):
-            return None  # The child has reported it.
         if on_lost:
             on_lost(error, job)
         return on_error(error, job) if on_error else None
@@ -208,6 +220,7 @@ def _options_of(given: Namespace, on_error: OnError) -> WorkOptions:
             contain=False,
             hold_slots=True,
             on_error=on_error,
+            interrupt_seconds=INTERRUPT_SECONDS,
         )
     except ValueError as error:
         raise CannotWork(error) from None

@@ -4,14 +4,14 @@ import asyncio
 import functools
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 
 from .._client.core import Core
 from .._errors import has_status
 from .._http.broker import Broker
 from .._http.encoding import path_of
 from .._worker.work_options import QueueWork, WorkOptions
-from .._worker.worker import CHECK_SECONDS, Worker
+from .._worker.worker import Worker
 from .child_attempt import ChildAttempt
 from .children import Children
 
@@ -31,7 +31,7 @@ class Supervisor:
         self._records = records
         self._options = options
         self._signals = signals
-        self._children: Children | None = None
+        self._children = Children(options.concurrency, self._stop_requests)
         self._worker: Worker | None = None
         self._refusal: str | None = None
 
@@ -40,41 +40,37 @@ class Supervisor:
 
     async def run(self) -> str | None:
         """Returns why it has given up, or None after a signal."""
-        self._children = Children(self._options.concurrency, self._stop_requests)
-        token_watch = asyncio.create_task(self._watch_token())
-        try:
-            while not self._children.have_started() and not self._stop_requests():
-                await asyncio.sleep(CHECK_SECONDS)
-            if not self._stop_requests():
-                await self._work(self._children)
-        finally:
-            token_watch.cancel()
-            await self._children.close()
-        return self._refusal or self._children.failure
-
-    def _stop_requests(self) -> int:
-        if self._refusal:
-            return STOP_AT_ONCE  # Without a token, no job can be acked.
-        children_have_failed = bool(self._children and self._children.failure)
-        return self._signals() or int(children_have_failed)
-
-    async def _work(self, children: Children) -> None:
-        queues = ", ".join(record.queue for record in self._records)
-        count = self._options.concurrency
-        print(f"Running the jobs of {queues}, {count} at a time", file=sys.stderr)
         self._worker = Worker(
             self._client.broker,
             self._client.group,
             self._records,
             self._options,
             self._stop_requests,
-            functools.partial(ChildAttempt, children, asyncio.get_running_loop()),
+            functools.partial(ChildAttempt, self._children),
         )
-        work = asyncio.create_task(self._worker.work())
-        while not work.done():
-            await asyncio.wait([work], timeout=CHECK_SECONDS)
-            children.changed.set()  # A job that waits for a child must notice a stop.
-        work.result()
+        token_watch = asyncio.create_task(self._watch_token())
+        try:
+            await self._worker.work(self._with_children)
+        finally:
+            token_watch.cancel()
+        return self._refusal or self._children.failure
+
+    def _stop_requests(self) -> int:
+        if self._refusal:
+            return STOP_AT_ONCE  # Without a token, no job can be acked.
+        children_have_failed = self._children.failure is not None
+        return self._signals() or int(children_have_failed)
+
+    async def _with_children(self, serve: Callable[[], Awaitable[None]]) -> None:
+        try:
+            await self._children.start()
+            if not self._stop_requests():
+                queues = ", ".join(record.queue for record in self._records)
+                count = self._options.concurrency
+                print(f"Running the jobs of {queues}, {count} at a time", file=sys.stderr)
+                await serve()
+        finally:
+            await self._children.close()
 
     async def _watch_token(self) -> None:
         """Gives up after a lease's length of nothing but 401s.

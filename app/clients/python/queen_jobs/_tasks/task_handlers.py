@@ -9,7 +9,8 @@ from typing import Any
 
 from .._errors import PermanentError
 from .._execution.signature import is_async
-from .._types import Around, Handler, Handlers, RunningJob
+from .._http.threads import in_thread
+from .._types import Around, Handler, Handlers, RunningJob, attempt_of
 from .._worker.work_options import QueueWork, records_of
 from .base import AnyTask, BaseTask, definition_of
 from .thread_bridge import Finish, run_with_thread
@@ -67,6 +68,7 @@ class _Runner:
         self._definition = definition_of(task)
         self._function = task.function
         self._function_starts_in_loop = inspect.iscoroutinefunction(task.function)
+        self._function_is_plain = not is_async(task.function)
         self._around = around
         self._around_is_async = is_async(around)
 
@@ -99,7 +101,9 @@ class _Runner:
     async def _call_from_loop(self, job: RunningJob) -> object:
         if self._function_starts_in_loop:
             return await self._call(job)
-        return await run_with_thread(lambda finish: finish(self._call(job)))
+        attempt = attempt_of(job)
+        start = attempt.start_plain if attempt and self._function_is_plain else in_thread
+        return await run_with_thread(lambda finish: finish(self._call(job)), start)
 
     def _call(self, job: RunningJob) -> Any:
         try:

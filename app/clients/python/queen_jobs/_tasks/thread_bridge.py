@@ -9,6 +9,7 @@ from concurrent.futures import Future
 from .._execution.django_connections import with_fresh_connections
 from .._http.threads import in_thread
 
+Start = Callable[[Callable[[], object]], Future[object]]
 Finish = Callable[[object], object]
 """Blocks until an awaitable has its result. It returns any other value as it is."""
 
@@ -38,8 +39,8 @@ class _Request:
 _Requests = asyncio.Queue[_Request | None]  # None says that the thread has ended.
 
 
-async def run_with_thread(body: Callable[[Finish], object]) -> object:
-    """Runs `body(finish)` in a thread, and returns its result."""
+async def run_with_thread(body: Callable[[Finish], object], start: Start = in_thread) -> object:
+    """Runs `body(finish)` in the thread that `start` chooses, and returns its result."""
     loop = asyncio.get_running_loop()
     requests: _Requests = asyncio.Queue()
 
@@ -54,7 +55,7 @@ async def run_with_thread(body: Callable[[Finish], object]) -> object:
         if not loop.is_closed():
             loop.call_soon_threadsafe(requests.put_nowait, None)
 
-    thread = in_thread(lambda: with_fresh_connections(lambda: body(finish)))
+    thread = start(lambda: with_fresh_connections(lambda: body(finish)))
     thread.add_done_callback(report_end)
     await _serve(requests, thread)
     return thread.result()

@@ -143,6 +143,8 @@ class Runner:
             # The job may have ended the loop. Its lease must expire, which counts as a crash.
             self._state.remove(slot)
             return
+        if slot.attempt and slot.attempt.stack_at_timeout:
+            outcome.error = TimeoutError(f"{outcome.error}\n{slot.attempt.stack_at_timeout}")
         self._acks.add(slot, ack_of(slot.message, outcome))
         error = outcome.take_error()
         if error is not None and slot.attempt:

@@ -26,6 +26,7 @@ class WorkOptions:
     hold_slots: bool
     on_error: Callable[[BaseException, Any], object] | None = None
     logger: logging.Logger | None = None
+    interrupt_seconds: float = 0  # How long after its stop a handler may only begin to clean up.
 
     def __post_init__(self) -> None:
         check_range("concurrency", self.concurrency, 1, MAX_JOBS)

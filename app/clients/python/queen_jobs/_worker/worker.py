@@ -9,9 +9,10 @@ import asyncio
 import contextvars
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from contextlib import closing
 from functools import partial
+from typing import Any
 
 from .._client.groups import Groups
 from .._client.queues import Queues
@@ -39,6 +40,9 @@ from .work_options import QueueWork, WorkOptions, records_of
 LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
 CLEANUP_SECONDS = 2  # After the grace, for the last acks and for handlers that were told to stop.
 CHECK_SECONDS = 0.1
+
+Serve = Callable[[], Coroutine[Any, Any, None]]
+AroundServe = Callable[[Serve], Coroutine[Any, Any, None]]
 
 
 class Worker:
@@ -97,14 +101,16 @@ class Worker:
             new_attempt=partial(new_attempt, broker),
         )
 
-    async def work(self) -> None:
+    async def work(self, around: AroundServe | None = None) -> None:
         """Runs jobs until the worker has stopped.
 
         After the first request to stop, or a cancel of this call, it takes no more jobs and waits
         for the running ones. The second request gives them back, as the end of the grace does.
+        `around` wraps all that runs in the request loop.
         """
+        serving = around(self._serve) if around else self._serve()
         with closing(self._state.handler_loop) as handler_loop:
-            requests = asyncio.wrap_future(self._context.run(start_request_loop, self._serve()))
+            requests = asyncio.wrap_future(self._context.run(start_request_loop, serving))
             try:
                 await handler_loop.wait_for(requests)
             finally:
@@ -169,7 +175,8 @@ class Worker:
         state.grace_is_over = True
         for slot in state.slots:
             slot.give_back()
-        await state.until(self._is_idle, time.monotonic() + CLEANUP_SECONDS)
+        seconds = state.options.interrupt_seconds + CLEANUP_SECONDS
+        await state.until(self._is_idle, time.monotonic() + seconds)
         for slot in state.slots:
             _warn_of_ack(slot, "the worker has stopped without an answer")
 
