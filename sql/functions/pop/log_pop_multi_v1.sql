@@ -82,7 +82,7 @@ begin
     if p_one_job then
         return query select * from queen.job_pop_one_v2(p_queues[1], p_groups[1], v_pops);
         get diagnostics v_served = row_count;
-        if v_served = cardinality(p_queues) then
+        if v_served >= cardinality(p_queues) then -- a single claim may have several rows
             return;
         end if;
     end if;
