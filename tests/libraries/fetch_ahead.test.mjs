@@ -2,41 +2,59 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Heartbeat } from '../../app/clients/node/worker/heartbeat.mjs';
-import { Jobs } from '../../app/clients/node/index.mjs';
-import { unique, useQueen } from '../lib/queen.mjs';
-import { until } from '../lib/wait.mjs';
+import { delay, ScriptedWorker } from './scripted_worker.mjs';
 
-describe('a Node worker with two slots', () => {
-    const context = useQueen();
+const unstartedAcks = (rig) => rig.sent('ack').flatMap((body) => body.acknowledgments).filter((ack) => ack.unstarted);
+const largestBatch = (rig) => Math.max(...rig.sent('ack').map(({ next }) => next?.queues[0].batch ?? 0));
 
-    /* Ten long jobs follow the quick ones. Resolves to their runs. */
-    async function blockedAfter(t, quick) {
-        const now = performance.now(), queue = unique('ahead'), runs = [];
-        let open = 0;
-        const jobs = new Jobs({ url: context.instance.url, fetch: (...request) => ++open && fetch(...request).finally(() => open--) });
-        t.mock.method(performance, 'now', () => now); // so all quick jobs end within one second
-        let release;
-        const released = new Promise((resolve) => (release = resolve));
-        const inState = async (state) => (await context.queen.get(`/api/v1/jobs/${queue}?state=${state}`)).json.jobs.length;
-        await jobs.createQueue(queue, { retryLimit: 0 });
-        await jobs.addMany(queue, Array.from({ length: quick + 10 }, (_, payload) => ({ payload })));
-        const worker = jobs.work({ [queue]: (n, { attempt }) => n >= quick && runs.push({ n, attempt }) && released }, { concurrency: 2 });
-        t.after(() => release() ?? worker.stop());
-        await until(async () => runs.length >= 2 && open === 0 && await inState('running') === 2, 'only two jobs are leased');
-        assert.equal(runs.length, 2);
-        release();
-        await until(() => runs.length >= 10, 'all long jobs run');
-        await worker.stop();
-        assert.deepEqual([runs.length, new Set(runs.map(({ n }) => n)).size, await inState('dead'), await inState('running')], [10, 10, 0, 0]);
-        return runs;
-    }
+/** A worker whose acks take 10 ms, with a job for each of the durations. */
+function workerWith(t, concurrency, durations) {
+    const rig = new ScriptedWorker(t, { concurrency });
+    const accept = rig.routes.ack;
+    rig.routes.ack = (body) => delay(10).then(() => accept(body));
+    durations.forEach((ms, i) => rig.add(`${i}`, { ms }));
+    return rig;
+}
 
-    it('gives back what it has fetched ahead when long jobs fill the slots, and uses no retry', async (t) => {
-        assert.ok((await blockedAfter(t, 400)).some(({ attempt }) => attempt > 1));
+describe('a handler by queue name', () => {
+    it('gets no prefetched job below 50 jobs a second, so a cancelled job never starts', async (t) => {
+        const rig = workerWith(t, 1, Array(100).fill(12));
+        await rig.pass(3);
+        assert.deepEqual([rig.started.length, largestBatch(rig)], [100, 1]);
     });
 
-    it('fetches nothing ahead after a few quick jobs', async (t) => {
-        assert.deepEqual((await blockedAfter(t, 30)).filter(({ attempt }) => attempt > 1), []);
+    it('gets prefetched jobs above that rate', async (t) => {
+        const rig = workerWith(t, 1, Array(150).fill(1));
+        await rig.pass(3);
+        assert.ok(largestBatch(rig) > 10);
+    });
+});
+
+describe('a job is given back as unstarted', () => {
+    const tenLongAfter = (quick) => [...Array(quick).fill(1), ...Array(10).fill(100_000)];
+
+    it('when long jobs fill the slots', async (t) => {
+        const rig = workerWith(t, 2, tenLongAfter(200));
+        await rig.pass(3);
+        assert.equal(rig.started.length, 202);
+        assert.deepEqual(unstartedAcks(rig).map(({ status }) => status), Array(8).fill('retry'));
+    });
+
+    it('at a stop, unlike the jobs that the stop interrupts', async (t) => {
+        const rig = workerWith(t, 2, tenLongAfter(200));
+        await rig.pass(1);
+        assert.equal(unstartedAcks(rig).length, 0);
+        rig.worker.stop();
+        await rig.pass(0.1);
+        assert.equal(rig.acks.filter((ack) => ack.endsWith('retry')).length, 10);
+        assert.equal(unstartedAcks(rig).length, 8);
+    });
+
+    it('when it must run apart from a suspect', async (t) => {
+        const rig = new ScriptedWorker(t);
+        for (const id of 'ab') rig.add(id, { ms: 1 }, { leaseExpiries: 2 });
+        await rig.pass(1);
+        assert.deepEqual(unstartedAcks(rig).map(({ transactionId }) => transactionId), ['b']);
     });
 });
 

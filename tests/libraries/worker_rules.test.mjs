@@ -156,12 +156,12 @@ describe('a worker', () => {
         const accept = rig.routes.ack;
         const waiting = [];
         rig.routes.ack = async (body) => {
-            await delay(40);
+            await delay(10);
             const answer = accept(body);
             waiting.push(120 - rig.ready.length - rig.started.length);
             return answer;
         };
-        const payload = { ms: 10, text: 'x'.repeat(1 << 19) };
+        const payload = { ms: 1, text: 'x'.repeat(1 << 19) };
         for (let i = 0; i < 120; i++) rig.add(`${i}`, payload);
         await rig.pass(10);
         assert.equal(rig.started.length, 120);

@@ -8,7 +8,6 @@ export default [
     { files: ['nginx/**/*.js', 'tests/dashboard/**/*.mjs'], languageOptions: { globals: globals.browser } },
     {
         files: ['app/clients/node/**/*.mjs'],
-        ignores: ['app/clients/node/worker/{demand,source,turns}.mjs'],
         rules: {
             curly: ['error', 'multi-line'],
             // Prettier wraps neither comments nor strings.

@@ -23,7 +23,6 @@ const TYPE_PATHS = {
     broker: ['http/broker'],
     database: ['client/database', 'types'],
     definitions: ['client/definitions', 'http/broker'],
-    demand: ['worker/demand'],
     endpoint: ['execution/endpoint'],
     errors: ['errors'],
     fake: ['index'],
@@ -44,7 +43,6 @@ const TYPE_PATHS = {
     schema: ['tasks/schema'],
     shared_adds: ['http/shared_adds'],
     source: ['worker/source'],
-    starts: ['worker/starts'],
     stray_errors: ['execution/stray_errors'],
     suspects: ['worker/suspects'],
     task: ['tasks/task', 'types'],
@@ -52,7 +50,6 @@ const TYPE_PATHS = {
     task_options: ['tasks/task_options'],
     tracing: ['tasks/tracing'],
     transport: ['http/transport'],
-    turns: ['worker/turns'],
     waiting: ['worker/waiting'],
     work_options: ['worker/work_options'],
     worker: ['worker/worker'],
@@ -60,10 +57,22 @@ const TYPE_PATHS = {
 
 /** For each NAME, the single types that have moved to another module, or have a new name. */
 const MOVED_TYPES = {
+    demand: {
+        'Reservation as Ask': 'worker/local_queue',
+        'LocalQueue as Demand': 'worker/local_queue',
+        Source: 'worker/source',
+    },
     errors: { 'JobPostponed as Postponed': 'errors' },
     fake_broker: { WAITING: 'testing/fake_store' },
     input: { pathOf: 'http/paths', queryOf: 'http/paths' },
     shared_adds: { Add: 'http/lane' },
+    starts: { 'BlockedLoop as Starts': 'worker/blocked_loop' },
+    turns: {
+        Line: 'worker/local_queue',
+        'LocalQueue as Turns': 'worker/local_queue',
+        'Job as Waiter': 'worker/local_queue',
+        Source: 'worker/source',
+    },
     worker: { Finished: 'worker/ack_batches', Message: 'worker/acks', Slot: 'worker/slot' },
 };
 

@@ -1,22 +1,21 @@
 // Gathers the acks of finished jobs into few requests, which also ask for the next jobs.
 import { sendAcks } from './acks.mjs';
-import { MAX_AHEAD } from './demand.mjs';
+import { MAX_BATCH } from './local_queue.mjs';
 import { pollBodyOf } from './polls.mjs';
 import { changes, suspects } from './process_state.mjs';
 
 /**
  * @import { Broker } from '../http/broker.mjs'
  * @import { Ack, AckResult, Message } from './acks.mjs'
- * @import { Ask, Demand } from './demand.mjs'
+ * @import { LocalQueue, Reservation } from './local_queue.mjs'
  * @import { Slot } from './slot.mjs'
+ * @import { Source } from './source.mjs'
  */
 
 /** @typedef {{ slot: Slot, ack: Ack }} Finished */
 
 /** While this many requests are open, further acks gather. */
 const MAX_REQUESTS = 2;
-/** The broker serves one part of the jobs ahead while the worker runs the other. */
-const MAX_BATCH = MAX_AHEAD / MAX_REQUESTS;
 
 export class AckBatches {
     #parts;
@@ -28,7 +27,7 @@ export class AckBatches {
     /**
      * @param {object} parts
      * @param {Broker} parts.broker
-     * @param {Demand} parts.demand
+     * @param {LocalQueue<Source, Slot>} parts.localQueue
      * @param {number} parts.leaseSeconds
      * @param {() => boolean} parts.isStopping
      * @param {(slot: Slot, result: AckResult) => void} parts.onResult
@@ -77,22 +76,20 @@ export class AckBatches {
 
     /** @param {Finished[]} batch */
     async #send(batch) {
-        const { demand, isStopping, onResult, onJobs } = this.#parts;
-        // The request refills these slots, except those that an ordered partition still needs.
-        for (const { slot } of batch) {
-            if (slot.later.length === 0) slot.letGo();
-        }
-        const mayFetch = !isStopping() && !suspects.pausesFetching;
-        const ask = mayFetch ? demand.open({ ahead: !suspects.current }) : [];
+        const { localQueue, isStopping, onResult, onJobs } = this.#parts;
+        for (const { slot } of batch.filter(isRefilled)) slot.letGo();
         const start = performance.now();
-        const { results, next } = await this.#request(batch, ask);
-        demand.close(ask);
-        batch.forEach(({ slot }, i) => {
-            if (slot.later.length > 0) slot.letGo();
-            onResult(slot, results[i]);
+        const mayFetch = !isStopping() && !suspects.pausesFetching;
+        const prefetch = !suspects.current;
+        const reservation = mayFetch ? localQueue.reserve({ prefetch }, start) : undefined;
+        const { results, next } = await this.#request(batch, reservation);
+        if (reservation) localQueue.close(reservation);
+        batch.forEach((finished, i) => {
+            if (!isRefilled(finished)) finished.slot.letGo();
+            onResult(finished.slot, results[i]);
         });
         if (next?.messages?.length) {
-            demand.noteRoundTrip(performance.now() - start);
+            localQueue.noteRoundTrip(performance.now() - start);
             onJobs(next.messages);
         }
         changes.notify();
@@ -102,14 +99,14 @@ export class AckBatches {
     /**
      * Repeats a failed request for the length of a lease.
      * @param {Finished[]} batch
-     * @param {Ask} ask
+     * @param {Reservation<Source>} [reservation]
      */
-    async #request(batch, ask) {
+    async #request(batch, reservation) {
         const { broker, leaseSeconds } = this.#parts;
         const body = {
             consumerGroup: groupOf(batch[0]),
             acknowledgments: batch.map(({ ack }) => ack),
-            next: ask.length > 0 ? pollBodyOf(ask, leaseSeconds) : undefined,
+            next: reservation && pollBodyOf(reservation, leaseSeconds),
         };
         const messages = batch.map(({ slot }) => slot.message);
         const deadline = performance.now() + leaseSeconds * 1000;
@@ -128,4 +125,13 @@ export class AckBatches {
 /** @param {Finished} finished */
 function groupOf({ slot }) {
     return slot.message.consumerGroup;
+}
+
+/**
+ * Whether a job's own ack may refill its room. An ordered partition still needs the room, and a
+ * job that is given back must reach the broker before later ones are requested.
+ * @param {Finished} finished
+ */
+function isRefilled({ slot, ack }) {
+    return slot.later.length === 0 && !ack.unstarted;
 }

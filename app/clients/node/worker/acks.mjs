@@ -22,6 +22,7 @@ const MAX_ERROR_LENGTH = 8000;
  * @property {string} [error]
  * @property {number} [delaySeconds]
  * @property {unknown} [result]
+ * @property {boolean} [unstarted] the handler was not called, so this was no attempt
  *
  * @typedef {{ consumerGroup: string, acknowledgments: Ack[], next?: object }} AckRequest
  * @typedef {{ success: boolean, error?: string, leaseReleased?: boolean }} AckResult

@@ -1,4 +1,5 @@
-// Keeps one poll open while a worker has free slots.
+// Keeps polls open while a worker has free slots. An answer has the jobs of only one queue. So
+// while several queues deliver, as many polls share the slots, and a push usually finds one open.
 import { isQueueMissing, requestFailure } from '../errors.mjs';
 import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
 import { changes, suspects } from './process_state.mjs';
@@ -6,11 +7,16 @@ import { changes, suspects } from './process_state.mjs';
 /**
  * @import { Broker } from '../http/broker.mjs'
  * @import { Message } from './acks.mjs'
- * @import { Ask, Demand } from './demand.mjs'
+ * @import { LocalQueue, Reservation } from './local_queue.mjs'
+ * @import { Slot } from './slot.mjs'
+ * @import { Source } from './source.mjs'
  */
 
+const MAX_POLLS = 4;
+/** A queue counts as delivering for this long after a poll has brought its jobs. */
+const DELIVERING_MS = 100;
 const SHORT_POLL_MS = 1;
-/** The wait of a poll that leaves a queue out. Ending a poll early could lose its answer. */
+/** The wait of a poll that leaves out queues or slots. Ending it early could lose its answer. */
 const PARTIAL_POLL_MS = 250;
 /** The least time for an empty poll, which a broker in maintenance answers at once. */
 const EMPTY_POLL_MS = 500;
@@ -19,11 +25,11 @@ const CUT_POLL_MS = 1000;
 
 /**
  * The body of a poll, and the `next` of an ack.
- * @param {Ask} ask
+ * @param {Reservation<Source>} reservation
  * @param {number} leaseSeconds
  */
-export function pollBodyOf(ask, leaseSeconds) {
-    const queues = ask.map(({ source, jobs }) => ({
+export function pollBodyOf({ entries }, leaseSeconds) {
+    const queues = entries.map(({ source, jobs }) => ({
         queue: source.work.queue,
         consumerGroup: source.consumerGroup,
         batch: jobs,
@@ -35,8 +41,12 @@ export function pollBodyOf(ask, leaseSeconds) {
 }
 
 export class Polls {
-    isOpen = false;
     #parts;
+    /** @type {Set<Promise<void>>} each poll, with the pause after it */
+    #polls = new Set();
+    #openRequests = 0;
+    /** @type {{ queue: string, at: number }[]} the latest answers with jobs */
+    #answers = [];
     #failures = 0;
     /**
      * A probe is a short poll. One comes first and after each error, because a long poll shows
@@ -47,7 +57,8 @@ export class Polls {
     /**
      * @param {object} parts
      * @param {Broker} parts.broker
-     * @param {Demand} parts.demand
+     * @param {LocalQueue<Source, Slot>} parts.localQueue
+     * @param {number} parts.concurrency
      * @param {number} parts.queueCount
      * @param {number} parts.leaseSeconds
      * @param {() => boolean} parts.isStopping
@@ -59,25 +70,55 @@ export class Polls {
         this.#parts = parts;
     }
 
-    /** Resolves when the worker stops. */
-    async run() {
-        const { demand, isStopping } = this.#parts;
-        const mayPoll = () => demand.hasRoom && !suspects.pausesFetching;
-        while (!isStopping()) {
-            if (mayPoll()) await this.#pollAndPause();
-            else await changes.until(() => isStopping() || mayPoll());
-        }
+    get isOpen() {
+        return this.#openRequests > 0;
     }
 
-    async #pollAndPause() {
-        const { broker, demand, queueCount } = this.#parts;
+    /** Resolves when the worker stops. */
+    async run() {
+        const { isStopping } = this.#parts;
+        while (!isStopping()) await changes.until(() => isStopping() || this.#tryToOpen());
+        await Promise.all(this.#polls);
+    }
+
+    /** @returns {boolean} whether it has opened a poll */
+    #tryToOpen() {
+        const { localQueue, concurrency, queueCount } = this.#parts;
+        const now = performance.now();
+        const wanted = this.#wantedPolls(now);
+        if (this.#polls.size >= wanted || suspects.pausesFetching) return false;
+        const maxSlots = Math.ceil(concurrency / wanted);
+        const reservation = localQueue.reserve({ prefetch: false, maxSlots }, now);
+        if (!reservation) return false;
+
+        const isPartial = wanted > 1 || reservation.entries.length < queueCount;
+        const waitMs = isPartial ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
+        const poll = this.#pollAndPause(reservation, waitMs).then(() => {
+            this.#polls.delete(poll);
+            changes.notify();
+        });
+        this.#polls.add(poll);
+        return true;
+    }
+
+    /** @param {number} now */
+    #wantedPolls(now) {
+        if (this.#probing) return 1;
+        const recent = this.#answers.filter(({ at }) => now - at < DELIVERING_MS);
+        return Math.max(new Set(recent.map(({ queue }) => queue)).size, 1);
+    }
+
+    /**
+     * @param {Reservation<Source>} reservation
+     * @param {number} waitMs
+     */
+    async #pollAndPause(reservation, waitMs) {
+        const { broker } = this.#parts;
         const start = performance.now();
         const isProbe = this.#probing;
         const isLong = !isProbe && !suspects.current;
-        const ask = demand.open({ ahead: false });
-        const waitMs = ask.length < queueCount ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
         try {
-            const gotJobs = await this.#poll(ask, isLong ? waitMs : SHORT_POLL_MS);
+            const gotJobs = await this.#poll(reservation, isLong ? waitMs : SHORT_POLL_MS);
             this.#probing = false;
             // An empty probe does not end the backoff: a gateway may refuse only long polls.
             if (isProbe && !gotJobs) return;
@@ -95,22 +136,26 @@ export class Polls {
     }
 
     /**
-     * @param {Ask} ask
+     * @param {Reservation<Source>} reservation
      * @param {number} waitMs
      * @returns {Promise<boolean>} whether jobs came
      */
-    async #poll(ask, waitMs) {
-        const { broker, demand, leaseSeconds, onAnswer } = this.#parts;
-        this.isOpen = true;
+    async #poll(reservation, waitMs) {
+        const { broker, localQueue, leaseSeconds, onAnswer } = this.#parts;
+        this.#openRequests++;
         try {
             const path = `pop/queues?wait=true&timeout=${waitMs}`;
-            const answer = await broker.request('POST', path, pollBodyOf(ask, leaseSeconds));
+            const body = pollBodyOf(reservation, leaseSeconds);
+            const answer = await broker.request('POST', path, body);
             const messages = answer?.messages ?? [];
             onAnswer(messages);
-            return messages.length > 0;
+            if (messages.length === 0) return false;
+            this.#answers.push({ queue: messages[0].queue, at: performance.now() });
+            this.#answers = this.#answers.slice(-MAX_POLLS);
+            return true;
         } finally {
-            demand.close(ask);
-            this.isOpen = false;
+            localQueue.close(reservation);
+            this.#openRequests--;
             changes.notify();
         }
     }

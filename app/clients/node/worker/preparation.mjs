@@ -48,7 +48,7 @@ export class Preparation {
             for (const reason of reasonsOf(problems)) {
                 broker.warn(`The worker cannot poll, and will try again: ${reason}`);
             }
-            this.#unprepared = this.#unprepared.filter((each) => each.consumerGroup === undefined);
+            this.#unprepared = this.#unprepared.filter((each) => !each.isReady);
             this.allowsPolls = this.#unprepared.every(({ work }) => work.definition);
             changes.notify();
             if (problems.size > 0) await broker.pause(backoffMs(failures));

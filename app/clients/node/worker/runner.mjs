@@ -7,29 +7,34 @@ import { atMost } from './waiting.mjs';
  * @import { Queues } from '../client/queues.mjs'
  * @import { Outcome } from '../execution/attempt.mjs'
  * @import { AckBatches } from './ack_batches.mjs'
- * @import { Demand } from './demand.mjs'
+ * @import { BlockedLoop } from './blocked_loop.mjs'
+ * @import { LocalQueue } from './local_queue.mjs'
  * @import { Reports } from './reports.mjs'
  * @import { Slot } from './slot.mjs'
- * @import { Starts } from './starts.mjs'
+ * @import { Source } from './source.mjs'
  * @import { Stuck } from './stuck.mjs'
- * @import { Turns } from './turns.mjs'
  */
 
 /** A stop waits this long for the handlers that it has interrupted, and for their acks. */
 export const CLEAN_UP_MS = 2000;
+/** How often waiting jobs are checked for their deadline. */
+const OVERDUE_CHECK_MS = 100;
 
 export class Runner {
     #parts;
     /** @type {Set<Promise<void>>} */
     #cleanUps = new Set();
+    /** @type {Map<Slot, (hasTurn: boolean) => void>} ends the wait of a job in the local queue */
+    #wakers = new Map();
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #overdueTimer;
 
     /**
      * @param {object} parts
      * @param {{ timeoutSeconds: number, holdSlots: boolean }} parts.options
      * @param {Queues} parts.queues
-     * @param {Demand} parts.demand
-     * @param {Turns} parts.turns
-     * @param {Starts} parts.starts
+     * @param {LocalQueue<Source, Slot>} parts.localQueue
+     * @param {BlockedLoop} parts.blockedLoop
      * @param {AckBatches} parts.acks
      * @param {Reports} parts.reports
      * @param {Stuck} parts.stuck
@@ -44,18 +49,18 @@ export class Runner {
      * @param {Slot} slot
      */
     async run(slot) {
-        const { queues, turns, starts, isStopping } = this.#parts;
+        const { queues, blockedLoop, isStopping } = this.#parts;
         const { message, attempt } = slot;
         this.#admit(slot);
         const wantsTurn = !attempt.stopped && !isStopping();
-        const hasTurn = wantsTurn && (await turns.take(slot));
+        const hasTurn = wantsTurn && (await this.#waitForTurn(slot));
         const turnStart = performance.now();
 
         let lastAttempt = false;
         if (hasTurn) {
             if (message === suspects.current) await this.#isolate();
             if (!isStopping()) lastAttempt = await queues.isLastAttempt(message);
-            await starts.next();
+            await blockedLoop.nextStart();
         }
         const mayStart = hasTurn && !isStopping();
         if (!mayStart) slot.giveBack();
@@ -72,6 +77,47 @@ export class Runner {
         return Promise.all(this.#cleanUps);
     }
 
+    giveBackWaiting() {
+        for (const slot of this.#parts.localQueue.takeWaiting()) this.#wake(slot, false);
+    }
+
+    /**
+     * @param {Slot} slot
+     * @returns {Promise<boolean>} false if the job must be given back
+     */
+    #waitForTurn(slot) {
+        return new Promise((resolve) => {
+            this.#wakers.set(slot, resolve);
+            this.#parts.localQueue.enqueue(slot, performance.now());
+            this.#startNext();
+            this.#watchWaiting();
+        });
+    }
+
+    #startNext() {
+        const slot = this.#parts.localQueue.start();
+        if (slot) this.#wake(slot, true);
+    }
+
+    #watchWaiting() {
+        if (this.#overdueTimer || this.#wakers.size === 0) return;
+        this.#overdueTimer = setTimeout(() => {
+            const overdue = this.#parts.localQueue.takeOverdue(performance.now());
+            for (const slot of overdue) this.#wake(slot, false);
+            this.#overdueTimer = undefined;
+            this.#watchWaiting();
+        }, OVERDUE_CHECK_MS);
+    }
+
+    /**
+     * @param {Slot} slot
+     * @param {boolean} hasTurn
+     */
+    #wake(slot, hasTurn) {
+        this.#wakers.get(slot)?.(hasTurn);
+        this.#wakers.delete(slot);
+    }
+
     /** @param {Slot} slot */
     #admit({ message, attempt }) {
         const queueOptions = this.#parts.queues.latestOptions.get(message.queue);
@@ -82,8 +128,8 @@ export class Runner {
 
     /** If the suspect kills the process, the leases of jobs on their way in or out expire too. */
     async #isolate() {
-        const { demand, isStopping } = this.#parts;
-        const isAlone = () => !demand.isFetching && !suspects.endangersOthers;
+        const { localQueue, isStopping } = this.#parts;
+        const isAlone = () => !localQueue.isFetching && !suspects.endangersOthers;
         await changes.until(() => isStopping() || isAlone());
         suspects.start();
     }
@@ -104,19 +150,18 @@ export class Runner {
      * @param {number} turnStart
      */
     async #endTurn(slot, turnStart) {
-        const { options, turns, stuck } = this.#parts;
-        const { source } = slot;
+        const { options, localQueue, stuck } = this.#parts;
         const { running } = slot.attempt;
-        source.noteEnd(performance.now() - turnStart);
         if (running) this.#awaitAtStop(running);
         if (running && options.holdSlots) {
-            source.streak = 0;
+            localQueue.measureAgain();
             slot.hold();
             await stuck.watch(slot, running);
             slot.letGo();
             changes.notify();
         }
-        turns.end(source);
+        localQueue.finish(slot, turnStart, performance.now());
+        this.#startNext();
     }
 
     /**
@@ -128,6 +173,7 @@ export class Runner {
         const { job, lostLease } = slot.attempt;
         // A handler that was told to stop has neither failed nor finished its work.
         const ack = ackOf(slot.message, lostLease ? { status: 'retry' } : outcome);
+        if (!job) ack.unstarted = true;
         if (job && ack.error !== undefined) {
             this.#awaitAtStop(reports.failure(job, errorOf(outcome), ack.error));
         }

@@ -1,13 +1,14 @@
 // Connects the parts of a worker, and starts and stops them. A job comes from Polls or with the
-// answer to an ack, gets a Slot, passes through the Runner, and leaves through AckBatches.
-// app/clients/README.md explains the requests.
+// answer to an ack, gets a Slot, waits in the LocalQueue, passes through the Runner, and leaves
+// through AckBatches. app/clients/README.md explains the requests.
 import { AsyncResource } from 'node:async_hooks';
 import { Attempt } from '../execution/attempt.mjs';
 import { installGuards, removeGuards } from '../execution/stray_errors.mjs';
 import { AckBatches } from './ack_batches.mjs';
-import { Demand } from './demand.mjs';
+import { BlockedLoop } from './blocked_loop.mjs';
 import { Heartbeat } from './heartbeat.mjs';
 import { Leases } from './leases.mjs';
+import { LocalQueue } from './local_queue.mjs';
 import { Polls } from './polls.mjs';
 import { Preparation } from './preparation.mjs';
 import { changes, suspects } from './process_state.mjs';
@@ -15,9 +16,7 @@ import { Reports } from './reports.mjs';
 import { CLEAN_UP_MS, Runner } from './runner.mjs';
 import { Slot } from './slot.mjs';
 import { Source } from './source.mjs';
-import { Starts } from './starts.mjs';
 import { Stuck } from './stuck.mjs';
-import { Turns } from './turns.mjs';
 import { atMost } from './waiting.mjs';
 import { recordsOf, settingsOf } from './work_options.mjs';
 
@@ -47,7 +46,6 @@ export class Worker {
     #sources;
     /** @type {Set<Slot>} until the ack is answered */
     #slots = new Set();
-    #answers = 0;
     /** Whether the latest request for jobs was answered. */
     #canFetch = false;
     #stopping = false;
@@ -59,8 +57,8 @@ export class Worker {
     /** Is closed at the end of a stop. */
     #jobBroker;
     #reports;
-    #demand;
-    #turns;
+    /** @type {LocalQueue<Source, Slot>} */
+    #localQueue;
     #stuck;
     #leases;
     #heartbeat;
@@ -76,14 +74,14 @@ export class Worker {
      * @param {WorkOptions} options
      */
     constructor({ broker, queues, groups }, handlers, options) {
-        const sources = recordsOf(handlers).map((work) => new Source(work, queues));
-        this.#sources = new Map(sources.map((source) => [source.work.queue, source]));
+        const records = recordsOf(handlers);
         this.#options = settingsOf(options);
+        const sources = records.map((work) => new Source(work, queues, this.#options.concurrency));
+        this.#sources = new Map(sources.map((source) => [source.work.queue, source]));
         this.#reports = new Reports(this.#options);
         this.#pollBroker = this.#copyOf(broker);
         this.#jobBroker = this.#copyOf(broker);
-        this.#demand = new Demand(sources, this.#options.concurrency);
-        this.#turns = new Turns(sources, this.#options.concurrency);
+        this.#localQueue = new LocalQueue(sources, this.#options.concurrency);
         this.#stuck = new Stuck(sources, this.#options.concurrency, (text) => {
             if (!this.#stopping) this.#reports.warn(text);
         });
@@ -113,7 +111,7 @@ export class Worker {
      */
     stop = async () => {
         this.#stopping = true;
-        this.#turns.refuse();
+        this.#runner.giveBackWaiting();
         changes.notify();
         const lastPollMs = this.#polls.isOpen ? LAST_POLL_MS : 0;
         const timers = [setTimeout(() => this.#pollBroker.close(), lastPollMs)];
@@ -152,7 +150,8 @@ export class Worker {
     #newPolls() {
         return new Polls({
             broker: this.#pollBroker,
-            demand: this.#demand,
+            localQueue: this.#localQueue,
+            concurrency: this.#options.concurrency,
             queueCount: this.#sources.size,
             leaseSeconds: this.#options.leaseSeconds,
             isStopping: this.#isStopping,
@@ -167,7 +166,7 @@ export class Worker {
     #newAcks() {
         return new AckBatches({
             broker: this.#jobBroker,
-            demand: this.#demand,
+            localQueue: this.#localQueue,
             leaseSeconds: this.#options.leaseSeconds,
             isStopping: this.#isStopping,
             onResult: (slot, result) => this.#remove(slot, result),
@@ -181,9 +180,8 @@ export class Worker {
         return new Runner({
             options: this.#options,
             queues,
-            demand: this.#demand,
-            turns: this.#turns,
-            starts: new Starts(blockedMs, () => this.#catchUp()),
+            localQueue: this.#localQueue,
+            blockedLoop: new BlockedLoop(blockedMs, () => this.#catchUp()),
             acks: this.#acks,
             reports: this.#reports,
             stuck: this.#stuck,
@@ -203,7 +201,8 @@ export class Worker {
     }
 
     async #pollUntilStop() {
-        const isReady = () => this.#preparation.allowsPolls && this.#demand.hasRoom;
+        const sources = [...this.#sources.values()];
+        const isReady = () => this.#preparation.allowsPolls && sources.some((each) => each.isReady);
         await changes.until(() => this.#stopping || isReady());
         if (this.#stopping) return;
         this.#heartbeat.start();
@@ -213,7 +212,7 @@ export class Worker {
     /** The content of a heartbeat. */
     #describe() {
         const sources = [...this.#sources.values()];
-        const prepared = sources.filter((source) => source.consumerGroup !== undefined);
+        const prepared = sources.filter((source) => source.isReady);
         const stuck = new Set(this.#stuck.sources);
         return {
             concurrency: this.#options.concurrency,
@@ -232,11 +231,12 @@ export class Worker {
         this.#canFetch = true;
         const source = this.#sources.get(answer[0]?.queue);
         if (!source) return;
-        this.#answers++;
-        source.noteAnswer(answer, this.#answers);
         const alone = answer.length === 1;
+        const isRedelivery = answer[0].deliveryAttempt > 1;
+        const bytes = Math.ceil(sizeOf(answer) / answer.length);
+        this.#localQueue.noteAnswer({ source, alone, isRedelivery, bytes }, performance.now());
         for (const messages of byPartition(answer)) {
-            this.#start({ source, messages, alone, bytes: source.latest.jobBytes });
+            this.#start({ source, messages, alone, isRedelivery, bytes });
         }
     }
 
@@ -245,7 +245,7 @@ export class Worker {
         this.#context.runInAsyncScope(() => {
             const [message] = arrival.messages;
             const attempt = new Attempt(this.#jobBroker, message, this.#options.contain);
-            const slot = new Slot(arrival, attempt);
+            const slot = new Slot(arrival, attempt, this.#localQueue);
             this.#slots.add(slot);
             this.#leases.add(slot);
             this.#runner.run(slot);
@@ -258,11 +258,11 @@ export class Worker {
      * @param {AckResult} result
      */
     #remove(slot, { success, error, leaseReleased }) {
-        const { source, message, later, bytes } = slot;
+        const { source, message, later, isRedelivery, bytes } = slot;
         this.#slots.delete(slot);
         suspects.remove(message);
         const continues = later.length > 0 && success && !leaseReleased;
-        if (continues) this.#start({ source, messages: later, alone: false, bytes });
+        if (continues) this.#start({ source, messages: later, alone: false, isRedelivery, bytes });
         this.#leases.remove(slot); // Only now, so that the later messages keep the deadline.
         if (success || slot.attempt.stopped) return;
         const { transactionId, queue } = message;
@@ -290,4 +290,9 @@ function byPartition(messages) {
         else partitions.set(message.partitionId, [message]);
     }
     return partitions.values();
+}
+
+/** @param {Message[]} messages */
+function sizeOf(messages) {
+    return Buffer.byteLength(JSON.stringify(messages.map(({ data, headers }) => [data, headers])));
 }

@@ -8,7 +8,7 @@ const microtasksEnd = () =>
         process.nextTick(resolve);
     });
 
-export class Starts {
+export class BlockedLoop {
     #blockedMs;
     #catchUp;
     /** @type {(() => void)[]} */
@@ -27,7 +27,7 @@ export class Starts {
      * The caller must start its handler as soon as this resolves.
      * @returns {Promise<void>}
      */
-    next() {
+    nextStart() {
         return new Promise((resolve) => {
             this.#waiting.push(resolve);
             if (this.#waiting.length === 1) this.#startAll();
@@ -45,7 +45,7 @@ export class Starts {
                 await this.#catchUp();
                 since = performance.now();
             }
-            this.#waiting.shift(); // Only now, so that next() starts no second loop meanwhile.
+            this.#waiting.shift(); // Only now, so that no second loop starts meanwhile.
         }
     }
 }

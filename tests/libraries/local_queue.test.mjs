@@ -1,0 +1,64 @@
+// The local queue, on a simulated clock. local_queue_history.mjs has the invariants.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { sized } from '../lib/soak.mjs';
+import { History, NEVER, randomSetup } from './local_queue_history.mjs';
+
+/** A task with a backlog of empty jobs. */
+function backlog(jobs, settings) {
+    const usual = { priority: 0, limit: 10, prefetchRate: 0, jobMs: 0.125, bytes: 100 };
+    return { ...usual, bursts: [{ at: 0, jobs }], ...settings };
+}
+
+const withTenSlots = (...sources) => new History({ concurrency: 10, latencyMs: 10, sources });
+
+it('keeps its invariants in random histories', () => {
+    const seen = { prefetch: false, giveBack: false };
+    for (let seed = 1; seed <= sized(60, 3000); seed++) {
+        try {
+            const history = new History(randomSetup(seed));
+            seen.prefetch ||= history.mostWaiting > history.concurrency;
+            seen.giveBack ||= history.givenBack.length > 0;
+        } catch (cause) {
+            throw new Error(`seed ${seed}: ${cause.message}`, { cause });
+        }
+    }
+    assert.deepEqual(seen, { prefetch: true, giveBack: true });
+});
+
+it('keeps the push order with one slot, although slow jobs make it give others back', () => {
+    for (const concurrency of [1, 10]) {
+        const sources = [backlog(1500, { limit: 1, slowShare: 0.005 }), backlog(300, { limit: 1, jobMs: 25 })];
+        const history = new History({ concurrency, latencyMs: 40, sources });
+        assert.ok(history.givenBack.length > 0);
+    }
+});
+
+it('fetches the backlogs of thirty tasks in a few answers each', () => {
+    const { answers } = withTenSlots(...Array(30).fill(backlog(200)));
+    assert.ok(answers <= 30 * 5, `${answers} answers`);
+});
+
+it('fills the buffer, and no more', () => {
+    const { mostWaiting } = withTenSlots(backlog(4000));
+    assert.ok(mostWaiting >= 490 && mostWaiting <= 1000, `${mostWaiting} jobs`);
+});
+
+const NOT_PREFETCHED = {
+    'the first 40 jobs': backlog(40),
+    'jobs that take longer than six round trips': backlog(200, { jobMs: 150 }),
+    'a queue with a limit in the broker': backlog(200, { prefetchRate: NEVER }),
+    'jobs of over 4 MiB': backlog(200, { bytes: 5 << 20 }),
+    'the jobs of an expired lease': backlog(200, { jobMs: 25, limit: 2, redeliveryShare: 1 }),
+};
+for (const [name, source] of Object.entries(NOT_PREFETCHED)) {
+    it(`does not prefetch ${name}`, () => {
+        assert.equal(withTenSlots(source).mostWaiting, 0);
+    });
+}
+
+it('gives slow jobs their share of the slots during a flood, and no more', () => {
+    const slow = backlog(0, { jobMs: 5000, bursts: [{ at: 200, jobs: 20 }] });
+    const { started } = withTenSlots(backlog(2000, { jobMs: 2 }), slow);
+    assert.equal(started.slice(0, 1800).filter(({ source }) => source.id === 1).length, 5);
+});
