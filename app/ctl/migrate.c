@@ -400,6 +400,7 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
 {
     static struct progress p;
     size_t migrated = 0;
+    bool schema_is_new = false; /* then the summary says enough */
     if (!migrations_known(p.known, &p.count, err) || !locks_watch(pg, &p.locks, err))
         return false;
     do {
@@ -412,8 +413,9 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
         locks_reset(&p.locks);
         if (!done)
             return false;
+        schema_is_new |= p.known[0].applied;
         for (struct migration *m = p.known; m < p.known + p.count; m++) {
-            if (m->applied)
+            if (m->applied && !schema_is_new)
                 logger_info("migrate", "applied %s", m->name);
             migrated += m->applied;
         }
