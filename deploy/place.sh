@@ -16,6 +16,17 @@ die() {
     exit 1
 }
 
+in_container() {
+    [ -n "${QUEEN_IN_CONTAINER:-}" ]
+}
+
+# As die, for a wrong owner or mode. app/ctl/preflight_host.c gives the same advice.
+die_of_access() {
+    in_container || die "$1"
+    die "$1. Run the container as its default user, uid 10001, and give that user the mounted" \
+        "directory: chown -R 10001 DIRECTORY"
+}
+
 PATH=$PATH:/usr/sbin:/sbin
 export PATH
 
@@ -100,7 +111,7 @@ place_find() {
         [[ -O $dir || ! -e $RUN || $(stat -Lc %u -- "$RUN") == "$(stat -c %u "$dir")" ]] ||
             die "$dir/where names a directory of another user"
     fi
-    [ ! -d "$RUN" ] || [ -x "$RUN" ] || die "user $PRODUCT_USER may not look into $RUN"
+    [ ! -d "$RUN" ] || [ -x "$RUN" ] || die_of_access "user $PRODUCT_USER may not look into $RUN"
     [ -e "$RUN/$PLACE_MARKER" ] || return 1
     place_owner
     if [ $EUID -eq 0 ] && [ "$OWNER" != root ]; then
@@ -130,16 +141,16 @@ place_make() {
         place_owner
     fi
     [ "$OWNER" = "$PRODUCT_USER" ] ||
-        die "$RUN belongs to user $OWNER, not to $PRODUCT_USER: use another QUEEN_RUN_DIR"
+        die_of_access "$RUN belongs to user $OWNER, not to $PRODUCT_USER$(in_container || echo ': use another QUEEN_RUN_DIR')"
     # The mode of somebody else's volume cannot be changed, so each file in it is private instead.
     [ "$RUN_UID" = "$PRODUCT_UID" ] || umask 077
 }
 
 place_create() {
     local dir=$1 base
-    mkdir -p -- "$dir" || die "cannot make the run directory $dir"
+    mkdir -p -- "$dir" || die_of_access "cannot make the run directory $dir"
     [ ! -e "$dir/where" ] || die "this instance and its data were in $RUN, which is gone: remove $dir/where to begin with nothing"
-    [ -w "$dir" ] || die "user $PRODUCT_USER must be able to write in the run directory $dir"
+    [ -w "$dir" ] || die_of_access "user $PRODUCT_USER must be able to write in the run directory $dir"
     [ -z "$(ls -A -I lost+found "$dir")" ] || die "$dir is not empty and not a run directory: name another one in QUEEN_RUN_DIR"
     RUN=$dir
     if place_fits "$dir" && place_claim "$dir"; then

@@ -51,6 +51,11 @@ find_programs() {
         ! suits "/usr/lib/postgresql/$version/bin" "$wanted" || return 0
     done
     if search "$PATH" "$wanted" || search "$(as_user cat "$pg/programs" 2>/dev/null)" "$wanted"; then return 0; fi
+    if [ -n "$wanted" ] && in_container; then
+        die "the cluster in $pg/data was made by PostgreSQL $wanted, which this image lacks." \
+            "Start the image that made it, and move the data to a new volume with queen import:" \
+            'see "A new PostgreSQL version" in docs/containers.md'
+    fi
     local advice="put postgres, initdb, psql and pg_isready on PATH where user $PRODUCT_USER can run them"
     [ -z "$wanted" ] || die "the cluster in $pg/data was made by PostgreSQL $wanted, which is not installed: install postgresql-$wanted, or $advice"
     die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, set QUEEN_DATABASE_URL, or $advice"
@@ -118,6 +123,8 @@ END
 
 make_cluster() {
     [ -e "$pg/data/PG_VERSION" ] && return 0
+    getent passwd "$PRODUCT_UID" >/dev/null ||
+        die_of_access "PostgreSQL needs a user with a name, and uid $PRODUCT_UID has none"
     as_user mkdir -p -m 0700 "$pg"
     # Into another name first: an interrupted initdb leaves no half cluster. Every commit waits while a
     # new WAL segment is written full of zeros: 40 to 80 ms for the usual 16 MB.

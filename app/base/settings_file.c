@@ -168,3 +168,8 @@ bool settings_file_installed(void)
     program_sibling(DEFAULTS_FILE, defaults);
     return access(defaults, F_OK) == 0;
 }
+
+bool settings_in_container(void)
+{
+    return settings_env("QUEEN_IN_CONTAINER") != NULL;
+}

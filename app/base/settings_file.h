@@ -26,6 +26,9 @@ bool settings_is_service_link(const char *value);
 /* Whether the running program was put in place by `make install`. */
 bool settings_file_installed(void);
 
+/* Whether this is the container image, whose defaults say so. It changes only advice. */
+bool settings_in_container(void);
+
 /* Whether the connection string names the cluster in the run directory. */
 bool settings_is_private_cluster(const char *database_url, const char *run_dir);
 

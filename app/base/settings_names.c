@@ -26,9 +26,13 @@ static const char *const known[] = {
     NULL};
 
 /* Set by our own scripts and tests. */
-static const char *const internal[] = {"QUEEN_DEFAULT_CONFIG", "QUEEN_PRIVATE_CLUSTER",
-                                       "QUEEN_POSTGRES_BIN",   "QUEEN_TEST_*",
-                                       "QUEEN_BENCH_*",        NULL};
+static const char *const internal[] = {"QUEEN_DEFAULT_CONFIG",
+                                       "QUEEN_PRIVATE_CLUSTER",
+                                       "QUEEN_IN_CONTAINER",
+                                       "QUEEN_POSTGRES_BIN",
+                                       "QUEEN_TEST_*",
+                                       "QUEEN_BENCH_*",
+                                       NULL};
 
 /* Set by Kubernetes for each service, beside those that settings_is_service_link() knows. */
 static const char *const injected[] = {"*_SERVICE_HOST",

@@ -1,6 +1,7 @@
 /* The checks of this host: upgrade, processes, file limits, the socket, disk space, the port. */
 #include "ctl/doctor_host.h"
 
+#include "base/settings_file.h"
 #include "ctl/security.h"
 #include "ctl/upgrade_check.h"
 #include "shm/liveness.h"
@@ -102,6 +103,8 @@ static void file_limit_check(struct findings *f, const struct settings *s, pid_t
 {
     struct rlimit limit;
     uint64_t needed = (uint64_t)s->max_connections + RESERVED_DESCRIPTORS;
+    const char *option =
+        settings_in_container() ? "the container's --ulimit nofile" : "LimitNOFILE or ulimit -Hn";
     f->check = "file limit";
     if (prlimit(worker, RLIMIT_NOFILE, NULL, &limit) != 0)
         finding(f, SEVERITY_WARNING,
@@ -109,9 +112,9 @@ static void file_limit_check(struct findings *f, const struct settings *s, pid_t
                 strerror(errno));
     else if (limit.rlim_max < needed)
         finding(f, SEVERITY_WARNING,
-                "a worker may open %" PRIu64 " files. Raise LimitNOFILE or ulimit -Hn to %" PRIu64
+                "a worker may open %" PRIu64 " files. Raise %s to %" PRIu64
                 ", or lower QUEEN_MAX_CONNECTIONS.",
-                (uint64_t)limit.rlim_max, needed);
+                (uint64_t)limit.rlim_max, option, needed);
     else
         finding(f, SEVERITY_OK, "a worker may open %" PRIu64 " files", (uint64_t)limit.rlim_max);
 }
@@ -233,9 +236,16 @@ static void authentication_check(struct findings *f, const struct settings *s)
         finding(f, SEVERITY_OK, "off, and port %s is on loopback only", s->port);
     else
         finding(f, SEVERITY_WARNING,
-                "anyone who reaches port %s can read and delete everything. Set JWT_ENABLED=true "
-                "or QUEEN_BIND=127.0.0.1.",
-                s->port);
+                "anyone who reaches port %s can read and delete everything. %s.", s->port,
+                security_port_advice(s).text);
+}
+
+static void address_check(struct findings *f, const struct settings *s)
+{
+    const char *warning = security_bind_warning(s);
+    f->check = "address";
+    if (warning != NULL)
+        finding(f, SEVERITY_WARNING, "%s.", warning);
 }
 
 static void programs_check(struct findings *f, const struct settings *s)
@@ -268,6 +278,7 @@ int doctor_host(struct findings *f, const struct settings *s)
             disk_check(f, s, dirs[i]);
     storage_check(f, s);
     spool_check(f, s);
+    address_check(f, s);
     authentication_check(f, s);
     return workers;
 }

@@ -1,6 +1,7 @@
 /* Asks each pg_dump for its version, and orders the installations by how well they fit a server. */
 #include "ctl/pg_tools.h"
 
+#include "base/settings_file.h"
 #include "base/slice.h"
 
 #include <fcntl.h>
@@ -113,8 +114,15 @@ bool pg_tools_find(const PGconn *pg, const char *run_dir, bool for_backup, struc
     globfree(&debian);
     tools_add_list(tools, getenv("PATH"), server, least);
     tools_add_remembered(tools, run_dir, server, least);
-    return tools->count > 0 ||
-           err_set(err,
+    if (tools->count > 0)
+        return true;
+    if (settings_in_container())
+        return err_set(
+            err,
+            "this image has no pg_dump for PostgreSQL %d. Run pg_dump -Fc --schema=queen "
+            "from the image postgres:%d instead.",
+            server, server);
+    return err_set(err,
                    "this host has no pg_dump, pg_restore and psql for PostgreSQL %d. Install "
                    "postgresql-client-%d, or put them on PATH where Queen's user can run them.",
                    server, server);

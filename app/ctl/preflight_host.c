@@ -31,6 +31,15 @@ static const char *user_name(void)
     return user != NULL ? user->pw_name : number;
 }
 
+/* Ends an error about access to a directory. deploy/place.sh gives the same advice. */
+static const char *volume_advice(void)
+{
+    if (!settings_in_container())
+        return "";
+    return ". Run the container as its default user, uid 10001, and give that user the mounted "
+           "directory: chown -R 10001 DIRECTORY";
+}
+
 static bool run_dir_lacks(const struct settings *s, const char *file)
 {
     char path[PATH_MAX];
@@ -78,7 +87,8 @@ static bool check_run_dir_exists(const struct settings *s, struct err *err)
         return true;
     return (stat(s->run_dir, &status) == 0 ? S_ISDIR(status.st_mode)
                                            : can_make_directory(s->run_dir)) ||
-           err_set(err, "QUEEN_RUN_DIR=%s: cannot make the run directory", s->run_dir);
+           err_set(err, "QUEEN_RUN_DIR=%s: cannot make the run directory%s", s->run_dir,
+                   volume_advice());
 }
 
 static int is_content(const struct dirent *entry)
@@ -112,8 +122,8 @@ static bool check_spool(const struct settings *s, struct err *err)
     if (*dir != '/')
         return err_set(err, "FILE_BUFFER_DIR=%s: an absolute path is needed", dir);
     return can_make_directory(dir) ||
-           err_set(err, "FILE_BUFFER_DIR=%s: user %s must be able to write there", dir,
-                   user_name());
+           err_set(err, "FILE_BUFFER_DIR=%s: user %s must be able to write there%s", dir,
+                   user_name(), volume_advice());
 }
 
 static bool check_log_file(const struct settings *s, struct err *err)
@@ -128,7 +138,8 @@ static bool check_log_file(const struct settings *s, struct err *err)
     (void)snprintf(copy, sizeof copy, "%s", path);
     return (stat(path, &status) == 0 ? !S_ISDIR(status.st_mode) && access(path, W_OK) == 0
                                      : errno == ENOENT && is_writable_directory(dirname(copy))) ||
-           err_set(err, "QUEEN_LOG_OUTPUT: user %s cannot open %s for writing", user_name(), path);
+           err_set(err, "QUEEN_LOG_OUTPUT: user %s cannot open %s for writing%s", user_name(), path,
+                   volume_advice());
 }
 
 /* A socket that exists may have been made another way than deploy/queen.sh makes it. */
@@ -156,7 +167,8 @@ static bool check_socket(const struct settings *s, struct err *err)
         return geteuid() != 0 || can_make_directory(dir) ||
                err_set(err, "QUEEN_SOCKET: cannot make %s", dir);
     if (!is_writable_directory(dir))
-        return err_set(err, "QUEEN_SOCKET: user %s must be able to write in %s", user_name(), dir);
+        return err_set(err, "QUEEN_SOCKET: user %s must be able to write in %s%s", user_name(), dir,
+                       volume_advice());
     return group == NULL || (status.st_gid == group->gr_gid && (status.st_mode & S_ISGID) != 0) ||
            err_set(err, "QUEEN_SOCKET_GROUP=%s: %s must have that group and mode 2750", group_name,
                    dir);

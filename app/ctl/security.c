@@ -2,6 +2,7 @@
 #include "ctl/security.h"
 
 #include "auth/jwks.h"
+#include "base/settings_file.h"
 #include "log/cipher.h"
 
 #include <arpa/inet.h>
@@ -31,6 +32,28 @@ bool security_is_loopback(const char *addresses)
     return loopback;
 }
 
+struct err security_port_advice(const struct settings *settings)
+{
+    struct err advice;
+    if (settings_in_container())
+        (void)err_set(&advice,
+                      "Set JWT_ENABLED=true, or keep the container's port private, as with "
+                      "-p 127.0.0.1:%s:%s",
+                      settings->port, settings->port);
+    else
+        (void)err_set(&advice, "Set JWT_ENABLED=true or QUEEN_BIND=127.0.0.1");
+    return advice;
+}
+
+const char *security_bind_warning(const struct settings *settings)
+{
+    bool on_loopback = settings->nginx && security_is_loopback(settings->bind);
+    if (!on_loopback || !settings_in_container())
+        return NULL;
+    return "QUEEN_BIND names the container's own loopback, which a published port does not reach. "
+           "Unset it, unless the clients share the container's network";
+}
+
 static void security_warn_of_tokens(const struct settings *settings, void (*warn)(const char *text))
 {
     bool jwks = key_set_uses_jwks(settings), by_claim = *settings->jwt_tenant_claim != '\0';
@@ -51,16 +74,23 @@ static void security_warn_of_tokens(const struct settings *settings, void (*warn
 
 void security_warn(const struct settings *settings, void (*warn)(const char *text))
 {
+    const char *bind_warning = security_bind_warning(settings);
+    if (bind_warning != NULL)
+        warn(bind_warning);
     if (settings->jwt_enabled) {
         security_warn_of_tokens(settings, warn);
         return;
     }
     if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
         warn("a JWT key is set, but JWT_ENABLED is off: no token is checked");
-    if (settings->nginx && !security_is_loopback(settings->bind))
-        warn("listening beyond loopback without authentication: anyone who reaches the port can "
-             "read "
-             "and delete everything. Set JWT_ENABLED=true or QUEEN_BIND=127.0.0.1");
+    if (settings->nginx && !security_is_loopback(settings->bind)) {
+        struct err warning;
+        (void)err_set(&warning,
+                      "listening beyond loopback without authentication: anyone who reaches the "
+                      "port can read and delete everything. %s",
+                      security_port_advice(settings).text);
+        warn(warning.text);
+    }
 }
 
 bool security_check_jwks(const struct settings *settings, struct err *err)

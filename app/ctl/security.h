@@ -16,4 +16,10 @@ void security_warn(const struct settings *settings, void (*warn)(const char *tex
 /* Whether a value of QUEEN_BIND can be reached from this host only. */
 bool security_is_loopback(const char *addresses);
 
+/* What to do about a port that is open without authentication: a sentence without its period. */
+struct err security_port_advice(const struct settings *settings);
+
+/* The warning for a container that listens only on its own loopback, or NULL. */
+const char *security_bind_warning(const struct settings *settings);
+
 #endif
