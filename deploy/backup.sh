@@ -3,6 +3,9 @@
 # shellcheck disable=SC2154 # here, place, programs and archive
 
 PROGRESS_SECONDS=5
+MOST_NAMES=100 # in a note about omitted tables
+PSQL_OPTIONS=(--no-psqlrc --no-password --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 -v VERBOSITY=terse)
+
 children=() # the tools and the progress report that are running
 cluster=''  # the process of a PostgreSQL that this command has started
 partial=''  # the backup that is being written
@@ -94,13 +97,52 @@ check_archive() {
     as_user "$tools/pg_restore" --list <"$1" >"$work/contents" && grep -q ' TABLE DATA queen schema_migrations ' "$work/contents"
 }
 
+# note_names TEXT: prints the text with the names on stdin, if there are any.
+note_names() {
+    local lines list
+    mapfile -t lines
+    [ ${#lines[@]} -gt 0 ] || return 0
+    printf -v list ', %s' "${lines[@]:0:MOST_NAMES}"
+    [ ${#lines[@]} -le $MOST_NAMES ] || list+=" and $((${#lines[@]} - MOST_NAMES)) more"
+    list=${list//[[:cntrl:]]/?}
+    echo "note: $1: ${list#, }"
+}
+
+# other_tables PSQL...: the tables outside Queen's schemas, one on a line.
+other_tables() {
+    "$@" "${PSQL_OPTIONS[@]}" <<'END'
+select translate(format('%I.%I', nspname, relname), e'\n', '?')
+from pg_class join pg_namespace on pg_namespace.oid = relnamespace
+where relkind in ('r', 'p') and not relispartition
+  and nspname !~ '^(queen|queen_replaced_[0-9]+|information_schema|pg_.*)$'
+order by nspname, relname;
+END
+}
+
+# other_databases PSQL...
+other_databases() {
+    "$@" "${PSQL_OPTIONS[@]}" <<'END'
+select translate(quote_ident(datname), e'\n', '?') from pg_database
+where datname not in (current_database(), 'postgres', 'template0', 'template1')
+order by datname;
+END
+}
+
+note_omitted_from_backup() {
+    local psql=("${ON_DATABASE[@]}" "$tools/psql")
+    other_tables "${psql[@]}" |
+        note_names "the backup has only the schema queen, and omits these tables" || return
+    private_cluster_wanted || return 0
+    other_databases "${psql[@]}" | note_names "the backup omits these databases"
+}
+
 # A backup holds a lock on its work file, so those of killed backups can be told apart.
 open_partial() {
     local file
     for file in "$archive".??????.partial; do
         [ ! -f "$file" ] || flock --nonblock "$file" rm -f "$file" || true
     done
-    partial=$(mktemp --suffix .partial "$archive.XXXXXX") || die "cannot write in ${archive%/*}/"
+    partial=$(mktemp --suffix .partial "$archive.XXXXXX") || die_of_access "cannot write in ${archive%/*}/"
     exec 6<>"$partial"
     flock 6 || true
 }
@@ -134,6 +176,7 @@ backup() {
     mv -T "$partial" "$archive"
     partial=''
     sync "${archive%/*}/"
+    note_omitted_from_backup || echo "warning: cannot list the tables that the backup omits" >&2
     ! spool_has_pushes || echo "warning: the backup lacks the pushes that are still in this host's spool" >&2
     echo "backed up to $archive ($(numfmt --to=si --suffix=B "$(stat -c %s "$archive")"))"
 }

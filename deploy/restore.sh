@@ -9,6 +9,7 @@
 replaced=queen_replaced_${EPOCHREALTIME//[!0-9]/}
 stage=loading  # then committing, then restored
 BASE_COPY=.tmp # in the run directory: hidden, because every restore deletes it, and short for the socket
+OMITS_TABLES="the restore loads only the schema queen, and omits these tables of the backup"
 
 # The lock is that of queenctl migrate. A statement must not go on after its client has been killed.
 BEGIN_SQL="set client_min_messages = warning; set statement_timeout = 0; set client_connection_check_interval = 1000;
@@ -27,10 +28,11 @@ archive_version() {
 choose_tools() {
     find_tools restore
     for tools in "${installations[@]}"; do
-        PSQL=("${ON_DATABASE[@]}" "$tools/psql" --no-psqlrc --no-password --quiet --no-align --tuples-only -v ON_ERROR_STOP=1 -v VERBOSITY=terse)
+        PSQL=("${ON_DATABASE[@]}" "$tools/psql" "${PSQL_OPTIONS[@]}")
         ! LC_ALL=C check_archive "$archive" 2>"$work/error" || return 0
         grep -q 'unsupported version' "$work/error" || { cat "$work/error" >&2 && die "$1 is not a backup of Queen"; }
     done
+    ! in_container || die "$1 needs pg_restore $(archive_version), which this image lacks: run queen restore on a host that has it"
     die "$1 needs a newer pg_restore: install postgresql-client-$(archive_version), or put its programs on PATH"
 }
 
@@ -255,23 +257,50 @@ where is_on;
 END
 }
 
+# In the table of contents, a table's line has its catalog (1259), schema, name and owner.
+note_omitted_from_restore() {
+    sed -En 's/^[0-9]+; 1259 [0-9]+ TABLE (\S+) (.+) \S*$/\1.\2/p' "$work/contents" |
+        sed '/^queen\./d' | note_names "$OMITS_TABLES"
+    other_tables "${ON_DATABASE[@]}" "$tools/psql" |
+        note_names "these tables of the database stay as they were"
+}
+
+# An empty run directory for a temporary cluster.
+make_copy_directory() {
+    local copy=$RUN/$BASE_COPY
+    as_user rm -rf "$copy"
+    as_user mkdir -p -m 0700 "$copy/postgres"
+    as_user touch "$copy/$PLACE_MARKER"
+    [ ! -e "$RUN/postgres/programs" ] || as_user cp "$RUN/postgres/programs" "$copy/postgres"
+}
+
+remove_copy_directory() {
+    [ -e "$RUN/$BASE_COPY" ] || return 0
+    stop_cluster
+    as_user rm -rf "$RUN/$BASE_COPY"
+}
+
+# on_copy CLIENT ARGUMENT...: runs a client on the temporary cluster. PGPORT names its socket.
+on_copy() {
+    as_user env -i PGHOST="$RUN/$BASE_COPY/postgres" PGPORT="${PGPORT:-}" PGUSER=queen \
+        PGDATABASE=queen setpriv --pdeathsig KILL "$tools/$1" "${@:2}"
+}
+
 # Sets archive to a dump of the pg_basebackup directory that it names. The server runs on a copy.
 dump_base_backup() {
     local copy=$RUN/$BASE_COPY
     [ -f "$archive/PG_VERSION" ] || die "$archive is a directory, but not one of pg_basebackup"
     echo "dumping a copy of the base backup"
-    as_user rm -rf "$copy"
-    as_user mkdir -p "$copy/postgres"
+    make_copy_directory
     as_user mkdir -m 0700 "$copy/postgres/data"
-    as_user touch "$copy/$PLACE_MARKER"
-    [ ! -e "$RUN/postgres/programs" ] || as_user cp "$RUN/postgres/programs" "$copy/postgres"
     # The copy must not follow a primary, or write to the original's WAL archive.
     tar -c -C "$archive" --exclude postgresql.auto.conf --exclude standby.signal . | as_user tar -x --no-overwrite-dir -C "$copy/postgres/data"
     start_cluster "$copy" || die "PostgreSQL does not start on the base backup"
     tools=$("$here/private-postgres.sh" programs "$copy")
     archive=$copy/dump
-    run_tool "${AS_USER[@]}" env -i "$tools/pg_dump" -h "$copy/postgres" -U queen --format=custom --schema=queen --file="$archive" queen ||
-        die "pg_dump failed"
+    run_tool on_copy pg_dump --format=custom --schema=queen --file="$archive" || die "pg_dump failed"
+    other_tables on_copy psql | note_names "$OMITS_TABLES"
+    other_databases on_copy psql | note_names "the restore omits these databases of the backup"
     stop_cluster
     as_user rm -rf "$copy/postgres"
 }
@@ -284,14 +313,15 @@ restore_conclude() {
     else
         echo "nothing was restored, and the data is as it was" >&2
     fi
-    [ -e "$RUN/$BASE_COPY" ] || return 0
-    stop_cluster
-    as_user rm -rf "$RUN/$BASE_COPY"
+    remove_copy_directory
 }
 
 # find_starter also removes the shared memory, which would take pushes that the restore undoes for duplicates.
 refuse_running() {
     find_starter
+    if [ "$starter" = foreground ] && in_container; then
+        die "Queen is running. Stop all its containers, and run this command in a new one"
+    fi
     case $starter in
     nobody) ;;
     systemd) die "Queen is running. Stop it on every host first: systemctl stop queen.target" ;;
@@ -302,7 +332,8 @@ refuse_running() {
 
 restore() {
     local source=$archive
-    [ -r "$archive" ] || die "cannot read $archive"
+    [ -e "$archive" ] || die "cannot read $archive"
+    [ -r "$archive" ] || die_of_access "cannot read $archive"
     place_make "$place"
     await_units
     lock
@@ -312,7 +343,8 @@ restore() {
     settings_check "$(installed && echo "$here/queenctl" || echo "$RUN/bin/queenctl.program")" --values-only || die "a setting is wrong"
     [ ! -d "$archive" ] || dump_base_backup
     ! cluster_is_needed || start_cluster "$place" ||
-        die "the private PostgreSQL does not start. To restore into a new cluster, move $RUN/postgres/data away"
+        die "the private PostgreSQL does not start. To restore into a new cluster, move $RUN/postgres/data away." \
+            "Tables outside the schema queen then stay behind"
     choose_tools "$source"
     if [ -n "$checks_keys" ]; then
         echo "checking the encryption keys"
@@ -323,6 +355,7 @@ restore() {
     echo "verifying it"
     run_tool "${QUEENCTL[@]}" migrate || die "this release cannot use the backup"
     stage=restored
+    note_omitted_from_restore || echo "warning: cannot list the tables that the restore omits" >&2
     warn_of_maintenance || true
     drop_replaced || echo "warning: the earlier data is left in the schema $replaced: drop it" >&2
     echo "analyzing the tables"
