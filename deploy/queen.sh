@@ -8,6 +8,7 @@
 #   upgrade gives it newly installed programs: by a reload if possible, else by a restart
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy, 4 when it serves but an upgrade is unfinished, else 3
+#   ready   exit 0 when it is healthy; cheaper than status
 #   alive   exit 0 when it is starting or its workers answer, even without a database
 #   purge   removes the run directory of a stopped one, with its data
 #
@@ -18,6 +19,7 @@
 #   restore FILE [--no-key-check]
 #                  replaces its data by a backup, once it is stopped on every host;
 #                  with the option, also if this host lacks an encryption key of the backup
+#   import         makes its private cluster from the output of pg_dumpall on stdin
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
@@ -29,6 +31,8 @@ checkout=${here%/*}
 . "$here/settings.sh"
 # shellcheck source=deploy/starter.sh
 . "$here/starter.sh"
+# shellcheck source=deploy/health.sh
+. "$here/health.sh"
 
 standalone() {
     [ -e "$here/standalone.sh" ]
@@ -57,7 +61,7 @@ usage() {
 find_programs
 serving=
 case ${1:-} in
-up | run | reload | down | status | alive | purge) ;;
+up | run | reload | down | status | ready | alive | purge) ;;
 upgrade)
     # shellcheck source=deploy/upgrade.sh
     . "$here/upgrade.sh"
@@ -74,6 +78,11 @@ backup | restore)
     . "$here/backup.sh"
     # shellcheck source=deploy/restore.sh
     . "$here/restore.sh"
+    ;;
+import)
+    [[ $# -eq 1 && ! -t 0 ]] || { usage >&2 && exit 2; }
+    # shellcheck source=deploy/import.sh
+    . "$here/import.sh"
     ;;
 platform)
     settings_from_platform
@@ -124,55 +133,6 @@ check_settings() {
     nofile=$(ulimit -Hn)
     [ "$nofile" = unlimited ] || [ "$nofile" -ge $MIN_OPEN_FILES ] ||
         die "only $nofile open files are allowed: at least $MIN_OPEN_FILES are needed, 20000 for many consumers (ulimit -Hn, LimitNOFILE)"
-}
-
-# http_get PATH [OPTION...]. The certificate is for a name, not this address.
-http_get() {
-    curl -gsk --noproxy '*' -m 5 "${@:2}" "$(url)$1"
-}
-
-# Whether a worker answers, if only to ask for a token. This needs no database.
-answering() {
-    if bundled_nginx_wanted; then
-        [[ $(http_get /status -o /dev/null -w '%{http_code}') == [24]* ]]
-    else
-        [[ $(instance_queenctl status 2>/dev/null) =~ worker\ +pid\ +[0-9]+\ +alive ]]
-    fi
-}
-
-healthy() {
-    local shown
-    if bundled_nginx_wanted; then
-        http_get /health -f -o /dev/null
-    else
-        shown=$(instance_queenctl status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
-    fi
-}
-
-# The instance lacks its token keys, but not its database. It keeps asking for them.
-AWAITS_TOKEN_KEYS='"schema":"ready".*"tokenKeys":"missing"'
-health= # the answer of /health by which the instance counted as started
-
-explain_token_keys() {
-    bundled_nginx_wanted && [[ ${health:-$(http_get /health)} =~ $AWAITS_TOKEN_KEYS ]] || return 0
-    echo "warning: not healthy until the token keys arrive; Queen asks for them every 5 s" >&2
-    log_end worker 1000 | grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' | tail -n 1 >&2 || true
-}
-
-# Too many workers for the database are no reason to stop them: migrate has warned, and /health tells.
-SHORT_OF_CONNECTIONS='"connections":"exhausted"'
-
-# The pool and the keeper make these files once they are running. The health of a container is for its
-# probes to judge: a restart would not bring back a database or a key set.
-started() {
-    [[ -e $RUN/scale && -p $RUN/timers.fifo ]] || return 1
-    if [ -n "$serving" ]; then
-        answering
-    elif bundled_nginx_wanted; then
-        health=$(http_get /health -w '\n%{http_code}') && [[ $health == *$'\n'200 || $health =~ $AWAITS_TOKEN_KEYS|$SHORT_OF_CONNECTIONS ]]
-    else
-        healthy
-    fi
 }
 
 # Through bash, because the run directory may be mounted noexec, as Docker's tmpfs is.
@@ -328,16 +288,6 @@ adopt_address() {
     done <"$RUN/environment"
     # A reload may have turned TLS on or off since the start.
     QUEEN_TLS_CERTIFICATE=$(sed -n 's/^ *ssl_certificate \([^;]*\);.*/\1/p' "$RUN/nginx.conf" 2>/dev/null || true)
-}
-
-# For alive and status. What this script has once recorded says nothing about an instance that systemd runs now.
-started_otherwise=
-find_address() {
-    if installed && ! processes_of "$RUN/log/" >/dev/null; then
-        started_otherwise=yes
-    else
-        adopt_address
-    fi
 }
 
 # One script at a time works on an instance. The lock goes with this shell.
@@ -559,48 +509,6 @@ run() {
 
 serve() {
     run
-}
-
-alive() {
-    place_find "$place" || die "no instance in $place"
-    # A script holds the lock while it starts, reloads or stops the instance.
-    flock --shared --nonblock "$RUN" true || return 0
-    find_address
-    answering || die "no worker answers: $(url)"
-}
-
-# Says so if an upgrade is unfinished. queenctl gets no settings, because a wrong one may be the cause.
-upgrade_is_unfinished() {
-    local program=("$here/queenctl") said
-    installed || program=("${AS_USER[@]}" "$RUN/bin/queenctl.program")
-    said=$(env -i PATH="$PATH" QUEEN_CONFIG=/dev/null QUEEN_RUN_DIR="$RUN" "${program[@]}" status --upgrade 2>/dev/null) && return 1
-    [ -n "$said" ] && echo "$said"
-}
-
-status() {
-    if ! place_find "$place"; then
-        echo "no instance in $place"
-        return 3
-    fi
-    find_address
-    local name pids slots=''
-    # queenctl would make a shared memory segment for an instance that has stopped.
-    if [ -n "$started_otherwise" ] && grep -qsxE 'queen-(worker|flusher|keeper)' /proc/[0-9]*/comm; then
-        slots=$(instance_queenctl status 2>/dev/null) || true
-    fi
-    for name in $COMPONENTS; do
-        pids=$({ processes_of "$RUN/log/$name.log" || processes_by_record "$name" "$slots"; } | tr '\n' ' ') || true
-        printf '%-9s %s\n' "$name" "${pids:-not running}"
-    done
-    if healthy; then
-        echo "healthy: $(url) (run directory $RUN)"
-        ! upgrade_is_unfinished || return 4
-    else
-        echo "not healthy: $(url) (run directory $RUN)"
-        upgrade_is_unfinished || [ ! -e "$RUN/$RESTART_MARKER" ] || echo "upgrade: NOT finished. It has stopped Queen. Run queen upgrade."
-        explain_token_keys
-        return 3
-    fi
 }
 
 purge() {

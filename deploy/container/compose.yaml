@@ -31,7 +31,7 @@ services:
       nofile: 20000
     stop_grace_period: 60s
     healthcheck:
-      test: [CMD, queen, status]
+      test: [CMD, queen, ready]
       interval: 10s
       timeout: 10s
       start_period: 60s

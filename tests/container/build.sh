@@ -1,12 +1,11 @@
 #!/bin/bash
 # build.sh SUITE CFLAGS: builds the images localhost/queen and localhost/queen-standalone without a registry or an engine, as root.
 # The base is a minimal Debian SUITE from mmdebstrap. It and the layers stay in Buildah's storage,
-# which CONTAINERS_STORAGE_CONF names.
+# which CONTAINERS_STORAGE_CONF names. localhost/queen-standalone-old has Debian 12's PostgreSQL 15.
 set -euo pipefail
 cd "${0%/*}/../.."
 suite=$1 cflags=$2
 cache=${CONTAINERS_STORAGE_CONF%/*}
-base=localhost/debian:$suite
 
 mkdir -p "$cache"
 cat >"$CONTAINERS_STORAGE_CONF" <<END
@@ -17,7 +16,7 @@ runroot = "$cache/run"
 END
 
 make_base() {
-    local container
+    local base=$1 container
     if [ ! -e "$cache/$suite.tar" ]; then
         mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --dpkgopt='path-exclude=/usr/share/'{man,doc,locale}'/*' \
             "$suite" "$cache/partial.tar"
@@ -31,10 +30,12 @@ make_base() {
 
 # The OCI format has no health checks.
 build() {
+    local base=localhost/debian:$suite
+    buildah inspect --type image "$base" >/dev/null 2>&1 || make_base "$base"
     buildah bud --pull-never --isolation chroot --layers --format docker --build-arg BASE="$base" --build-arg CFLAGS="$cflags" \
         --file deploy/container/Containerfile "$@" .
 }
 
-buildah inspect --type image "$base" >/dev/null 2>&1 || make_base
 build --target standalone --tag localhost/queen-standalone
 build --tag localhost/queen
+suite=bookworm cflags=-O0 build --target standalone --tag localhost/queen-standalone-old

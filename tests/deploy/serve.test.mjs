@@ -42,6 +42,9 @@ describe('the scripts, as containers use them', () => {
         await queen('alive');
         await server.ctl('start');
         await logged(/Queen is up/);
+        assert.match(output, /^schema \d+: [1-9]\d+ migrations/m);
+        assert.doesNotMatch(output, /applied \d+_/);
+        assert.equal(await queen('ready'), 'healthy\n');
         await assertRoundTrip(instance.url, 'orders');
         await logged(/method="POST" path="\/api\/v1\/push"/);
         await forgetKey();
@@ -52,6 +55,7 @@ describe('the scripts, as containers use them', () => {
 
         await server.ctl('stop');
         await queen('alive');
+        await assert.rejects(queen('ready'), /not healthy/);
         await server.ctl('start');
 
         child.kill('SIGKILL');
