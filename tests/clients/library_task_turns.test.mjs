@@ -5,12 +5,13 @@ import { after, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { Form, jobsOf } from '../libraries/form.mjs';
+import { History, randomSetup } from '../libraries/local_queue_history.mjs';
 import { taskScenarios } from '../libraries/scenarios/tasks.mjs';
 import { projectWith } from './node_project.mjs';
 import { pythonWith } from './venv.mjs';
 
 const python = await pythonWith('flask'), env = { PYTHONPATH: `${checkout}/app/clients/python` };
-const project = await projectWith('tests/libraries/task_driver.mjs', 'tests/clients/libraries/task_driver.py', 'tests/clients/libraries/test_turns.py');
+const project = await projectWith('tests/libraries/task_driver.mjs', 'tests/clients/libraries/task_driver.py', 'tests/clients/libraries/replay_histories.py');
 
 describe('a worker of tasks', { concurrency: 3 }, () => {
     const context = useQueen();
@@ -18,7 +19,13 @@ describe('a worker of tasks', { concurrency: 3 }, () => {
 
     taskScenarios(new Form(context, 'Python', project, [python, 'task_driver.py'], env));
 
-    it('passes test_turns.py', () => run(python, ['-m', 'unittest', 'test_turns'], { cwd: project, env: { ...process.env, ...env } }));
+    it("decides as Node's local queue does in seeded histories", async () => {
+        const histories = Array.from({ length: 60 }, (_, i) => new History(randomSetup(i + 1)));
+        fs.writeFileSync(`${project}/histories.json`, JSON.stringify(histories));
+        const options = { cwd: project, env: { ...process.env, ...env } };
+        const replayed = await run(python, ['replay_histories.py', 'histories.json'], options);
+        assert.equal(Number(replayed), histories.flatMap(({ calls }) => calls).length);
+    });
 
     it("logs through pino in Node, with the job's fields", async (t) => {
         fs.mkdirSync(`${project}/node_modules`);

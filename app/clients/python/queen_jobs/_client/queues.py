@@ -112,9 +112,9 @@ class Queues:
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
-    def known_option(self, queue: str, name: str) -> object:
+    def known_options(self, queue: str) -> dict[str, Any]:
         known = self._known.get(queue)
-        return known.options.get(name) if known else None
+        return known.options if known else {}
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. A first delivery needs no request."""

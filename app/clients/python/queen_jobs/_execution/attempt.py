@@ -147,6 +147,7 @@ class Attempt:
         try:
             self._raise_if_stopped()
             self.started_at = time.monotonic()
+            self._raise_if_stopped()  # Another thread may have just given it back as unstarted.
             payload = self._delivery["data"]
             result = self._work(payload, self.job) if takes_job(self._work) else self._work(payload)
             return result if _is_pending(result) else self._end(self._success_of(result))

@@ -36,6 +36,8 @@ REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit
 API = "/api/v1/"
 REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as it is.
 REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
+# A host of 0.9.0 says this of a job that is given back. The application cannot act on it.
+OLD_HOST_WARNING = 'field "unstarted" is not used here and was ignored'
 
 T = TypeVar("T")
 TaskKind = Literal["plain", "encrypted"]
@@ -187,8 +189,14 @@ class Broker:
 
 def _content_of(response: Response, request: Request) -> Any:
     if response.warning:
-        log.warning("Queen warns: %s", response.warning)
+        _log_warnings(response.warning)
     if not httpx.codes.is_success(response.status):
         text = without_secret(response.text(), request.headers.get("Authorization"))
         raise QueenError(response.status, text)
     return None if response.status == 204 else json.loads(response.content)
+
+
+def _log_warnings(header: str) -> None:
+    warnings = [text for text in header.split(", ") if text != OLD_HOST_WARNING]
+    if warnings:
+        log.warning("Queen warns: %s", ", ".join(warnings))

@@ -6,10 +6,9 @@ from collections.abc import Callable
 
 from .._http.broker import Broker
 from .acks import Ack, AckAnswer, AckResult, Acks, Message
-from .demand import Demand
 from .polls import poll_body_of
 from .slot import Slot
-from .state import State
+from .state import State, now_ms
 
 MAX_REQUESTS = 2  # While this many are open, further acks gather.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
@@ -23,7 +22,6 @@ class AckBatches:
         self,
         broker: Broker,
         state: State,
-        demand: Demand,
         *,
         expects_more: Callable[[], bool],
         on_result: Callable[[Slot, AckResult], None],
@@ -31,7 +29,6 @@ class AckBatches:
     ) -> None:
         self._acks = Acks(broker)
         self._state = state
-        self._demand = demand
         self._expects_more = expects_more
         self._on_result = on_result
         self._on_jobs = on_jobs
@@ -49,21 +46,20 @@ class AckBatches:
             self._state.spawn(self._send(group))
 
     async def _send(self, group: str) -> None:
-        start = time.monotonic()
+        start = now_ms()
         await self._gather(self._unsent[group])
         async with self._requests:
             batch = self._unsent.pop(group)
-            # The request refills these slots, except those that an ordered partition still needs.
-            for slot in batch:
-                if not slot.later:
-                    slot.let_go()
+            for slot, ack in batch.items():
+                if _is_refilled(slot, ack):
+                    self._state.let_go(slot)
             answer = await self._request(group, batch)
         for slot, result in zip(batch, answer.results, strict=False):
-            if slot.later:
-                slot.let_go()
+            if not _is_refilled(slot, batch[slot]):
+                self._state.let_go(slot)
             self._on_result(slot, result)
         if answer.jobs:
-            self._demand.note_round_trip(time.monotonic() - start)
+            self._state.local_queue.note_round_trip(now_ms() - start)
             self._on_jobs(answer.jobs)
         self._state.notify()
 
@@ -83,8 +79,21 @@ class AckBatches:
         def may_repeat() -> bool:
             return not state.grace_is_over and time.monotonic() < deadline
 
-        ask = self._demand.ask(ahead=not state.suspects.current) if state.may_fetch() else {}
-        poll = poll_body_of(ask, state.lease_seconds) if ask else None
+        reservation = None
+        if state.may_fetch():
+            reservation = state.local_queue.reserve(now_ms(), prefetch=not state.suspects.current)
+        poll = poll_body_of(reservation, state.lease_seconds) if reservation else None
         messages = [slot.message for slot in batch]
-        with self._demand.reserving(ask):
-            return await self._acks.send(group, list(batch.values()), messages, poll, may_repeat)
+        answer = await self._acks.send(group, list(batch.values()), messages, poll, may_repeat)
+        if reservation:
+            state.local_queue.close(reservation)
+        return answer
+
+
+def _is_refilled(slot: Slot, ack: Ack) -> bool:
+    """Whether a job's own ack may refill its room.
+
+    An ordered partition still needs the room. A job that is given back must reach the broker
+    before later ones are requested.
+    """
+    return not slot.later and "unstarted" not in ack

@@ -1,17 +1,26 @@
-"""Keeps one poll open while a worker has free slots."""
+"""Keeps polls open while a worker has free slots.
+
+An answer has the jobs of only one queue. So while several queues deliver, as many polls share the
+slots, and a push usually finds one open.
+"""
 
 import asyncio
+import math
 import time
+from collections import deque
 from collections.abc import Awaitable, Callable
 
 from .._errors import is_queue_missing, log
 from .._http.broker import POLL_SECONDS, Broker, backoff_seconds
 from .acks import Message
-from .demand import Ask, Demand
-from .state import State
+from .local_queue import Reservation
+from .state import State, now_ms
 
+MAX_POLLS = 4
+# A queue counts as delivering for this long after a poll has brought its jobs.
+DELIVERING_MS = 100
 SHORT_POLL_SECONDS = 0.001
-# The wait of a poll that leaves a queue out. Ending a poll early could lose its answer.
+# The wait of a poll that leaves out queues or slots. Ending it early could lose its answer.
 PARTIAL_POLL_SECONDS = 0.25
 # The least time for an empty poll, which a broker in maintenance answers at once.
 EMPTY_POLL_SECONDS = 0.5
@@ -19,7 +28,7 @@ EMPTY_POLL_SECONDS = 0.5
 CUT_POLL_SECONDS = 1
 
 
-def poll_body_of(ask: Ask, lease_seconds: int) -> object:
+def poll_body_of(reservation: Reservation, lease_seconds: int) -> object:
     """The body of a poll, and the `next` of an ack."""
     queues = [
         {
@@ -30,7 +39,7 @@ def poll_body_of(ask: Ask, lease_seconds: int) -> object:
             "leaseSeconds": lease_seconds,
             "batchRetries": True,
         }
-        for source, jobs in ask.items()
+        for source, jobs in reservation.entries.items()
     ]
     return {"queues": queues}
 
@@ -40,41 +49,64 @@ class Polls:
         self,
         broker: Broker,
         state: State,
-        demand: Demand,
         queue_count: int,
         on_answer: Callable[[list[Message]], None],
         define_again: Callable[[], Awaitable[None]],
     ) -> None:
         self._broker = broker
         self._state = state
-        self._demand = demand
         self._queue_count = queue_count
         self._on_answer = on_answer
         self._define_again = define_again
+        self._polls: set[asyncio.Task[None]] = set()  # Each includes the pause after it.
+        # The queue and the time of the latest answers with jobs.
+        self._answers: deque[tuple[str, float]] = deque(maxlen=MAX_POLLS)
         self._failures = 0
         # A probe is a short poll. One comes first and after each error, because a long poll shows
         # only at its end that it works.
         self._probing = True
 
     async def run(self) -> None:
-        """Returns when the worker stops."""
-        while True:
-            await self._state.until(lambda: self._state.draining or self._may_poll())
-            if self._state.draining:
-                return
-            await self._poll_and_pause()
+        """Returns when the worker stops. A cancel then ends the open polls."""
+        while not self._state.draining:
+            await self._state.until(lambda: self._state.draining or self._try_to_open())
+        await asyncio.gather(*self._polls)
 
-    def _may_poll(self) -> bool:
-        return self._state.may_fetch() and self._demand.has_room()
+    def _try_to_open(self) -> bool:
+        """Returns whether it has opened a poll."""
+        state = self._state
+        now = now_ms()
+        wanted = self._wanted_polls(now)
+        if len(self._polls) >= wanted or not state.may_fetch():
+            return False
+        max_slots = math.ceil(state.concurrency / wanted)
+        reservation = state.local_queue.reserve(now, prefetch=False, max_slots=max_slots)
+        if not reservation:
+            return False
 
-    async def _poll_and_pause(self) -> None:
+        is_partial = wanted > 1 or len(reservation.entries) < self._queue_count
+        seconds = PARTIAL_POLL_SECONDS if is_partial else POLL_SECONDS
+        poll = state.spawn(self._poll_and_pause(reservation, seconds))
+        self._polls.add(poll)
+        poll.add_done_callback(self._forget)
+        return True
+
+    def _forget(self, poll: asyncio.Task[None]) -> None:
+        self._polls.remove(poll)
+        self._state.notify()
+
+    def _wanted_polls(self, now: float) -> int:
+        if self._probing:
+            return 1
+        delivering = {queue for queue, at in self._answers if now - at < DELIVERING_MS}
+        return max(len(delivering), 1)
+
+    async def _poll_and_pause(self, reservation: Reservation, seconds: float) -> None:
         start = time.monotonic()
         is_probe = self._probing
         is_long = not is_probe and not self._state.suspects.current
         try:
-            ask = self._demand.ask(ahead=False)
-            seconds = PARTIAL_POLL_SECONDS if len(ask) < self._queue_count else POLL_SECONDS
-            got_jobs = await self._poll(ask, seconds if is_long else SHORT_POLL_SECONDS)
+            got_jobs = await self._poll(reservation, seconds if is_long else SHORT_POLL_SECONDS)
         except Exception as error:
             was_idle = is_long and time.monotonic() - start >= CUT_POLL_SECONDS
             await self._recover(error, was_idle)
@@ -87,14 +119,18 @@ class Polls:
             earliest_end = start + min(seconds, EMPTY_POLL_SECONDS)
             await asyncio.sleep(earliest_end - time.monotonic())
 
-    async def _poll(self, ask: Ask, seconds: float) -> bool:
+    async def _poll(self, reservation: Reservation, seconds: float) -> bool:
         """Returns whether jobs came."""
         path = f"pop/queues?wait=true&timeout={round(seconds * 1000)}"
-        body = poll_body_of(ask, self._state.lease_seconds)
-        with self._demand.reserving(ask):
+        body = poll_body_of(reservation, self._state.lease_seconds)
+        try:
             answer = await self._broker.request("POST", path, body)
+        finally:
+            self._state.local_queue.close(reservation)
         messages = answer["messages"] if answer else []
         self._on_answer(messages)
+        if messages:
+            self._answers.append((messages[0]["queue"], now_ms()))
         return bool(messages)
 
     async def _recover(self, error: Exception, was_idle: bool) -> None:

@@ -10,13 +10,10 @@ from .._execution.attempt import Attempt, Outcome
 from .._types import Handler
 from .ack_batches import AckBatches
 from .acks import Message, ack_of
-from .demand import Demand
 from .leases import Leases
 from .reports import Reports
 from .slot import Slot
-from .source import Source
-from .state import State
-from .turns import Turns
+from .state import State, now_ms
 
 # A job gets a timer only this long before its timeout, because most end much earlier.
 TIMER_SECONDS = 0.5
@@ -26,10 +23,8 @@ class Runner:
     def __init__(
         self,
         state: State,
-        sources: list[Source],
         *,
         queues: Queues,
-        demand: Demand,
         leases: Leases,
         acks: AckBatches,
         reports: Reports,
@@ -37,34 +32,44 @@ class Runner:
     ) -> None:
         self._state = state
         self._queues = queues
-        self._demand = demand
+        self._local_queue = state.local_queue
         self._leases = leases
         self._acks = acks
         self._reports = reports
         self._new_attempt = new_attempt
-        self.turns = Turns(sources, state.concurrency, self._begin_turn)
+        self.running: dict[Slot, float] = {}  # With the start of each turn, in milliseconds.
 
     def start(self, slot: Slot) -> None:
         """Whatever gives the job its outcome, `_finish` follows."""
         self._state.slots.add(slot)
-        slot.hold()
+        self._state.hold(slot)
         slot.outcome.add_done_callback(lambda _: self._finish(slot))
         if self._state.draining:
             slot.give_back()  # It must not stay among the suspects, which outlast this worker.
             return
-        max_deliveries = self._queues.known_option(slot.message["queue"], "maxDeliveries")
-        self._state.suspects.admit(slot, max_deliveries)
-        self.turns.take(slot)
+        if slot.expiries:
+            options = self._queues.known_options(slot.message["queue"])
+            self._state.suspects.admit(slot, options.get("maxDeliveries"))
+        if not slot.outcome.done():
+            self._local_queue.enqueue(slot, now_ms())
+            self._start_next()
 
     def check_timeouts(self) -> None:
         """Must be called several times in TIMER_SECONDS."""
-        for slot in self.turns.running:
+        for slot in self.running:
             if not slot.timer and not slot.outcome.done():
                 self._check_timeout(slot)
 
-    def _begin_turn(self, slot: Slot) -> None:
-        slot.task = self._state.spawn(self._run(slot))
-        self._check_timeout(slot)
+    def _start_next(self) -> None:
+        slot = self._local_queue.start()
+        if slot:
+            self.running[slot] = now_ms()
+            slot.task = self._state.spawn(self._run(slot))
+            self._check_timeout(slot)
+
+    def _end_turn(self, slot: Slot) -> None:
+        self._local_queue.finish(slot, self.running.pop(slot), now_ms())
+        self._start_next()
 
     def _check_timeout(self, slot: Slot) -> None:
         """The timeout counts from the handler's start, which a blocked loop can delay."""
@@ -101,21 +106,22 @@ class Runner:
         """If the suspect kills the process, the leases of jobs on their way here expire too."""
 
         def is_alone() -> bool:
-            return not (self._demand.is_fetching() or self._state.suspects.endangers_others())
+            return not (self._local_queue.is_fetching or self._state.suspects.endangers_others())
 
         await self._state.until(lambda: self._state.draining or is_alone())
 
     def _finish(self, slot: Slot) -> None:
         if slot.timer:
             slot.timer.cancel()
-        if slot.task:  # The job has had a turn.
-            if slot.task.done() or not slot.attempt:
-                self.turns.end(slot)
-            elif slot.attempt.ends_when_stopped:
-                slot.task.add_done_callback(lambda _: self._finish(slot))
-                return
-            else:
-                self._leave_running(slot, slot.task)
+        if not slot.task:  # The job has had no turn.
+            self._local_queue.withdraw(slot)
+        elif slot.task.done() or not slot.attempt:
+            self._end_turn(slot)
+        elif slot.attempt.ends_when_stopped:
+            slot.task.add_done_callback(lambda _: self._finish(slot))
+            return
+        else:
+            self._leave_running(slot, slot.task)
         self._ack(slot, slot.outcome.result())
 
     def _leave_running(self, slot: Slot, task: asyncio.Task[None]) -> None:
@@ -125,17 +131,17 @@ class Runner:
         def on_end(_: object) -> None:
             self._state.interrupted.remove(slot)
             if keeps_turn:
-                self.turns.end(slot)
-                slot.let_go()
+                self._end_turn(slot)
+                self._state.let_go(slot)
                 self._state.notify()
 
         self._state.interrupted.add(slot)
         task.add_done_callback(on_end)
         if keeps_turn:
-            slot.hold()
-            slot.source.streak = 0
+            self._state.hold(slot)
+            self._local_queue.measure_again()
         else:
-            self.turns.end(slot)
+            self._end_turn(slot)
 
     def _ack(self, slot: Slot, outcome: Outcome) -> None:
         ran_at_shutdown = self._state.handler_loop.is_closing() and slot.started_at is not None
@@ -145,7 +151,10 @@ class Runner:
             return
         if slot.attempt and slot.attempt.stack_at_timeout:
             outcome.error = TimeoutError(f"{outcome.error}\n{slot.attempt.stack_at_timeout}")
-        self._acks.add(slot, ack_of(slot.message, outcome))
+        ack = ack_of(slot.message, outcome)
+        if outcome.status == "retry" and slot.started_at is None:
+            ack["unstarted"] = True
+        self._acks.add(slot, ack)
         error = outcome.take_error()
         if error is not None and slot.attempt:
             self._reports.failure(slot.attempt.job, error)

@@ -24,8 +24,9 @@ class Slot:
     later: list[Message]  # The next messages of an ordered partition.
     lease: Lease
     alone: bool = False  # Whether it has its lease to itself, so that a crash counts against it.
-    size: int = 0  # Its share of the answer's bytes.
-    holds: int = 0  # It counts in its source until both its ack and a hung handler have let go.
+    is_redelivery: bool = False
+    bytes: int = 0  # Its share of the answer's bytes.
+    holds: int = 0  # It is in the local queue until both its ack and a hung handler let go.
     task: asyncio.Task[None] | None = None  # From the start of its turn.
     timer: asyncio.TimerHandle | None = None
     attempt: Attempt | None = None
@@ -58,18 +59,6 @@ class Slot:
         if self.attempt is None or self.outcome.done():
             return False
         return self.attempt.ended or self.attempt.started_at is None
-
-    def hold(self) -> None:
-        if not self.holds:
-            self.source.held += 1
-            self.source.held_bytes += self.size
-        self.holds += 1
-
-    def let_go(self) -> None:
-        self.holds -= 1
-        if not self.holds:
-            self.source.held -= 1
-            self.source.held_bytes -= self.size
 
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():

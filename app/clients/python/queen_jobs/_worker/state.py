@@ -8,20 +8,32 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from .._execution.loops import HandlerLoop
+from .local_queue import LocalQueue
 from .slot import Slot
+from .source import Source
 from .suspects import suspects_of
 from .work_options import WorkOptions
 
 
+def now_ms() -> float:
+    """The time for the local queue."""
+    return time.perf_counter() * 1000
+
+
 class State:
     def __init__(
-        self, options: WorkOptions, handler_loop: HandlerLoop, stop_requests: Callable[[], int]
+        self,
+        options: WorkOptions,
+        sources: list[Source],
+        handler_loop: HandlerLoop,
+        stop_requests: Callable[[], int],
     ) -> None:
         self.options = options
         self.concurrency = int(options.concurrency)
         self.lease_seconds = math.ceil(options.lease_seconds)
         self.handler_loop = handler_loop
         self.suspects = suspects_of(os.getpid())
+        self.local_queue: LocalQueue[Slot] = LocalQueue(sources, self.concurrency)
         self.slots: set[Slot] = set()  # Until the ack is answered.
         self.interrupted: set[Slot] = set()  # They have an outcome, but their handler still runs.
         self.can_fetch = False  # Whether the latest request for jobs was answered.
@@ -46,6 +58,17 @@ class State:
     def hung(self) -> set[Slot]:
         """The interrupted jobs that keep their slots."""
         return self.interrupted if self.options.hold_slots else set()
+
+    def hold(self, slot: Slot) -> None:
+        """Counts a job in the local queue, until `let_go` is called as often."""
+        if slot.holds == 0:
+            self.local_queue.hold(slot)
+        slot.holds += 1
+
+    def let_go(self, slot: Slot) -> None:
+        slot.holds -= 1
+        if slot.holds == 0:
+            self.local_queue.release(slot)
 
     def remove(self, slot: Slot) -> None:
         self.slots.remove(slot)

@@ -24,10 +24,9 @@ class Suspects:
         self._series_end = -math.inf
 
     def admit(self, slot: Slot, max_deliveries: object) -> None:
-        """Gives the job back if it must not run now."""
-        if slot.expiries:
-            with self._lock:
-                self._admit_expired(slot, max_deliveries)
+        """Takes a job whose lease has expired before, and gives it back if it must not run now."""
+        with self._lock:
+            self._admit_expired(slot, max_deliveries)
 
     def _admit_expired(self, slot: Slot, max_deliveries: object) -> None:
         is_last_delivery = slot.expiries + 1 == max_deliveries

@@ -7,6 +7,7 @@ Only `work` and `healthy` run in the caller's threads. All else runs in the requ
 
 import asyncio
 import contextvars
+import marshal
 import math
 import time
 from collections.abc import Callable, Coroutine
@@ -24,7 +25,6 @@ from .._types import Handlers
 from .ack_batches import AckBatches
 from .acks import AckResult, Message
 from .blocked_loop import BlockedLoop
-from .demand import Demand
 from .heartbeat import Description, Heartbeat
 from .leases import Leases
 from .polls import Polls
@@ -33,7 +33,7 @@ from .reports import Reports
 from .runner import Runner
 from .slot import Lease, Slot
 from .source import Source
-from .state import State
+from .state import State, now_ms
 from .stuck import Stuck
 from .work_options import QueueWork, WorkOptions, records_of
 
@@ -66,10 +66,9 @@ class Worker:
         if all(record.definition for record in records):
             broker.task = "plain"
 
-        state = State(options, handler_loop, stop_requests)
         queues = Queues(broker)
-        sources = [Source(record, queues) for record in records]
-        demand = Demand(sources, state.concurrency)
+        sources = [Source(record, queues, int(options.concurrency)) for record in records]
+        state = State(options, sources, handler_loop, stop_requests)
         self._state = state
         self._sources = {source.work.queue: source for source in sources}
         self._stuck = Stuck(state, sources)
@@ -80,21 +79,18 @@ class Worker:
             broker, queues, Groups(broker, group), sources, self._heartbeat.worker_id
         )
         self._polls = Polls(
-            broker, state, demand, len(sources), self._receive, self._preparation.define_again
+            broker, state, len(sources), self._receive, self._preparation.define_again
         )
         self._acks = AckBatches(
             broker,
             state,
-            demand,
             expects_more=self._has_jobs_between_threads,
             on_result=self._remove,
             on_jobs=self._receive,
         )
         self._runner = Runner(
             state,
-            sources,
             queues=queues,
-            demand=demand,
             leases=self._leases,
             acks=self._acks,
             reports=self._reports,
@@ -151,7 +147,8 @@ class Worker:
         blocked_loop = BlockedLoop(self._state)
         while True:
             await asyncio.sleep(CHECK_SECONDS)
-            self._runner.turns.give_back(only_late=True)
+            for slot in self._state.local_queue.take_overdue(now_ms()):
+                slot.give_back()
             self._runner.check_timeouts()
             for slot in self._state.slots:
                 self._leases.check(slot)
@@ -163,7 +160,8 @@ class Worker:
         """Takes no more jobs, and waits for the running ones until the end of the grace."""
         state = self._state
         state.draining = True
-        self._runner.turns.give_back(only_late=False)
+        for slot in state.local_queue.take_waiting():
+            slot.give_back()
         grace = state.options.grace_seconds
         deadline = math.inf if grace is None else time.monotonic() + grace
         await asyncio.wait([polling], timeout=LAST_POLL_SECONDS)
@@ -186,7 +184,7 @@ class Worker:
         return not (has_jobs or has_reports)
 
     def _has_jobs_between_threads(self) -> bool:
-        return any(slot.is_between_threads for slot in self._runner.turns.running)
+        return any(slot.is_between_threads for slot in self._runner.running)
 
     def _answer_heartbeat(self, wanted: list[str] | None) -> None:
         if not self._state.is_stopping():
@@ -208,13 +206,20 @@ class Worker:
         if not messages:
             return
         source = self._sources[messages[0]["queue"]]
-        size = source.note_answer(messages)
+        # marshal gives about the size of JSON, in much less time.
+        size = len(marshal.dumps(messages)) // len(messages) if source.work.fetch_ahead else 1
         deadline = time.monotonic() + self._state.lease_seconds
         lease_ids = {message["leaseId"] for message in messages}
         leases = {lease_id: Lease(lease_id, deadline) for lease_id in lease_ids}
         alone = len(messages) == 1
-        for first, *later in _by_partition(messages):
-            self._runner.start(Slot(source, first, later, leases[first["leaseId"]], alone, size))
+        is_redelivery = messages[0]["deliveryAttempt"] > 1
+        slots = [
+            Slot(source, first, later, leases[first["leaseId"]], alone, is_redelivery, size)
+            for first, *later in _by_partition(messages)
+        ]
+        self._state.local_queue.note_answer(slots[0], now_ms())
+        for slot in slots:
+            self._runner.start(slot)
 
     def _remove(self, slot: Slot, result: AckResult) -> None:
         """Forgets a job whose ack is answered, and starts the next message of its partition."""
@@ -222,7 +227,9 @@ class Worker:
         if not result["success"]:
             _warn_of_ack(slot, result["error"])
         elif slot.later and not result["leaseReleased"]:
-            successor = Slot(slot.source, slot.later[0], slot.later[1:], slot.lease, size=slot.size)
+            successor = Slot(
+                slot.source, slot.later[0], slot.later[1:], slot.lease, bytes=slot.bytes
+            )
             self._runner.start(successor)
             if slot in self._state.hung():
                 successor.give_back()
