@@ -87,6 +87,17 @@ class AsyncRequests(StubCase):
             await self.request()
         self.assertEqual(self.stub.requests, ["GET"])
 
+    async def test_warnings_are_logged_except_that_of_an_old_host_about_unstarted_jobs(self):
+        def warn(exchange):
+            exchange.send_response(204)
+            exchange.send_header("Queen-Warning", 'a, field "unstarted" is not used here and was ignored, b')
+            exchange.end_headers()
+
+        self.stub.on_request = warn
+        with self.assertLogs("queen_jobs") as logs:
+            await self.request()
+        self.assertEqual([record.getMessage() for record in logs.records], ["Queen warns: a, b"])
+
     async def count_pushes(self, status, queue, **job):
         """Of an add that meets only hang-ups, if the look-up of its queue gets this answer."""
         self.stub.pushes.clear()

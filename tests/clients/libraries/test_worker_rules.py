@@ -189,6 +189,59 @@ class Slots(ScriptedCase):
         self.assertEqual((self.logged("is stuck"), self.logged("jobs of mail again")), (1, 1))
 
 
+class Timeouts(ScriptedCase):
+    def test_come_on_time_between_two_checks(self):
+        self.add("a", LONG)
+        self.start(timeout_seconds=2.03)
+        self.wait(2.02)
+        self.assertEqual(self.acks(), [])
+        self.wait(0.03)
+        self.assertEqual(self.acks(), ["a failed"])
+
+
+class UnstartedJobs(ScriptedCase):
+    def unstarted(self):
+        acks = [ack for body in self.sent["ack"] for ack in body["acknowledgments"]]
+        return sorted(ack["transactionId"] for ack in acks if ack.get("unstarted"))
+
+    def prefetch_behind_a_long_job(self, payload=LONG, **options):
+        for number in range(100):
+            self.add(str(number), {"seconds": 0})
+        self.add("long", payload)
+        for id in "ab":
+            self.add(id, QUICK)
+        self.start(concurrency=1, **options)
+        self.wait(0.3)
+        self.assertEqual((self.started[-1].id, self.ready, self.unstarted()), ("long", [], []))
+
+    def test_are_marked_after_a_second_without_a_slot(self):
+        self.prefetch_behind_a_long_job()
+        self.wait(1)
+        self.assertEqual(self.unstarted(), ["a", "b"])
+
+    def test_are_marked_at_a_stop_unlike_a_job_that_has_started(self):
+        self.prefetch_behind_a_long_job()
+        self.stop()
+        self.assertIn("long retry", self.acks())
+        self.assertEqual(self.unstarted(), ["a", "b"])
+
+    def test_are_marked_and_leave_the_local_queue_when_they_lose_their_lease(self):
+        self.routes["lease"] = lambda body: {"success": True, "jobs": ["long"]}
+        self.prefetch_behind_a_long_job({"seconds": 0.7}, lease_seconds=3)
+        self.wait(0.3)
+        self.assertEqual(self.unstarted(), ["a", "b"])
+        self.add("c", QUICK)
+        self.wait(2)
+        self.assertEqual(self.acks()[-2:], ["long completed", "c completed"])
+
+    def test_are_marked_if_they_must_run_apart_from_another(self):
+        self.add("expired", LONG, leaseExpiries=1)
+        self.add("suspect", QUICK, leaseExpiries=2)
+        self.start()
+        self.wait(1)
+        self.assertEqual(self.unstarted(), ["suspect"])
+
+
 class Around(unittest.TestCase):
     def test_can_tell_a_postponement_from_an_error(self):
         jobs = Jobs()
