@@ -1436,7 +1436,7 @@ create type queen.vouch as (
     unverified_at timestamptz[]
 );
 
--- A pushed message that becomes a timer (log_timer_push_v2). Most fields are the columns of log_timers.
+-- A pushed message that becomes a timer (log_timers_push_v1). Most fields are the columns of log_timers.
 create type queen.timer_push as (
     queue text,
     key text,

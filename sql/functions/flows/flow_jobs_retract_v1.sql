@@ -1,4 +1,4 @@
--- flow_jobs_retract_v1: undoes this transaction's flow_job_add_v1 for jobs that have turned out to be duplicates.
+-- flow_jobs_retract_v1: undoes this transaction's flow_jobs_add_v1 for jobs that have turned out to be duplicates.
 --
 -- Parameters: p_message_ids  NULL = none
 -- Tables:     flow_jobs (update, delete)

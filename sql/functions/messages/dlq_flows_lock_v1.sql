@@ -4,7 +4,7 @@
 --
 -- Returns:    whether any of them is strict
 -- Tables:     log_dlq, flow_jobs (read)
--- Locks:      flow_jobs FOR UPDATE ascending by queue and id, as pushes take them
+-- Locks:      those of flow_jobs_lock_v1
 create or replace function queen.dlq_flows_lock_v1(p_ids uuid[])
 returns boolean
 language plpgsql
@@ -15,8 +15,7 @@ declare
 begin
     select array_agg(f.message_id), bool_or(f.is_strict) is true into v_jobs, v_has_strict
     from unnest(p_ids) as u (id), queen.flow_job_of_letter_v1(u.id) as f;
-    perform from queen.flow_jobs f where f.message_id = any (v_jobs)
-    order by f.queue, coalesce(f.job_id, f.timer_key), f.message_id for update;
+    perform queen.flow_jobs_lock_v1(v_jobs);
     return v_has_strict;
 end
 $$;

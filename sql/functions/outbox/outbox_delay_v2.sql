@@ -6,9 +6,9 @@
 -- Returns:    the rows of log_push_multi_v1, each with the number of its postponements; none if no row was moved
 --             wait_ms  until the first timer is due
 --             dropped  in its queue, a duplicate may have been meant to postpone a delayed message
--- Algorithm:  queen.push cannot see every timer that will have its key, and its caller has committed by now.
---             So a message whose key is taken gets another one. A held job keeps its time, which is its turn.
--- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, log_timer_push_v2, log_push_multi_v1,
+-- Algorithm:  one batch has the first row of each transaction id, and so takes all their locks. Repeats follow in
+--             further batches. A held job keeps its time, which is its turn.
+-- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1, outbox_timers_push_v1, log_push_multi_v1,
 --             push_repeats_settle_v1 and job_keys_merge_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
 --             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
@@ -35,8 +35,7 @@ declare
         where case when r.in_window and r.undelayed_hash is null
                    then queen.push_fired_is_held_v1(r.queue_id, o.queue, o.partition, u.hash, r.fired_at) end);
     v_rows record;
-    v record;
-    v_key text;
+    v_batch record;
     v_first timestamptz;
     v_wait_ms bigint;
     v_row queen.push_result;
@@ -51,23 +50,22 @@ begin
     into v_rows
     from unnest(p_ids, p_timer_hashes) as u (id, hash), lateral (select * from queen.outbox x where x.id = u.id limit 1) as o;
     perform from queen.outbox o where o.id = any (p_ids) order by o.id for update;
-    for v in
-        select o.id, o.queue, o.partition, o.transaction_id, o.message_id, o.deliver_at, o.undelayed, o.flow,
-               o.pushed_at, u.hash, u.blob
-        from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
-        cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
-        order by o.queue collate "C", o.transaction_id collate "C", o.id
+    for v_batch in
+        select array_agg(r.push order by r.queue, r.key) as pushes,
+               array_agg(r.pushed_at order by r.queue, r.key) as pushed_at, min(r.deliver_at) as first_at
+        from (select o.queue collate "C" as queue, o.transaction_id collate "C" as key, o.pushed_at, o.deliver_at,
+                     row_number() over (partition by o.queue collate "C", o.transaction_id collate "C"
+                                        order by o.id) as batch,
+                     (o.queue, o.transaction_id, o.partition,
+                      case when queen.flow_kind_v1(o.flow) > 0 then o.deliver_at else greatest(o.deliver_at, now()) end,
+                      convert_to(o.transaction_id, 'UTF8'), o.message_id, u.hash, u.blob,
+                      false, o.undelayed, o.flow)::queen.timer_push as push
+              from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
+              cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o) as r
+        group by r.batch order by r.batch
     loop
-        v_first := least(v_first, v.deliver_at);
-        foreach v_key in array array[v.transaction_id,
-                                     'push:' || encode(queen.push_digest_v1(v.partition, v.transaction_id), 'hex'),
-                                     v.message_id::text] loop
-            exit when queen.log_timer_push_v2((v.queue, v_key, v.partition,
-                                               case when queen.flow_kind_v1(v.flow) > 0 then v.deliver_at
-                                                    else greatest(v.deliver_at, now()) end,
-                                               convert_to(v.transaction_id, 'UTF8'), v.message_id, v.hash, v.blob,
-                                               false, v.undelayed, v.flow), v.pushed_at) is not null;
-        end loop;
+        v_first := least(v_first, v_batch.first_at);
+        perform queen.outbox_timers_push_v1(v_batch.pushes, v_batch.pushed_at);
     end loop;
     delete from queen.outbox o where o.id = any (p_ids);
     v_wait_ms := ceil(extract(epoch from v_first - clock_timestamp()) * 1000);

@@ -1,6 +1,6 @@
 -- log_timers_apply_v1: schedules and cancels timers in the caller's transaction.
 --
--- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)), cancel, or push (log_timer_push_v2)
+-- Parameters: p_ops         schedule, reschedule (both one upsert on (queue, timer key)), cancel, or push (log_timers_push_v1)
 --             p_queues, p_keys, p_partitions  names, checked by the caller
 --             p_delays_us   microseconds from now to the delivery; negative = minus its time in microseconds since 1970.
 --                           A time that has passed means now.
@@ -19,7 +19,8 @@
 --             40001 for a schedule or cancel whose timer is still in the outbox, so that the worker tries again
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
--- Tables:     log_timers (read, insert, update, delete), outbox, system_state (read), those of log_timer_push_v2 and retry_timer_change_v1
+--             Pushes that follow each other in that order are stored as one batch, which ends before a key repeats.
+-- Tables:     log_timers (read, insert, update, delete), outbox, system_state (read), those of log_timers_push_v1 and retry_timer_change_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
@@ -36,9 +37,14 @@ as $$
 declare
     v_now timestamptz := coalesce(p_now, now());
     v_count int := cardinality(p_ops);
-    v_op record;
+    v_order int[] := '{1}'; -- the ordinals, in the order of their locks
+    v_name text;
+    v_op queen.timer_push;
+    v_delay_us bigint;
     v_seen boolean;
     v_first uuid;
+    v_pushes queen.timer_push[]; -- the batch so far
+    v_firsts uuid[];
     v_flow jsonb;
     v_checked text; -- the last queue that was found to take flows
     v_timer queen.log_timers;
@@ -49,26 +55,34 @@ begin
        <> (v_count, v_count, v_count, v_count, v_count, v_count, v_count, v_count) then
         raise exception 'QTIMER misaligned arrays' using errcode = '22023';
     end if;
-    if exists (select 1 from unnest(p_ops, p_queues, p_keys) as u (op, queue, key)
-               group by u.queue, u.key having count(*) > 1 and bool_or(u.op <> 'push')) then
-        raise exception 'QTIMER a (queue, timerKey) appears more than once in one call' using errcode = '22023';
+    if v_count > 1 and 'push' <> any (p_ops) then
+        perform from unnest(p_ops, p_queues, p_keys) as u (op, queue, key)
+        group by u.queue, u.key having count(*) > 1 and bool_or(u.op <> 'push');
+        if found then
+            raise exception 'QTIMER a (queue, timerKey) appears more than once in one call' using errcode = '22023';
+        end if;
     end if;
     if p_ops && array['schedule', 'reschedule', 'push'] and not queen.switch_is_on_v1('timers_schedule_enabled') then
         raise exception 'timers_disabled: scheduling of timers is switched off' using errcode = 'QS001';
     end if;
 
-    for v_op in
-        select u.*
-        from unnest(p_ops, p_queues, p_keys, p_partitions, p_delays_us, p_txns, p_message_ids, p_hashes, p_blobs)
-             with ordinality as u (op, queue, key, partition, delay_us, txn, message_id, hash, blob, ord)
-        order by queen.retry_timer_key_is_v1(u.key), u.queue collate "C", u.key collate "C", u.ord
-    loop
-        ordinal := v_op.ord;
-        deliver_at := case when v_op.op <> 'cancel'
-                           then greatest(v_now, case when v_op.delay_us < 0 then timestamptz 'epoch' else v_now end
-                                                + abs(v_op.delay_us) * interval '1 microsecond') end;
+    if v_count > 1 then
+        v_order := array(select u.ord from unnest(p_queues, p_keys) with ordinality as u (queue, key, ord)
+                         order by queen.retry_timer_key_is_v1(u.key), u.queue collate "C", u.key collate "C", u.ord);
+    end if;
+    for turn in 1 .. coalesce(v_count, 0) loop
+        ordinal := v_order[turn];
+        v_name := p_ops[ordinal];
+        v_delay_us := p_delays_us[ordinal];
+        deliver_at := case when v_name <> 'cancel'
+                           then greatest(v_now, case when v_delay_us < 0 then timestamptz 'epoch' else v_now end
+                                                + abs(v_delay_us) * interval '1 microsecond') end;
         txn := null;
-        if v_op.op <> 'push' then
+        v_flow := nullif(p_flows -> (ordinal - 1), 'null');
+        v_op := (p_queues[ordinal], p_keys[ordinal], p_partitions[ordinal], deliver_at, p_txns[ordinal],
+                 p_message_ids[ordinal], p_hashes[ordinal], p_blobs[ordinal], true,
+                 nullif(v_flow is not null and v_delay_us = 0, false), v_flow)::queen.timer_push;
+        if v_name <> 'push' then
             perform from queen.outbox o
             where o.queue = v_op.queue collate "C" and o.transaction_id = v_op.key collate "C"
               and o.deliver_at is not null limit 1;
@@ -76,24 +90,32 @@ begin
                 raise exception 'a delayed push from SQL is still in the outbox' using errcode = '40001';
             end if;
         end if;
-        if v_op.op = 'push' then
-            v_flow := nullif(p_flows -> (ordinal - 1), 'null');
+        if v_name = 'push' then
             if v_flow is not null and v_op.queue is distinct from v_checked then
                 perform queen.flow_queue_check_v1(v_op.queue, p_creates_jobs);
                 v_checked := v_op.queue;
             end if;
-            v_first := queen.log_timer_push_v2((v_op.queue, v_op.key, v_op.partition, deliver_at, v_op.txn,
-                                                v_op.message_id, v_op.hash, v_op.blob, true,
-                                                nullif(v_flow is not null and v_op.delay_us = 0, false), v_flow));
-            status := case when v_first = v_op.message_id then 'scheduled' when v_first is null then 'taken' else 'duplicate' end;
-            txn := case when status = 'duplicate' then uuid_send(v_first) end;
-        elsif v_op.op in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)
+            v_pushes := v_pushes || v_op;
+            continue when p_ops[v_order[turn + 1]] = 'push' and p_keys[v_order[turn + 1]] <> v_op.key;
+            v_firsts := queen.log_timers_push_v1(v_pushes);
+            for i in 1 .. cardinality(v_pushes) loop
+                ordinal := v_order[turn - cardinality(v_pushes) + i];
+                deliver_at := v_pushes[i].deliver_at;
+                status := case when v_firsts[i] = v_pushes[i].message_id then 'scheduled'
+                               when v_firsts[i] is null then 'taken'
+                               else 'duplicate' end;
+                txn := case when status = 'duplicate' then uuid_send(v_firsts[i]) end;
+                return next;
+            end loop;
+            v_pushes := null;
+            continue;
+        elsif v_name in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)
               and exists (select from queen.queues q join queen.log_groups g on g.queue_id = q.id
                           where q.name = v_op.queue and g.id::text = split_part(v_op.key, ':', 2)) then
             txn := v_op.txn;
             status := case when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, deliver_at, v_op.hash, v_op.blob)
                            else 'absent' end;
-        elsif v_op.op in ('schedule', 'reschedule') then
+        elsif v_name in ('schedule', 'reschedule') then
             txn := v_op.txn;
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
                                                hash, blob, created_at, updated_at)
@@ -108,7 +130,7 @@ begin
             returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end, t.in_flow, t.message_id
             into status, v_in_flow, v_first;
             if v_in_flow and v_op.partition <> 'Default' then
-                raise exception 'QTIMER op %: a job with a flow takes no partition', v_op.ord - 1
+                raise exception 'QTIMER op %: a job with a flow takes no partition', ordinal - 1
                     using errcode = '22023';
             elsif v_in_flow then -- the upsert has kept the old id, by which its row is found
                 update queen.log_timers t set message_id = v_op.message_id
@@ -116,7 +138,7 @@ begin
                 returning t.* into v_timer;
                 perform queen.flow_job_move_v1(v_first, v_timer);
             end if;
-        elsif v_op.op = 'cancel' then
+        elsif v_name = 'cancel' then
             perform queen.await_standby_v1();
             select true into v_seen from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key;
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
@@ -127,7 +149,7 @@ begin
                 perform queen.flow_jobs_drop_v1(array[v_first]);
             end if;
         else
-            raise exception 'QTIMER op %: unknown operation', v_op.ord - 1 using errcode = '22023';
+            raise exception 'QTIMER op %: unknown operation', ordinal - 1 using errcode = '22023';
         end if;
         return next;
     end loop;
