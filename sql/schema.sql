@@ -397,7 +397,7 @@ create table queen.flow_jobs (
     replay_partition_id uuid,                            -- this and the next two are of the dead letter that a strict replay repeats
     replay_offset bigint,
     replay_created_at timestamptz,
-    listed_at timestamptz not null default '-infinity',  -- when it was last settled, which orders a key's resting rows
+    listed_at timestamptz not null default '-infinity',  -- when it was fired or last settled, which orders a key's resting rows
     replays jsonb,                                       -- by log_groups.id, when each replay began that was open when it was last settled
     primary key (message_id)
 );
@@ -459,6 +459,7 @@ create table queen.flow_changes (
     rests_since timestamptz,
     check_at timestamptz,         -- when the job must be settled
     queue text collate "C",
+    ended_quickly boolean,        -- true = it has freed its place within about one usual step of its fire
     primary key (written_by, written_at, id)
 );
 

@@ -9,7 +9,7 @@ language plpgsql
 as $$
 begin
     update queen.flow_jobs f
-    set state = 'open', watch = 'new', partition_id = p_partition_id,
+    set state = 'open', watch = 'new', listed_at = clock_timestamp(), partition_id = p_partition_id,
         "offset" = p_base_offset + array_position(p_message_ids, f.message_id) - 1
     where f.message_id = any (p_message_ids);
 end

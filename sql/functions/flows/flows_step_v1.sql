@@ -1,7 +1,8 @@
 -- flows_step_v1: finds the jobs that have ended, and releases held jobs. The caller then fires the timers.
 --
--- Parameters: p_paced  look for ended jobs at most every 50 ms, however often other timers begin a round
--- Returns:    when the next step is due; NULL = there are no flows
+-- Parameters: p_paced  look for ended jobs at most every 50 ms, however often other timers begin a round.
+--                      A hurry shortens that time.
+-- Returns:    when the next step is due, unless flows_hurry_at_v1 is sooner; NULL = there are no flows
 -- Tables:     system_state (read), those of the functions called
 -- Locks, in order: advisory (tried), those of the functions called. It never waits.
 create or replace function queen.flows_step_v1(p_paced boolean)
@@ -12,7 +13,7 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 set enable_sort = off set enable_incremental_sort = off
 as $$
 declare
-    c_interval constant interval := '100 ms';
+    c_interval constant interval := queen.flows_interval_v1();
     c_began constant timestamptz := clock_timestamp();
     c_looked constant timestamptz := to_timestamp(nullif(current_setting('queen.flows_looked', true), '')::float8);
     v_next timestamptz := c_began + c_interval;
@@ -33,7 +34,7 @@ begin
     elsif not pg_try_advisory_xact_lock(hashtextextended('queen.flows_step', 42)) then
         return v_next;
     end if;
-    if p_paced and c_began between c_looked and c_looked + c_interval / 2 then
+    if p_paced and c_began between c_looked and least(c_looked + c_interval / 2, queen.flows_hurry_at_v1(c_looked)) then
         v_next := c_looked + c_interval;
     else
         perform set_config('queen.flows_looked', extract(epoch from c_began)::text, false);

@@ -9,7 +9,8 @@
 -- Returns:    the rows of log_timers_store_v1 for the timers that were fired, and one with NULL as queue: how many were, and in how
 --             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
 --             and resume_at, which only those keepers read.
---             prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1).
+--             prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1,
+--             flows_hurry_at_v1).
 --             A row that has fired 0 names a partition in which timers_reopen_v1 has opened jobs.
 -- Algorithm:  timers whose time has come by this server's clock, earliest first, and then in the order in which
 --             they were set. After a full batch, half of the session's next one goes to other queues in turn.
@@ -110,7 +111,7 @@ begin
             if v_ids is not null then
                 perform queen.flow_jobs_fired_v1(array(select jsonb_array_elements_text(v_ids)::uuid), partition_id,
                                                  last_offset - fired + 1);
-                v_flows_at := least(v_flows_at, v_now + interval '100 ms');
+                v_flows_at := least(v_flows_at, v_now + queen.flows_interval_v1());
             end if;
         end loop;
     end if;
@@ -119,7 +120,7 @@ begin
         select r.queue, queen.job_partition_name_v1(), 0::bigint, null::bigint, null::timestamptz, null::bigint,
                r.partition_id, r.last_offset
         from queen.timers_reopen_v1(v_reopening) as r;
-        v_flows_at := least(v_flows_at, v_now + interval '100 ms');
+        v_flows_at := least(v_flows_at, v_now + queen.flows_interval_v1());
     end if;
     if v_digests is not null then
         perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed);
@@ -138,11 +139,13 @@ begin
     end if;
     if v_flows_at <= v_now then
         v_prompt := v_flows_at;
+    elsif v_flows_at is not null then
+        v_prompt := least(v_prompt, queen.flows_hurry_at_v1(clock_timestamp()));
     end if;
     return query
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
            (select greatest(ceil(extract(epoch from n.at - clock_timestamp()) * 1000000), 0)::bigint
-            from (select least(v_next, v_flows_at)) as n (at) where n.at is not null),
+            from (select least(v_next, v_flows_at, v_prompt)) as n (at) where n.at is not null),
            v_now,
            (select greatest(ceil(extract(epoch from v_prompt - clock_timestamp()) * 1000000), 0)::bigint
             where v_prompt is not null),
