@@ -14,16 +14,19 @@ import { evenly, runLoad } from './waits.mjs';
 
 const FLOW_LOAD = { slots: 10, concurrency: 3, patienceMs: 10_000 };
 const { slots, concurrency, patienceMs } = FLOW_LOAD;
+const BACKLOG = 100_000;
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance
  * @typedef {(keyOf?: (job: {n: number}) => string) => Promise<import('./library_systems.mjs').FlowSystem>} Open makes a new queue
  * @typedef {(open: Open, host: Instance) => Promise<Record<string, number>>} Load one run, with its figures by their titles */
 
-/** Its runs share one backlog, which takes a minute to add. @type {Load} */
+/** Its runs share one backlog. @type {Load} */
 async function secondCustomer(open, host) {
   const system = await open(({ n }) => (n < 0 ? 'second' : 'first')), started = new Map();
   let runs = 0;
-  await addBacklog(system, 100_000);
+  const began = performance.now();
+  await addBacklog(system, BACKLOG);
+  const addMs = (performance.now() - began) / BACKLOG;
   await host.psql('analyze');
   const stop = await system.consume(slots, async ({ n }) => {
     if (n < 0) started.set(n, performance.now());
@@ -40,7 +43,7 @@ async function secondCustomer(open, host) {
     waits.push((started.get(n) ?? Infinity) - added);
   }
   await stop();
-  return { 'wait, ms': median(waits) };
+  return { 'wait, ms': median(waits), 'bulk add of those, ms a job': addMs };
 }
 
 /** @type {Load} */
