@@ -61,9 +61,9 @@ set queen.flows_refilled = '0';
 with recursive steps (at) as (
     select timestamptz 'epoch'
     union all
-    select queen.flows_hurry_at_v1(at + '1 ms') from steps where at is not null
+    select queen.flows_hurry_at_v1(at + '3 ms') from steps where at is not null
 )
-select is(array_agg(extract(milliseconds from at)::int), '{0,9,18,29,44,68,100}', 'a refill adds at most five steps')
+select is(array_agg(extract(milliseconds from at)::int), '{0,16,25,38,54,76,100}', 'a refill adds five steps of 3 ms')
 from steps where at is not null;
 select is(queen.flows_hurry_at_v1('1969-12-31'), null, 'a clock that is set back ends the hurry');
 select * from finish();
