@@ -1,5 +1,6 @@
 // How a worker sends the definitions of its tasks. The form runs a task driver.
 import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
 import { answer, startRelay } from '../../e2e/docs/relay.mjs';
 import { ageDefinitions } from '../../lib/internals/definitions.mjs';
@@ -50,6 +51,34 @@ export function definitionScenarios(form) {
         const schedules = { tick: { cron: 'never', payload: 0 } };
         const { worker } = await startWorker(t, queue, { [broken]: { schedules }, [queue]: {} });
         assert.match(worker.out, new RegExp(`cannot poll.*400.*\\(for ${broken}\\)`));
+    });
+
+    it('runs the other tasks while a deleted queue cannot be created again', async (t) => {
+        const kept = await form.queue();
+        const deleted = await form.queue();
+        let isRefusing = false;
+        async function refuseDeleted(request, response) {
+            if (!isRefusing || !request.url.includes('/definitions')) return false;
+            const body = await text(request);
+            if (body.includes(deleted)) return answer(403, { error: 'too many queues' })(response);
+            const { status, json } = await context.queen.post(request.url, JSON.parse(body));
+            return answer(status, json)(response);
+        }
+        // A poll looks at the deleted queue first.
+        const { worker } = await startWorker(t, kept, { [deleted]: { priority: 1 }, [kept]: {} }, refuseDeleted);
+        const runJob = async (queue) => worker.says((await add(queue, [0]))[0]);
+        const reports = (health) => worker.until(() => worker.child.kill('SIGUSR2') && worker.out.includes(health));
+
+        isRefusing = true;
+        await context.queen.delete(deleted);
+        await add(kept, [0]); // It ends the open poll.
+        await worker.says(`(for ${deleted})`);
+        await runJob(kept);
+        await reports('healthy false');
+
+        isRefusing = false;
+        await reports('healthy true');
+        await runJob(deleted);
     });
 
     it('defines its tasks through a host of 0.9.0', async (t) => {

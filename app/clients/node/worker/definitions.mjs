@@ -66,10 +66,10 @@ export class Definitions {
     /**
      * Logs what changes and what fails. It skips a host of 0.9.0, which would apply the
      * definitions even if those of a later worker are in force.
-     * @param {QueueWork[]} [tasks]
+     * @param {QueueWork[]} tasks
      * @returns {Promise<Sent>}
      */
-    async sendAgain(tasks = [...this.#accepted]) {
+    async sendAgain(tasks) {
         const sent = await this.#send(tasks, async (queues) => {
             const answer = await this.#postAsWorker(queues);
             for (const change of answer?.changes ?? []) this.#broker.warn(changeText(change));

@@ -21,8 +21,10 @@ export class Preparation {
      */
     allowsPolls = false;
     #parts;
+    #sources;
     #unprepared;
     #definitions;
+    #isRecreating = false;
 
     /**
      * @param {{ broker: Broker, queues: Queues, groups: Groups }} parts
@@ -31,18 +33,19 @@ export class Preparation {
      */
     constructor(parts, sources, workerId) {
         this.#parts = parts;
+        this.#sources = sources;
         this.#unprepared = sources;
         this.#definitions = new Definitions(parts.broker, workerId);
     }
 
     get isComplete() {
-        return this.#unprepared.length === 0;
+        return this.#sources.every((source) => source.isReady);
     }
 
     /** @param {() => boolean} isStopping */
     async run(isStopping) {
         const { broker } = this.#parts;
-        for (let failures = 0; !this.isComplete && !isStopping(); failures++) {
+        for (let failures = 0; this.#unprepared.length > 0 && !isStopping(); failures++) {
             const problems = await this.#tryAll();
             if (isStopping()) return;
             for (const reason of reasonsOf(problems)) {
@@ -57,13 +60,36 @@ export class Preparation {
 
     /** Sends all definitions again, which creates any deleted queue. It never rejects. */
     async defineAgain() {
-        this.#rememberOptions(await this.#definitions.sendAgain());
+        await this.#define(this.#sources.filter((source) => source.isReady));
+        if (!this.#isRecreating) void this.#recreateMissing();
     }
 
     /** @param {string[]} [wanted] the queues whose definitions the broker asks for */
     async answerHeartbeat(wanted) {
         const sent = await this.#definitions.answer(wanted);
         if (sent) this.#rememberOptions(sent);
+    }
+
+    async #recreateMissing() {
+        const { broker } = this.#parts;
+        const missing = () => this.#sources.filter((source) => source.isMissing);
+        this.#isRecreating = true;
+        for (let failures = 0; missing().length > 0 && !broker.closed; failures++) {
+            await broker.pause(backoffMs(failures));
+            await this.#define(missing());
+            changes.notify();
+        }
+        this.#isRecreating = false;
+    }
+
+    /**
+     * Polls leave out a queue whose definition fails, or the broker would refuse them whole.
+     * @param {Source[]} sources
+     */
+    async #define(sources) {
+        const sent = await this.#definitions.sendAgain(sources.map(({ work }) => work));
+        this.#rememberOptions(sent);
+        for (const source of sources) source.isMissing = sent.problems.has(source.work.queue);
     }
 
     /** @param {Sent} sent */

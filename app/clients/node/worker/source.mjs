@@ -6,6 +6,8 @@ const PREFETCH_RATE_BY_NAME = 50;
 export class Source {
     /** @type {string | undefined} set when the queue is prepared */
     consumerGroup;
+    /** Whether it may be deleted, and could not be created again. */
+    isMissing = false;
     #queues;
 
     /**
@@ -21,7 +23,7 @@ export class Source {
     }
 
     get isReady() {
-        return this.consumerGroup !== undefined;
+        return this.consumerGroup !== undefined && !this.isMissing;
     }
 
     /** Under a limit of the broker, a waiting job would use a place, or risk its only delivery. */

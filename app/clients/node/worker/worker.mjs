@@ -193,6 +193,7 @@ export class Worker {
         if (this.#options.contain) installGuards();
         await Promise.all([this.#preparation.run(this.#isStopping), this.#pollUntilStop()]);
         await changes.until(() => this.#slots.size === 0);
+        this.#pollBroker.close(); // It ends the repeats of definitions.
         this.#leases.stop();
         await Promise.all([this.#heartbeat.stop(), this.#runner.cleanUp()]);
         // A progress report or a look-up may still be open.
@@ -212,7 +213,7 @@ export class Worker {
     /** The content of a heartbeat. */
     #describe() {
         const sources = [...this.#sources.values()];
-        const prepared = sources.filter((source) => source.isReady);
+        const prepared = sources.filter((source) => source.consumerGroup !== undefined);
         const stuck = new Set(this.#stuck.sources);
         return {
             concurrency: this.#options.concurrency,

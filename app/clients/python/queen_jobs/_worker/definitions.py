@@ -53,7 +53,7 @@ class Definitions:
 
         return await self._send(tasks, post)
 
-    async def send_again(self, tasks: list[QueueWork] | None = None) -> Sent:
+    async def send_again(self, tasks: list[QueueWork]) -> Sent:
         """Logs what changes and what fails.
 
         It skips a host of 0.9.0, which would apply the definitions even if those of a later worker
@@ -68,8 +68,6 @@ class Definitions:
                 )
             return answer
 
-        if tasks is None:
-            tasks = list(self._accepted.values())
         sent = await self._send(tasks, post)
         for reason in reasons_of(sent.problems):
             log.warning("The worker cannot send definitions, and will try again: %s", reason)

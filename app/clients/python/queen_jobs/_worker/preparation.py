@@ -22,9 +22,10 @@ class Preparation:
         self._groups = groups
         self._sources = sources
         self._unprepared = sources
+        self._some_are_missing = asyncio.Event()
 
     def is_complete(self) -> bool:
-        return not self._unprepared
+        return all(source.is_ready for source in self._sources)
 
     def allows_polls(self) -> bool:
         """A task that cannot be prepared holds up no other.
@@ -35,6 +36,10 @@ class Preparation:
         return some_are_ready and all(source.work.definition for source in self._unprepared)
 
     async def run(self, on_progress: Callable[[], None]) -> None:
+        """Runs until it is cancelled."""
+        await asyncio.gather(self._prepare_all(on_progress), self._recreate_missing(on_progress))
+
+    async def _prepare_all(self, on_progress: Callable[[], None]) -> None:
         failures = 0
         while self._unprepared:
             await self._try_all()
@@ -43,9 +48,28 @@ class Preparation:
             await asyncio.sleep(backoff_seconds(failures))
             failures += 1
 
+    async def _recreate_missing(self, on_progress: Callable[[], None]) -> None:
+        while await self._some_are_missing.wait():
+            failures = 0
+            while missing := [source for source in self._sources if source.is_missing]:
+                await asyncio.sleep(backoff_seconds(failures))
+                await self._define(missing)
+                on_progress()
+                failures += 1
+            self._some_are_missing.clear()
+
     async def define_again(self) -> None:
         """Sends all definitions again, which creates any deleted queue. It never raises."""
-        self._remember_options(await self._definitions.send_again())
+        await self._define([source for source in self._sources if source.is_ready])
+
+    async def _define(self, sources: list[Source]) -> None:
+        """Polls leave out a queue whose definition fails, or the broker would refuse them whole."""
+        sent = await self._definitions.send_again([source.work for source in sources])
+        self._remember_options(sent)
+        for source in sources:
+            source.is_missing = source.work.queue in sent.problems
+        if sent.problems:
+            self._some_are_missing.set()
 
     async def answer_heartbeat(self, wanted: list[str] | None) -> None:
         self._remember_options(await self._definitions.answer(wanted))
