@@ -17,6 +17,13 @@ insert into calls (what, sql) values
     ('fused ack of a job', $$select ordinal = 1 from queen.log_jobs j,
         queen.job_complete_v1('{1}', array[j.partition_id], '{g}', '{w}', '{""}', array[j."offset"], array[pg_temp.hash($2 || 'a')])$$),
     ('claim of jobs', $$select pg_temp.pop('j', 'w') like 'Default:%'$$),
+    ('ack of an unstarted job', $$select outcome = 'postponed' from queen.log_jobs j,
+        queen.job_ack_v1(j.partition_id, 'g', 'w', array[j."offset"], '{null}', '{retry}', null, null, p_unstarted => '{t}')$$),
+    ('claim of that job', $$select pg_temp.pop('j', 'w') like 'Default:%'$$),
+    ('counts of a task', $$select c.running = 1 from queen.job_counts_v2((select id from pg_temp.task), 'g', null, true) as c$$),
+    ('pause of a task', $$select queen.queue_get_v1('j', 1, 0) || queen.groups_list_v2('j', '', '', '', 10, 0, false) like '%"g"%'$$),
+    ('clear of a task', $$select sum(p.jobs + s.changed) = 0 from pg_temp.task q, unnest('{held,scheduled,retrying,ready}'::text[]) as state,
+        queen.job_plan_v1(q.id, 'g', state, 'cancel') as p, queen.job_step_v1('cancel', q.id, 'g', state, null, null, null) as s$$),
     ('ack of a job', $$select outcome = 'completed' from queen.log_jobs j,
         queen.job_ack_v1(j.partition_id, 'g', 'w', array[j."offset"], array[pg_temp.hash($2 || 'b')], '{completed}', null, null)$$);
 
@@ -57,6 +64,7 @@ end $$;
 
 select pg_temp.configure('j', '{"profile": "jobs"}'), queen.log_provision_v1('{q,j}', array['p', queen.job_partition_name_v1()]),
        pg_temp.pop('q', 'w'), pg_temp.pop('j', 'w') \g /dev/null
+create temp table task as select id from queen.queues where name = 'j';
 -- The tests' own look-ups of a partition must not count.
 set local enable_seqscan = off;
 \set analyze 'analyze queen.queues, queen.consumer_groups_metadata, queen.log_groups, queen.log_catalog, queen.log_partitions, queen.log_consumers'

@@ -37,6 +37,16 @@ select count(*) as kept from queen.workers where id in ('other', 'next') \gset
 rollback;
 select is(:kept, 2, 'but not for the many workers of another token');
 
+create function pg_temp.worker_reads() returns numeric language sql as $$
+    select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname ~ '^worker' $$;
+begin;
+select pg_temp.worker_reads() as before \gset
+select queen.workers_list_v1('a', 10, 0)::json ->> 'total' as total \gset
+select pg_temp.worker_reads() - :before as reads \gset
+commit;
+select is(:total, 1, 'the list of one queue has its worker');
+select cmp_ok(:reads, '<=', 20, 'and reads none of the 5,000 others');
+
 create function pg_temp.scrape_reads() returns numeric language plpgsql as $$
 declare
     c_read constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class

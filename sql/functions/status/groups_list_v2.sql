@@ -39,7 +39,7 @@ begin
                   select g.name, 0, 0, 0, false, false from queen.queues x, unnest(x.paused_groups) as g (name)
                   where x.id = u.id and p_group in ('', g.name)) as c
               group by c.consumer_group, u.id) as s
-        join queen.queues q on q.id = s.queue_id
+        cross join lateral (select * from queen.queues x where x.id = s.queue_id limit 1) as q
         where (s.cursors > 0 or s.consumer_group = any (q.paused_groups))
           and (queen.listing_finds_v1(s.consumer_group, p_search) or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search))
     ), page as materialized (
@@ -59,7 +59,7 @@ begin
         select queen.seconds_since_v1(least(min(l.oldest), case when t.lags_at_rest then queen.queue_idle_oldest_v1(t.queue_id) end)) as age
         from queen.log_active_v1(t.queue_id) as x, queen.cursor_lag_v1(x.id, t.consumer_group) as l
         where t.lag > 0) as a
-    left join queen.consumer_groups_metadata m on m.queue_id = t.queue_id and m.consumer_group = t.consumer_group
+    left join lateral queen.group_metadata_v1(t.queue_id, t.consumer_group) as m on true
     cross join lateral json_build_object(
                'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
                'members', t.cursors, 'partitionCursors', t.cursors, 'partitionsWithLag', t.lagging,

@@ -17,10 +17,16 @@ declare
     v_page json[] := '{}';
 begin
     v_keys := array(
-        select w.key from queen.workers w
-        cross join lateral (select from queen.worker_queues q
-                            where q.worker = w.key and p_queue in ('', q.queue) and queen.scope_has_v1(q.queue)
-                            limit 1) as visible
+        select w.key
+        from (select x.* from queen.workers x
+              cross join lateral (select from queen.worker_queues q
+                                  where q.worker = x.key and queen.scope_has_v1(q.queue) limit 1) as visible
+              where p_queue = ''
+              union all
+              select x.*
+              from (select distinct q.worker from queen.worker_queues q
+                    where q.queue = p_queue and queen.scope_has_v1(p_queue)) as named
+              cross join lateral (select * from queen.workers k where k.key = named.worker limit 1) as x) as w
         where w.tenant = queen.scope_tenant_v1() and w.state <> 'stopped'
         order by case when queen.worker_is_lost_v1(w.seen_at) then w.seen_at end desc nulls first,
                  w.host, w.pid, w.key);
