@@ -4,11 +4,13 @@ import { checkout } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { Form } from '../libraries/form.mjs';
 import { fakeScenarios } from '../libraries/scenarios/fakes.mjs';
+import { queueCallScenarios } from '../libraries/scenarios/queue_calls.mjs';
 import { pythonWith } from './venv.mjs';
 
 const CALLS = [
     'add', 'addOrFind', 'addMany', 'debounce', 'get', 'list', 'move', 'cancel', 'retry',
-    'schedule', 'unschedule', 'flow', 'start', 'stop',
+    'schedule', 'unschedule', 'pause', 'resume', 'isPaused', 'counts', 'workers', 'clear',
+    'flow', 'start', 'stop',
 ];
 const command = [await pythonWith('django'), 'fake_driver.py'];
 
@@ -35,11 +37,13 @@ describe('in Python', { timeout: 600000 }, () => {
             });
             after(() => cleanUps.forEach((cleanUp) => cleanUp()));
 
-            fakeScenarios(async (name, options) => {
+            const open = async (name, options) => {
                 await driver.call('define', [name], options);
                 const calls = CALLS.map((method) => [method, callOf(driver, name, method)]);
                 return { name, isFake, ...Object.fromEntries(calls) };
-            });
+            };
+            fakeScenarios(open);
+            if (!isFake) queueCallScenarios(form.context, open);
         });
     }
 });

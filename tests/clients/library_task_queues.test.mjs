@@ -70,6 +70,26 @@ describe("a task's queue", { concurrency: 4 }, () => {
     });
 
     for (const form of producers) {
+        it(`is inspected and cleared within a token's rights, in ${form.name}`, async (t) => {
+            const producer = form.client(t);
+            const tenant = randomUUID();
+            async function call(kind, role, claims) {
+                const token = await sign({ role, tenant, queues: ['mail'], ...claims });
+                const [result] = await producer.call({ mail: kind }, ['first'], { token, options: ENCRYPTED });
+                return result;
+            }
+            await call('add', 'read-write');
+            for (const kind of ['counts', 'isPaused', 'workers', 'clear']) {
+                await assert.rejects(call(kind, 'write-only'), /403/, kind);
+                await assert.rejects(call(kind, 'read-write', { queues: ['other'] }), /403/, kind);
+            }
+            await assert.rejects(call('clear', 'read-only'), /403/);
+            assert.equal(await call('clear', 'admin', { tenant: randomUUID() }), 0);
+            assert.equal((await call('counts', 'read-only')).ready, 1);
+            assert.deepEqual([await call('isPaused', 'read-only'), await call('workers', 'read-only')], [false, []]);
+            assert.equal(await call('clear', 'read-write'), 1);
+        });
+
         it(`comes back with each call after its deletion, in ${form.name}`, async (t) => {
             const producer = form.client(t);
             const tenant = await newTenant();

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { FakeJobs, Jobs, PermanentError } from '../../app/clients/node/index.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { fakeScenarios } from './scenarios/fakes.mjs';
+import { queueCallScenarios } from './scenarios/queue_calls.mjs';
 
 function open(jobs, name, options) {
     const task = jobs.define(name, options);
@@ -30,11 +31,27 @@ function open(jobs, name, options) {
 
 describe('the broker', { concurrency: 4 }, () => {
     const context = useQueen();
-    fakeScenarios(async (name, options) => open(new Jobs({ url: context.instance.url }), name, options));
+    const define = async (name, options) => open(new Jobs({ url: context.instance.url }), name, options);
+    fakeScenarios(define);
+    queueCallScenarios(context, define);
 });
 
 describe('the fake', () => {
     fakeScenarios(async (name, options) => open(new FakeJobs(), name, options));
+
+    it('lists a worker for its tasks, until it stops', async () => {
+        const jobs = new FakeJobs();
+        const mail = jobs.define('mail');
+        const worker = jobs.work([mail.handle(() => {})], { concurrency: 3 });
+        const [{ pid, concurrency }] = await mail.workers();
+        assert.deepEqual([pid, concurrency, await jobs.define('other').workers()], [process.pid, 3, []]);
+        await worker.stop();
+        assert.deepEqual(await mail.workers(), []);
+    });
+
+    it('refuses a filter for clear, which would cancel all jobs', async () => {
+        await assert.rejects(new FakeJobs().define('mail').clear({ state: 'dead' }), /clear takes no arguments/);
+    });
 
     it('finds added jobs by a task, its name or its handler, and refuses anything else', async () => {
         const jobs = new FakeJobs();

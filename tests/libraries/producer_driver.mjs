@@ -13,6 +13,10 @@ const CALLS = {
     debounce: (task, id) => task.debounce(id, 0, { delaySeconds: 3600 }),
     schedule: (task, id) => task.schedule(id, 0, { everySeconds: 3600 }),
     pause: (task) => task.pause(),
+    isPaused: (task) => task.isPaused(),
+    counts: (task) => task.counts(),
+    workers: (task) => task.workers(),
+    clear: (task) => task.clear(),
     byName: (task) => jobs.add(task.name, 0),
 };
 

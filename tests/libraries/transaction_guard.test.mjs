@@ -19,7 +19,17 @@ const COMMON = {
     schedule: ['key', 1, HOURLY],
     unschedule: ['key'],
 };
-const OF_TASK = { ...COMMON, list: [], pause: [], resume: [], add: [1, {}] };
+const OF_TASK = {
+    ...COMMON,
+    list: [],
+    pause: [],
+    resume: [],
+    isPaused: [],
+    counts: [],
+    workers: [],
+    clear: [],
+    add: [1, {}],
+};
 const BY_NAME = {
     ...COMMON,
     createQueue: [],

@@ -20,6 +20,8 @@ export { Task } from './tasks/task.mjs';
  * @typedef {import('./tasks/task_handlers.mjs').Around} Around
  * @typedef {import('./tasks/task_handlers.mjs').TaskHandler} TaskHandler
  * @typedef {import('./tasks/task.mjs').TaskAddOptions} TaskAddOptions
+ * @typedef {import('./client/queue_calls.mjs').TaskCounts} TaskCounts
+ * @typedef {import('./client/queue_calls.mjs').TaskWorker} TaskWorker
  * @typedef {import('./types.mjs').Transaction} Transaction
  * @typedef {import('./testing/fake_run.mjs').Fake} Fake
  */

@@ -22,6 +22,10 @@ CALLS = {
     "debounce": lambda task, id: task.debounce(id, 0, delay_seconds=3600),
     "schedule": lambda task, id: task.schedule(id, 0, every_seconds=3600),
     "pause": lambda task, _: task.pause(),
+    "isPaused": lambda task, _: task.is_paused(),
+    "counts": lambda task, _: task.counts(),
+    "workers": lambda task, _: task.workers(),
+    "clear": lambda task, _: task.clear(),
     "byName": lambda task, _: jobs.add(task.name, 0),
 }
 

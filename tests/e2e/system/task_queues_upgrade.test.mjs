@@ -41,6 +41,11 @@ describe('a host of 0.9.0', { skip }, () => {
         const ended = await Promise.all([spooled, added].map((id) => task.wait(id, 300))).finally(worker.stop);
         const { leaseScope, retryLimit } = (await c.queen.get('/api/v1/resources/queues/mail')).json.options;
         assert.deepEqual([ended.map(({ result }) => result), leaseScope, retryLimit], [[1, 2], 'message', 20]);
+
+        await task.addMany([{ payload: 3 }, { payload: 4, delaySeconds: 3600 }]);
+        await c.queen.post('/api/v1/workers/w', { kind: 'test', host: 'h', queues: [{ queue: 'mail' }] });
+        assert.ok((await task.workers()).some(({ id }) => id === 'w'));
+        assert.deepEqual([await task.isPaused(), await task.clear(), (await task.counts()).cancelled], [false, 2, 2]);
         assert.deepEqual(warn.mock.calls.map((call) => call.arguments), []);
     });
 });

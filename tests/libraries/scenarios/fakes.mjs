@@ -226,6 +226,58 @@ const FLOWS = {
     },
 };
 
+const NO_JOBS = { scheduled: 0, held: 0, ready: 0, running: 0, retrying: 0, completed: 0, dead: 0, cancelled: 0 };
+
+const QUEUES = {
+    async 'has nothing before its first use'(task) {
+        const answers = [await task.counts(), await task.isPaused(), await task.workers(), await task.clear()];
+        assert.deepEqual(answers, [NO_JOBS, false, [], 0]);
+    },
+
+    async 'tells whether it is paused'(task) {
+        await task.pause();
+        assert.equal(await task.isPaused(), true);
+        await task.resume();
+        assert.equal(await task.isPaused(), false);
+    },
+
+    async 'counts each state, and clears only the waiting jobs'(task, define) {
+        const other = await define();
+        await other.add(1);
+        await addDead(task, 'dead');
+        for (const [id, state] of [['done', 'completed'], ['fail', 'retrying']]) {
+            await task.add(id, { id });
+            await runUntil(task, id, { state });
+        }
+        await addEach(task, 'abc');
+        await task.debounce('d', 1, HOUR);
+        await task.add(1, { flow: { key: task.name }, ...HOUR });
+        await task.add(1, { flow: { key: task.name, after: 'ended' } });
+        await task.schedule('yearly', 1, { cron: '0 3 1 7 *' });
+
+        const ended = { ...NO_JOBS, completed: 1, dead: 1 };
+        await becomes(task, () => task.counts(), { ...ended, ready: 3, scheduled: 2, held: 1, retrying: 1 });
+        assert.deepEqual([await task.clear(), await task.clear()], [7, 0]);
+        assert.deepEqual(await task.counts(), { ...ended, cancelled: 7 });
+        assert.deepEqual(await other.counts(), { ...NO_JOBS, ready: 1 });
+        assert.equal(await task.unschedule('yearly'), true);
+    },
+
+    async 'runs only the jobs that follow a clear, which frees their keys'(task) {
+        const flow = { key: task.name, concurrency: 1 };
+        await task.pause();
+        await task.add(1, { id: 'a', uniqueKey: 'k' });
+        await addEach(task, 'bc', { flow });
+        assert.equal(await task.clear(), 3);
+        await task.resume();
+        await task.add(1, { id: 'd', uniqueKey: 'k' });
+        await runUntil(task, 'd', { state: 'completed' });
+        await task.add(1, { id: 'e', flow });
+        await runUntil(task, 'e', { state: 'completed' });
+        assert.deepEqual(await task.counts(), { ...NO_JOBS, completed: 2, cancelled: 3 });
+    },
+};
+
 const REFUSALS = {
     async 'refuses a wrong query'(task) {
         await task.add(1);
@@ -257,7 +309,7 @@ const REFUSALS = {
 /** @param {(name: string, options: object) => Promise<object>} open defines a task */
 export function fakeScenarios(open) {
     const define = (options) => open(unique('task'), { retryDelay: 3600000, ...options });
-    const scenarios = { ...JOBS, ...DUPLICATES, ...LISTS, ...FLOWS, ...REFUSALS };
+    const scenarios = { ...JOBS, ...DUPLICATES, ...LISTS, ...FLOWS, ...QUEUES, ...REFUSALS };
     for (const [name, scenario] of Object.entries(scenarios)) {
         it(name, async () => scenario(await define(), define));
     }

@@ -157,7 +157,7 @@ export async function changeJob({ callers }, queue, id, action, body) {
  * @param {Connection} connection
  * @param {string} queue
  * @param {PageOptions<JobState>} page
- * @returns {Promise<{ jobs: Omit<Job, 'queue'>[], nextAfter: string | null }>}
+ * @returns {Promise<{ jobs: Omit<Job, 'queue'>[], nextAfter: string | null, counts?: object }>}
  */
 export async function listJobs({ callers }, queue, page) {
     const { broker, groups } = await callers.current();

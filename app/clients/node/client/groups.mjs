@@ -7,7 +7,7 @@ import { hasStatus } from '../errors.mjs';
  * @import { Memory } from './memory.mjs'
  */
 
-/** @typedef {{ name: string, subscriptionCreatedAt: string | null }} Group */
+/** @typedef {{ name: string, subscriptionCreatedAt: string | null, paused?: boolean }} Group */
 
 const DEFAULT_GROUP = '__QUEUE_MODE__';
 
@@ -35,11 +35,19 @@ export class Groups {
      */
     async choose(queue, broker = this.#broker) {
         if (this.#given) return this.#given;
-        const path = `consumer-groups?queue=${encodeURIComponent(queue)}`;
-        /** @type {Group[]} */
-        const groups = await broker.request('GET', path);
-        const names = groups.sort(oldestFirst).map(({ name }) => name);
+        const groups = await listGroups(broker, queue);
+        const names = groups.map(({ name }) => name);
         return this.chooseAmong(queue, names, broker);
+    }
+
+    /**
+     * Whether the group that would be chosen has a pause of its own.
+     * @param {string} queue
+     */
+    async isPaused(queue) {
+        const groups = await listGroups(this.#broker, queue);
+        const group = this.#given ? groups.find(({ name }) => name === this.#given) : groups[0];
+        return Boolean(group?.paused);
     }
 
     /**
@@ -77,6 +85,17 @@ export class Groups {
             return call(group);
         }
     }
+}
+
+/**
+ * @param {Broker} broker
+ * @param {string} queue
+ * @returns {Promise<Group[]>} From the oldest to the newest.
+ */
+async function listGroups(broker, queue) {
+    const path = `consumer-groups?queue=${encodeURIComponent(queue)}`;
+    const groups = await broker.request('GET', path);
+    return groups.sort(oldestFirst);
 }
 
 /**

@@ -63,7 +63,7 @@ export function lookUpJob(broker, { queue, transactionId, partition = '', consum
  * @param {{ seconds: number }} [limits]
  * @returns {Promise<Knowledge>}
  */
-async function readQueue(broker, queue, limits) {
+export async function readQueue(broker, queue, limits) {
     const path = `${pathOf('resources/queues', queue)}?limit=1`;
     const { options } = await broker.request('GET', path, undefined, limits);
     if (holdsJobs(options)) return { options };

@@ -4,6 +4,12 @@ import { warnOfPool } from '../client/database.mjs';
 import { headersOf } from '../client/headers.mjs';
 import { checkHandlers, checkOptions } from '../client/input.mjs';
 import { itemOf, JOB_OPTIONS, splitJob, timerOf } from '../client/items.mjs';
+import {
+    cancelWaitingJobs,
+    countJobs,
+    isQueuePaused,
+    listWorkers,
+} from '../client/queue_calls.mjs';
 import { refuseTransactions } from '../client/transaction_guard.mjs';
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
@@ -16,6 +22,7 @@ import { traceHeaders } from './tracing.mjs';
 /**
  * @import { Connection } from '../client/calls.mjs'
  * @import { Item } from '../client/items.mjs'
+ * @import { TaskCounts, TaskWorker } from '../client/queue_calls.mjs'
  * @import { Broker } from '../http/broker.mjs'
  * @import { Added, AddOptions, Handler, Job, JobState, PageOptions } from '../types.mjs'
  * @import { RunningJob, Transaction, When } from '../types.mjs'
@@ -320,6 +327,49 @@ export class Task {
         return this.#setPaused(false);
     }
 
+    /**
+     * Tells whether a pause keeps workers from getting this task's jobs.
+     * @returns {Promise<boolean>} Also true if an operator has paused the task's consumer group.
+     *     `resume` does not lift that pause.
+     * @throws `QueenError` if the broker refuses the request.
+     */
+    isPaused() {
+        return isQueuePaused(this.#client.parts(), this.name);
+    }
+
+    /**
+     * Counts the task's jobs in each state.
+     * @returns {Promise<TaskCounts>}
+     * @throws `QueenError` if the broker refuses the request.
+     * @example
+     * const { ready, running, dead } = await mail.counts();
+     */
+    counts() {
+        return countJobs(this.#client.parts(), this.name);
+    }
+
+    /**
+     * Lists the live workers of this task, in all processes.
+     * @returns {Promise<TaskWorker[]>} A worker that was killed stays in it for up to 45 seconds.
+     * @throws `QueenError` if the broker refuses the request.
+     */
+    workers() {
+        return listWorkers(this.#client.parts(), this.name);
+    }
+
+    /**
+     * Cancels all scheduled, held, ready and retrying jobs. Running and dead jobs stay, and so do
+     * schedules. Workers can start jobs during the call, unless you `pause` the task first.
+     * @returns {Promise<number>} How many jobs were cancelled.
+     * @throws `TypeError` if it gets an argument.
+     * @throws `QueenError` if the broker refuses a request. Some jobs may then be cancelled.
+     */
+    async clear() {
+        // A filter that was ignored would cancel more than the caller wants.
+        if (arguments.length > 0) throw new TypeError('clear takes no arguments');
+        return cancelWaitingJobs(this.#client.parts(), this.name);
+    }
+
     /** @param {boolean} paused */
     async #setPaused(paused) {
         const { options } = await this.#request('POST', 'configure', {
@@ -431,6 +481,10 @@ refuseTransactions(Task.prototype, {
     unschedule: 1,
     pause: 0,
     resume: 0,
+    isPaused: 0,
+    counts: 0,
+    workers: 0,
+    clear: 0,
 });
 
 /**

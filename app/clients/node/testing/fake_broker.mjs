@@ -1,4 +1,6 @@
 // Answers the requests of a fake from memory.
+import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
 import { BadRequest, checkDelay, checkFlow, checkSchedule } from './fake_refusals.mjs';
 import { FakeStore } from './fake_store.mjs';
 import { showFlow, showJob, showQueue } from './fake_views.mjs';
@@ -30,6 +32,31 @@ export class FakeBroker {
     schedules = [];
     /** @type {Map<string, object>} */
     #options = new Map();
+    /** @type {Set<{ queues: string[] }>} */
+    #workers = new Set();
+
+    /**
+     * @param {string[]} queues
+     * @param {number} concurrency
+     * @returns {() => void} removes the worker from the list
+     */
+    addWorker(queues, concurrency) {
+        const now = new Date().toISOString();
+        const worker = {
+            id: randomUUID(),
+            kind: 'node',
+            host: hostname(),
+            pid: process.pid,
+            state: 'working',
+            queues,
+            concurrency,
+            running: 0,
+            startedAt: now,
+            lastSeenAt: now,
+        };
+        this.#workers.add(worker);
+        return () => this.#workers.delete(worker);
+    }
 
     /** @param {string} queue */
     optionsOf(queue) {
@@ -71,7 +98,12 @@ export class FakeBroker {
             case 'GET jobs':
                 return second ? this.#act(first, second) : showQueue(this.store, first, query);
             case 'POST jobs':
-                return this.#act(first, second, action, body);
+                if (second) return this.#act(first, second, action, body);
+                return { count: this.store.cancelAll(first, body.state), skipped: 0 };
+            case 'GET workers':
+                return this.#listWorkers(query.queue);
+            case 'GET consumer-groups':
+                return [];
             case 'GET flows':
                 return showFlow(this.store, first, query);
             case 'PUT schedules':
@@ -85,6 +117,12 @@ export class FakeBroker {
             default:
                 return { options: this.optionsOf(second) };
         }
+    }
+
+    /** @param {string} queue */
+    #listWorkers(queue) {
+        const workers = [...this.#workers].filter(({ queues }) => queues.includes(queue));
+        return { workers, total: workers.length };
     }
 
     /** @param {Item[]} items */

@@ -93,11 +93,14 @@ export class Fake {
         }
         const [work, settings] = workOf(handlers, options);
         const records = recordsOf(work);
-        settingsOf(settings); // It refuses what a real worker would.
+        const { concurrency } = settingsOf(settings); // It refuses what a real worker would.
+        const queues = records.map(({ queue }) => queue);
+        const unlist = this.#memory.addWorker(queues, concurrency);
         this.#workers.add(records);
         return {
             stop: async () => {
                 this.#workers.delete(records);
+                unlist();
             },
             healthy: () => this.#workers.has(records),
         };

@@ -174,15 +174,30 @@ export class FakeStore {
      */
     cancel(found) {
         for (const job of this.#withId(found.queue, found.id)) {
-            if (ENDED.includes(job.state)) continue;
-            const details = this.detailsOf(job);
-            details.wasHeld = job.state === 'held';
-            if (job.state === 'scheduled') details.holdsId = false;
-            if (job.state === 'running') this.endAttempt(job, 'cancelled');
-            this.end(job, 'cancelled');
-            details.stop?.();
+            if (!ENDED.includes(job.state)) this.#cancelOne(job);
         }
         return found.state === 'cancelled';
+    }
+
+    /**
+     * @param {string} queue
+     * @param {Job['state']} state
+     * @returns {number} how many jobs had this state
+     */
+    cancelAll(queue, state) {
+        const jobs = this.jobsOf(queue).filter((job) => job.state === state);
+        for (const job of jobs) this.#cancelOne(job);
+        return jobs.length;
+    }
+
+    /** @param {AddedJob} job */
+    #cancelOne(job) {
+        const details = this.detailsOf(job);
+        details.wasHeld = job.state === 'held';
+        if (job.state === 'scheduled') details.holdsId = false;
+        if (job.state === 'running') this.endAttempt(job, 'cancelled');
+        this.end(job, 'cancelled');
+        details.stop?.();
     }
 
     /** @param {AddedJob} job */

@@ -101,7 +101,10 @@ export function showQueue(store, queue, query) {
         if (job.state === 'dead') return -endNumber;
         return ['scheduled', 'retrying'].includes(job.state) ? dueAt : place;
     };
-    return pageOf(store, store.jobsOf(queue), QUEUE_SECTIONS, orderOf, query);
+    const jobs = store.jobsOf(queue);
+    const counts = Object.fromEntries(STATES.map((state) => [state, 0]));
+    for (const { state } of jobs) counts[state] += 1;
+    return { counts, ...pageOf(store, jobs, QUEUE_SECTIONS, orderOf, query) };
 }
 
 /**

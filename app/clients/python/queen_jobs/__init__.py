@@ -2,7 +2,7 @@
 
 from ._errors import JobCancelled, JobPostponed, PermanentError, QueenError
 from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
-from ._task_types import NewTaskJob, TaskJob, TaskOptions, TaskPage
+from ._task_types import NewTaskJob, TaskCounts, TaskJob, TaskOptions, TaskPage, TaskWorker
 from ._tasks.async_task import AsyncTask
 from ._tasks.task import Task
 from ._types import (
@@ -40,7 +40,9 @@ __all__ = [
     "Response",
     "RunningJob",
     "Task",
+    "TaskCounts",
     "TaskJob",
     "TaskOptions",
     "TaskPage",
+    "TaskWorker",
 ]

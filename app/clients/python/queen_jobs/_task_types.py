@@ -134,3 +134,38 @@ class TaskPage(TypedDict, Generic[T]):
     jobs: Sequence[TaskJob[T]]
     next_after: str | None
     """The `after` of the next page."""
+
+
+class TaskCounts(TypedDict):
+    """The number of a task's jobs in each state."""
+
+    scheduled: int
+    held: int
+    """Counted up to 10,000."""
+    ready: int
+    running: int
+    """Includes the jobs that workers have fetched ahead."""
+    retrying: int
+    completed: int
+    """Only those that retention has not deleted yet."""
+    dead: int
+    cancelled: int
+
+
+class TaskWorker(TypedDict):
+    """A worker as of its last heartbeat."""
+
+    id: str
+    kind: str
+    """`python`, `node`, or `runner` for `queenctl work`."""
+    host: str
+    pid: int
+    state: Literal["working", "stopping"]
+    stuck: bool
+    """Hung handlers keep it from starting this task's jobs."""
+    concurrency: int
+    """Its slots, for all its tasks."""
+    running: int
+    """Its running jobs, of all its tasks."""
+    started_at: str
+    last_seen_at: str

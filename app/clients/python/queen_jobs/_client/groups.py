@@ -29,9 +29,19 @@ class Groups:
     async def choose(self, queue: str) -> str:
         if self.given:
             return self.given
-        groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
-        names = [group["name"] for group in sorted(groups, key=_creation_time)]
+        names = [group["name"] for group in await self._oldest_first(queue)]
         return self.choose_among(queue, names)
+
+    async def is_paused(self, queue: str) -> bool:
+        """Whether the group that would be chosen has a pause of its own."""
+        groups = await self._oldest_first(queue)
+        if self.given:
+            groups = [group for group in groups if group["name"] == self.given]
+        return bool(groups and groups[0].get("paused"))
+
+    async def _oldest_first(self, queue: str) -> list[dict[str, Any]]:
+        groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
+        return sorted(groups, key=_creation_time)
 
     def choose_among(self, queue: str, groups: list[str]) -> str:
         """Takes the queue's groups from the oldest to the newest."""

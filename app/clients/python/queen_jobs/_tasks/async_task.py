@@ -6,23 +6,24 @@ import builtins
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, TypeVar
-from urllib.parse import urlencode
 
 from .._checks import check_names
+from .._client import queue_calls
 from .._client.core import store
 from .._client.input import check_new_job, headers_of, item_of, timer_of
 from .._client.transactions import add_statement
-from .._errors import QueenError, is_not_found
 from .._http.broker import Broker
-from .._http.encoding import name_of, path_of, present, to_json
+from .._http.encoding import name_of, path_of, to_json
 from .._http.shared_adds import Push
 from .._task_types import (
     AddOptions,
     BatchOptions,
     NewTaskJob,
     Recurrence,
+    TaskCounts,
     TaskJob,
     TaskPage,
+    TaskWorker,
     Time,
 )
 from .._types import Added, State, Transaction
@@ -203,17 +204,7 @@ class AsyncTask(BaseTask[T, P, R]):
             OSError: The broker did not answer.
         """
         caller = await self._core.callers.current()
-
-        def read(group: str | None) -> Awaitable[Any]:
-            query = urlencode(present(state=state, limit=limit, after=after, consumerGroup=group))
-            return caller.broker.request("GET", f"{path_of('jobs', self.name)}?{query}")
-
-        try:
-            page = await caller.groups.within(self.name, read)
-        except QueenError as error:
-            if is_not_found(error):
-                return {"jobs": [], "next_after": None}
-            raise
+        page = await queue_calls.list_jobs(caller, self.name, state=state, limit=limit, after=after)
         jobs = [task_job_of(self._definition, job) for job in page["jobs"]]
         return {"jobs": jobs, "next_after": page["nextAfter"]}
 
@@ -330,6 +321,54 @@ class AsyncTask(BaseTask[T, P, R]):
             RuntimeError: The queue is protected.
         """
         await self._set_paused(False)
+
+    async def is_paused(self) -> bool:
+        """Tells whether a pause keeps workers from getting this task's jobs.
+
+        Returns:
+            Also True if an operator has paused the task's consumer group.
+            `resume` does not lift that pause.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return await queue_calls.is_queue_paused(await self._core.callers.current(), self.name)
+
+    async def counts(self) -> TaskCounts:
+        """Counts the task's jobs in each state.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return await queue_calls.count_jobs(await self._core.callers.current(), self.name)
+
+    async def workers(self) -> builtins.list[TaskWorker]:
+        """Lists the live workers of this task, in all processes.
+
+        A worker that was killed stays in the list for up to 45 seconds.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return await queue_calls.list_workers(await self._core.callers.current(), self.name)
+
+    async def clear(self) -> int:
+        """Cancels all scheduled, held, ready and retrying jobs.
+
+        Running and dead jobs stay, and so do schedules. Workers can start jobs during the call,
+        unless you `pause` the task first. After an error, some jobs may be cancelled.
+
+        Returns:
+            How many jobs were cancelled.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return await queue_calls.cancel_waiting_jobs(await self._core.callers.current(), self.name)
 
     async def _set_paused(self, paused: bool) -> None:
         answer = await self._request(

@@ -12,8 +12,10 @@ from .._task_types import (
     BatchOptions,
     NewTaskJob,
     Recurrence,
+    TaskCounts,
     TaskJob,
     TaskPage,
+    TaskWorker,
     Time,
 )
 from .._types import Added, State
@@ -286,3 +288,51 @@ class Task(BaseTask[T, P, R]):
             RuntimeError: The queue is protected.
         """
         complete(self._async.resume())
+
+    def is_paused(self) -> bool:
+        """Tells whether a pause keeps workers from getting this task's jobs.
+
+        Returns:
+            Also True if an operator has paused the task's consumer group.
+            `resume` does not lift that pause.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return complete(self._async.is_paused())
+
+    def counts(self) -> TaskCounts:
+        """Counts the task's jobs in each state.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return complete(self._async.counts())
+
+    def workers(self) -> builtins.list[TaskWorker]:
+        """Lists the live workers of this task, in all processes.
+
+        A worker that was killed stays in the list for up to 45 seconds.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return complete(self._async.workers())
+
+    def clear(self) -> int:
+        """Cancels all scheduled, held, ready and retrying jobs.
+
+        Running and dead jobs stay, and so do schedules. Workers can start jobs during the call,
+        unless you `pause` the task first. After an error, some jobs may be cancelled.
+
+        Returns:
+            How many jobs were cancelled.
+
+        Raises:
+            QueenError: The broker refused the request.
+            OSError: The broker did not answer.
+        """
+        return complete(self._async.clear())

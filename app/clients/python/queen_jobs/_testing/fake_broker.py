@@ -39,6 +39,10 @@ class FakeBroker(Broker):
                 return show_queue(self.store, queue, query)
             case ["jobs", queue, id]:
                 return show_job(self.store, self._find(queue, id))
+            case ["workers"]:
+                return {"workers": [], "total": 0}
+            case ["consumer-groups"]:
+                return []
             case ["flows", key]:
                 return show_flow(self.store, key, query)
             case ["resources", "queues", queue]:
@@ -51,6 +55,8 @@ class FakeBroker(Broker):
                 return self._push_all(sent["items"])
             case ["POST", "timers"]:
                 self._set_timer(sent[0])
+            case ["POST", "jobs", queue]:
+                return {"count": self.store.cancel_all(queue, sent["state"]), "skipped": 0}
             case ["POST", "jobs", queue, id, action]:
                 return self._act(self._find(queue, id), action, sent)
             case ["PUT", "schedules", queue, key]:

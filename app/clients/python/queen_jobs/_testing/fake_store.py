@@ -164,18 +164,27 @@ class FakeStore:
     def cancel(self, found: AddedJob) -> bool:
         """Cancels every unfinished job with this one's id."""
         for job in self._with_id(found.queue, found.id):
-            if job.state in ENDED:
-                continue
-            details = self.details_of(job)
-            details.was_held = job.state == "held"
-            if job.state == "scheduled":
-                details.holds_id = False
-            if job.state == "running":
-                self.end_attempt(job, "cancelled")
-            self.end(job, "cancelled")
-            if details.stop:
-                details.stop()
+            if job.state not in ENDED:
+                self._cancel_one(job)
         return found.state == "cancelled"
+
+    def cancel_all(self, queue: str, state: str) -> int:
+        """Returns how many jobs had this state."""
+        jobs = [job for job in self.jobs_of(queue) if job.state == state]
+        for job in jobs:
+            self._cancel_one(job)
+        return len(jobs)
+
+    def _cancel_one(self, job: AddedJob) -> None:
+        details = self.details_of(job)
+        details.was_held = job.state == "held"
+        if job.state == "scheduled":
+            details.holds_id = False
+        if job.state == "running":
+            self.end_attempt(job, "cancelled")
+        self.end(job, "cancelled")
+        if details.stop:
+            details.stop()
 
     def retry(self, job: AddedJob) -> bool:
         if job.state == "dead":

@@ -85,7 +85,9 @@ def show_queue(store: FakeStore, queue: str, query: Fields) -> object:
             return round(details.due_at * 1000)
         return details.place
 
-    return _page_of(store, store.jobs_of(queue), QUEUE_SECTIONS, order_of, query)
+    jobs = store.jobs_of(queue)
+    counts = {state: sum(job.state == state for job in jobs) for state in STATES}
+    return {"counts": counts, **_page_of(store, jobs, QUEUE_SECTIONS, order_of, query)}
 
 
 def show_flow(store: FakeStore, key: str, query: Fields) -> object:
