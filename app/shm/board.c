@@ -98,13 +98,14 @@ static void list_believe(const struct board_visit *v, const struct board_list *l
                           : (e->last - (int64_t)now) / (int64_t)MS + 1;
 }
 
-/* Only the result of that claim will tell whether more jobs are ready. */
-static bool list_claims_jobs(const struct board_visit *v, const struct board_list *list)
+/* Only the result of that claim will tell whether more jobs are ready. A claim for all counted jobs
+ * leaves none, and a search would only wait for its lock. */
+static bool list_claims_uncounted_jobs(const struct board_visit *v, const struct board_list *list)
 {
     const struct board_entry *e = board_entry_at(v, list->queues[ENTRY_CLAIMED].first);
     while (e != NULL && !job_id_is(&e->partition))
         e = board_entry_at(v, e->after);
-    return e != NULL;
+    return e != NULL && e->last == BOARD_END;
 }
 
 static void list_take(const struct board_visit *v, struct board_list *list, struct board_head *head,
@@ -160,7 +161,7 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
         turn->answer = jobs ? BOARD_JOBS : BOARD_TAKEN;
     } else if (serves) {
         turn->answer = BOARD_EMPTY;
-        turn->sure = sure && !(terms.peek && list_claims_jobs(v, list));
+        turn->sure = sure && !(terms.peek && list_claims_uncounted_jobs(v, list));
         turn->again_ms = turn->ask ? (int64_t)(trust / MS) : list_pause_ms(list, sure, now);
         int64_t idle_ms = idle_pause_ms(now - list->began, trust, counts);
         if (turn->again_ms < 0 || (idle_ms >= 0 && idle_ms < turn->again_ms))
@@ -415,7 +416,8 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
         return;
     }
     if (job_id_is(partition)) {
-        struct board_entry *jobs = board_jobs_ready(v, list, partition, last);
+        int64_t counted_upto = count > 0 ? last : BOARD_END;
+        struct board_entry *jobs = board_jobs_ready(v, list, partition, counted_upto);
         if (jobs != NULL)
             board_jobs_count(jobs, jobs->jobs + (int64_t)count);
         return;

@@ -116,7 +116,7 @@ void board_missed_all(struct shm *shm, struct board_key key, uint64_t asked_us);
 bool board_released(struct shm *shm, struct board_key key, const struct uuid *partition,
                     bool again);
 /* A push of `count` messages to the partition was committed, up to the offset `last`: for every
- * group of the queue that is served here. */
+ * group of the queue that is served here. A count of 0 is unknown. */
 void board_pushed(struct shm *shm, uint64_t queue, const struct uuid *partition, int64_t last,
                   size_t count);
 

@@ -137,6 +137,28 @@ static void test_a_claim_hides_no_later_push_or_nack(void **state)
     assert_int_equal(take_few(1, false), BOARD_JOBS);
 }
 
+static bool list_passes_queue(void)
+{
+    struct board_terms terms = {.least = 1, .peek = true};
+    struct board_turn turn = board_take(shm, A, TRUST_MS, terms);
+    return turn.answer == BOARD_EMPTY && turn.sure;
+}
+
+static void test_a_list_passes_a_claim_only_if_its_jobs_were_counted(void **state)
+{
+    (void)state;
+    open_list(A);
+    board_pushed(shm, A.queue, &JOBS, 2, 3);
+    assert_int_equal(turns_for(10), 1);
+    assert_true(list_passes_queue());
+    assert_false(jobs_claimed(clock_mono_us(), 2, -1));
+
+    board_pushed(shm, A.queue, &JOBS, 50, 0); /* on another host */
+    board_pushed(shm, A.queue, &JOBS, 51, 1);
+    assert_int_equal(turns_for(10), 1);
+    assert_false(list_passes_queue());
+}
+
 static void test_an_older_answer_keeps_the_due_time_of_a_job(void **state)
 {
     (void)state;
@@ -289,6 +311,7 @@ int main(void)
         TEST(one_pop_claims_a_job_and_all_claim_a_backlog),
         TEST(counted_jobs_get_as_many_turns_as_they_need),
         TEST(a_claim_hides_no_later_push_or_nack),
+        TEST(a_list_passes_a_claim_only_if_its_jobs_were_counted),
         TEST(an_older_answer_keeps_the_due_time_of_a_job),
         TEST(an_older_claim_hides_no_job_that_an_answer_names),
         TEST(jobs_keep_their_turn_across_an_answer),
