@@ -1,4 +1,4 @@
-// Django 6's tasks, in the project of django/ with the blocks of the manual's page.
+// Django's tasks, in the project of django/ with the blocks of the manual's page.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -7,33 +7,38 @@ import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { pythonWith, recentPython } from './venv.mjs';
+import { django5, django6 } from './django_versions.mjs';
 
-const python = await recentPython();
 const blocks = blocksOf('docs/django.md');
 
-/* Resolves to a PYTHONPATH. The other packages come from the environment of Django 5, and also work without their compiled parts. */
-async function installDjango() {
-    const older = await pythonWith('django'), target = `${checkout}/build/clients/django-6`;
-    await run('sh', ['-ec', `cmp -s "$2" "$1/installed" || { rm -rf "$1"
-        "$0" -m pip install --quiet --no-compile --no-deps --ignore-requires-python --target "$1" -r "$2"; cp "$2" "$1/installed"; }`,
-    older, target, `${checkout}/tests/clients/requirements/django-6.txt`]);
-    return `${target}:${(await run(older, ['-c', 'import site; print(site.getsitepackages()[0])'])).trim()}`;
-}
-const packages = python && await installDjango();
+// `live` has the tests that need a broker, each with its settings.
+const VERSIONS = [
+    { name: '5.2', django: await django5(), isBackport: true, live: { live: 'previous', switch: 'switched' } },
+    { name: '6', django: await django6(), isBackport: false, live: { live: 'switched' } },
+];
 
-describe('the backend for Django', { timeout: 600000, skip: !python && 'needs Python 3.12 or micromamba' }, () => {
+async function writeProject(project, isBackport) {
+    fs.cpSync(`${checkout}/tests/clients/django`, project, { recursive: true });
+    for (const { text } of blocks.filter(({ language }) => language === 'python')) {
+        fs.appendFileSync(`${project}/${text.match(/^# (.*)/)[1]}`, text);
+    }
+    if (isBackport) {
+        const renames = 's/django\\.tasks/django_tasks/; s/InvalidTask/InvalidTaskError/';
+        await run('find', [project, '-name', '*.py', '-exec', 'sed', '-i', renames, '{}', '+']);
+    }
+}
+
+function testBackend({ django: { python, packages }, isBackport, live }) {
     // The page's queues have fixed names, so the instance is not shared.
-    const context = useQueen({ QUEEN_WORKERS: 1 }), project = fs.mkdtempSync(`${os.tmpdir()}/queen-django-`);
-    before(() => {
-        fs.cpSync(`${checkout}/tests/clients/django`, project, { recursive: true });
-        for (const { text } of blocks.filter(({ language }) => language === 'python')) fs.appendFileSync(`${project}/${text.match(/^# (.*)/)[1]}`, text);
-    });
+    const context = useQueen({ QUEEN_WORKERS: 1 });
+    const project = fs.mkdtempSync(`${os.tmpdir()}/queen-django-`);
+    before(() => writeProject(project, isBackport));
     after(() => fs.rmSync(project, { recursive: true }));
 
-    async function manage(t, ...args) {
+    async function manage(t, settings, ...args) {
         const { url, runDir } = context.instance;
         const command = start(context, ['-C', project, python, 'manage.py', ...args], { program: 'env', env: {
+            DJANGO_SETTINGS_MODULE: `config.${settings}`,
             QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PYTHONPYCACHEPREFIX: process.env.PYTHONPYCACHEPREFIX,
             PYTHONPATH: `${checkout}/app/clients/python:${checkout}/tests/clients/libraries:${packages}`,
             WORKER: blocks.find(({ language }) => language === 'console').text.replace('$ python ', ''),
@@ -42,7 +47,6 @@ describe('the backend for Django', { timeout: 600000, skip: !python && 'needs Py
         assert.equal((await command.ended).code, 0, command.err);
         assert.match(command.err, /^Ran [1-9]/m);
     }
-    const queue = (name) => fetch(`${context.instance.url}/api/v1/resources/queues/${name}`);
 
     it('exports its released names, also through the file in the examples', async () => {
         const program = 'from queen_jobs.django import Backend, Context; print(Backend.__name__, Context.__name__)';
@@ -51,12 +55,18 @@ describe('the backend for Django', { timeout: 600000, skip: !python && 'needs Py
     });
 
     it("passes a project's tests without the schema or the broker", async (t) => {
-        await manage(t, 'test');
-        for (const name of ['default', 'mail']) assert.equal((await queue(name)).status, 404);
+        await manage(t, 'settings', 'test');
+        const answer = await fetch(`${context.instance.url}/api/v1/resources/queues`);
+        assert.deepEqual((await answer.json()).queues, []);
     });
 
-    it('runs tasks with the options of their queues', async (t) => {
-        await manage(t, 'shell', '-c', 'import unittest; unittest.main("live", argv=["live"])');
-        assert.equal((await (await queue('mail')).json()).options.retryLimit, 5);
-    });
-});
+    for (const [module, settings] of Object.entries(live)) {
+        const program = `import unittest; unittest.main("${module}", argv=["${module}"])`;
+        it(`passes ${module}.py with config.${settings}`, (t) => manage(t, settings, 'shell', '-c', program));
+    }
+}
+
+for (const version of VERSIONS) {
+    const skip = !version.django && 'needs Python 3.12 or micromamba';
+    describe(`the backend for Django ${version.name}`, { timeout: 600000, skip }, () => testBackend(version));
+}

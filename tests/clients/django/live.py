@@ -6,7 +6,6 @@ from datetime import datetime, timedelta
 
 from case import PATIENCE_SECONDS, jobs, until
 from command import Command
-from django.conf import settings
 from django.core import mail
 from django.db import connection, transaction
 from django.tasks import default_task_backend as backend
@@ -15,19 +14,12 @@ from django.tasks.signals import task_enqueued
 from django.test import override_settings
 from django.utils import timezone
 from queen_jobs import PermanentError
+from shop.hidden import hidden
+from shop.indirect import process_id
 from shop.models import Order
 from shop.tasks import send
 from shop.views import commit_steps, count, fail, place_and_crash, query
-
-
-def with_options(**options):
-    return override_settings(TASKS={"default": {**settings.TASKS["default"], "OPTIONS": options}})
-
-
-def ended(result):
-    jobs.wait(*result.id.split(":"), PATIENCE_SECONDS)
-    result.refresh()
-    return result
+from site_case import IS_PER_TASK, broker, ended, job_of, options_of, with_options
 
 
 class Live(unittest.TestCase):
@@ -36,7 +28,6 @@ class Live(unittest.TestCase):
         mail.outbox = []  # As on a site with the locmem backend.
         with connection.schema_editor() as editor:
             editor.create_model(Order)
-        jobs.create_queue("default", retry_limit=1, retry_delay=1)
         cls.worker = Command(cls.addClassCleanup, "worker.log", *os.environ["WORKER"].split())
         cls.worker.event("Running")
 
@@ -68,10 +59,48 @@ class Live(unittest.TestCase):
                     dropped = send.enqueue("dropped")
                     transaction.set_rollback(True)
                 kept = send.enqueue("kept")
-                self.assertIsNone(jobs.get(*kept.id.split(":")))
+                self.assertIsNone(jobs.get(*job_of(kept)))
                 self.assertRaises(ValueError, send.enqueue, float("nan"))
             self.assertEqual(ended(kept).return_value, "Mailed kept")
             self.assertRaises(TaskResultDoesNotExist, dropped.refresh)
+
+    def test_a_refresh_before_and_after_the_commit(self):
+        for options in {"DATABASE": "default"}, {}:
+            with with_options(**options), transaction.atomic():
+                with transaction.atomic():
+                    dropped = send.enqueue("dropped")
+                    transaction.set_rollback(True)
+                self.assertRaises(TaskResultDoesNotExist, dropped.refresh)
+                kept = send.enqueue("kept")
+                enqueued_at = kept.enqueued_at
+                kept.refresh()
+                self.assertEqual(kept.status, "READY")
+                self.assertRaises(transaction.TransactionManagementError, kept.cancel)
+            self.assertEqual(send.get_result(kept.id).enqueued_at, enqueued_at)
+            self.assertEqual(ended(kept).enqueued_at, enqueued_at)
+
+    def test_a_task_that_workers_do_not_import(self):
+        with self.assertLogs("queen_jobs") as logs:
+            process_id.enqueue()
+            send.enqueue("a")
+            for _ in range(2):
+                result = hidden.enqueue()
+                result.refresh()
+                self.assertTrue(result.cancel())
+        [line] = logs.output
+        self.assertIn("Workers do not import the task shop.hidden.hidden", line)
+
+    def test_a_queue_that_is_deleted_while_in_use(self):
+        queue = "mail.shop.tasks.send" if IS_PER_TASK else "mail"
+        for options in {"DATABASE": "default"}, {}:
+            with with_options(**options):
+                before = ended(send.enqueue("before"))
+                broker.delete(f"resources/queues/{queue}").raise_for_status()
+                self.assertEqual(ended(send.enqueue("after")).return_value, "Mailed after")
+            self.assertRaises(TaskResultDoesNotExist, before.refresh)
+            self.assertEqual(options_of(queue)["leaseScope"], "message")
+        until(lambda: options_of(queue)["retryLimit"] == 5)
+        until(lambda: broker.get("schedules/mail/nightly").is_success)
 
     def test_run_after_and_a_cancel(self):
         time = timezone.now().replace(microsecond=0) + timedelta(days=1)
@@ -79,8 +108,9 @@ class Live(unittest.TestCase):
             with override_settings(USE_TZ=aware):
                 result = send.using(run_after=time if aware else timezone.make_naive(time), queue_name="default").enqueue("later")
                 self.assertEqual(send.get_result(result.id).status, "READY")
-            self.assertEqual(datetime.fromisoformat(jobs.get(*result.id.split(":"))["runAt"]), time)
-        jobs.cancel(*result.id.split(":"))
+                self.assertEqual(send.get_result(result.id).enqueued_at, result.enqueued_at)
+            self.assertEqual(datetime.fromisoformat(jobs.get(*job_of(result))["runAt"]), time)
+        self.assertTrue(result.cancel())
         self.assertEqual((ended(result).status, result.attempts), ("FAILED", 0))
 
     def test_once_and_an_async_task(self):
@@ -113,15 +143,17 @@ class Live(unittest.TestCase):
 
         result = query.enqueue("select pg_sleep(600)")
         until(is_running)
-        jobs.cancel(*result.id.split(":"))
+        self.assertTrue(result.cancel())
         until(lambda: not is_running())
         until(lambda: "A child process was ended (the job was cancelled" in self.worker.output())
 
     def test_a_payload_can_name_only_a_task(self):
-        for path, text in ("os.getpid", "is not a task"), ("this.s", "is not a task"), ([], "the payload of a Django task"):
+        for path, state in ("os.getpid", "retrying"), ("this.s", "retrying"), ([], "dead"):
             id = jobs.add("default", {"task": path, "args": [], "kwargs": {}})
-            self.assertIn(text, jobs.wait("default", id, PATIENCE_SECONDS)["lastError"].splitlines()[0])
+            until(lambda id=id, state=state: jobs.get("default", id)["state"] == state)
             self.assertRaises(TaskResultDoesNotExist, backend.get_result, f"default:{id}")
+        self.assertIn("the payload of a Django task", jobs.get("default", id)["lastError"])
+        self.assertIn("waits for a worker that has the task 'os.getpid'", self.worker.output())
         self.assertNotIn("Zen of Python", self.worker.output())
 
     def test_the_schedule(self):

@@ -8,6 +8,7 @@ from django.tasks import task
 from django.tasks.signals import task_finished, task_started
 from queen_jobs import PermanentError
 
+from . import indirect  # noqa: F401
 from .models import Order
 from .tasks import place
 

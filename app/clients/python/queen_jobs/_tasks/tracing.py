@@ -6,7 +6,7 @@ An application that traces has imported OpenTelemetry, so this package never loa
 import sys
 import threading
 from collections import UserDict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from importlib import import_module
 from typing import Any
@@ -19,6 +19,9 @@ from .._types import RunningJob, attempt_of, postponement_of
 # Baggage can come from a visitor, and must not take a job's headers over the broker's limit.
 MAX_HEADER_LENGTH = 2048
 _NO_SPAN = nullcontext()
+
+# For a queue that several tasks may share: a function from a payload to the name of its task.
+span_subjects: dict[str, Callable[[object], str]] = {}
 
 
 class _AnyCase(UserDict[str, str]):
@@ -69,7 +72,7 @@ class _JobSpan:
         parent = _api("propagate").extract(_AnyCase(attempt.job.headers))
         producer = trace.get_current_span(parent).get_span_context()
         self._span = trace.get_tracer("queen_jobs").start_span(
-            f"process {attempt.job.queue}",
+            f"process {_subject_of(attempt.job)}",
             context=parent,
             kind=trace.SpanKind.CONSUMER,
             attributes=_attributes_of(attempt),
@@ -108,6 +111,11 @@ class _JobSpan:
                 self._span.set_status(_api("trace").StatusCode.ERROR, headline)
                 self._span.record_exception(failure)
             self._span.end()
+
+
+def _subject_of(job: RunningJob) -> str:
+    name_task = span_subjects.get(job.queue)
+    return name_task(job.payload) if name_task else job.queue
 
 
 def _attributes_of(attempt: Attempt) -> dict[str, object]:

@@ -1,9 +1,11 @@
-"""A backend for the tasks framework of Django 6.
+"""A backend for Django's tasks: those of Django 6, and those of the backport django-tasks.
 
 As an installed app, it adds the command queen_worker.
 """
 
 from ._backend import Backend
+from ._results import TaskResult
 from ._running import Context
+from ._task import Task
 
-__all__ = ["Backend", "Context"]
+__all__ = ["Backend", "Context", "Task", "TaskResult"]

@@ -1,43 +1,67 @@
-"""Finds the task that a payload names.
+"""Keeps the declared tasks, and finds the one that a payload names.
 
 A payload can neither import a module nor name a function that is no task.
 """
 
-# mypy: disable-error-code="import-not-found, import-untyped, misc"
-import functools
-import sys
-from importlib import import_module
-from typing import Any
+# mypy: disable-error-code="misc"
+from .._errors import log
+from ._discovery import discover, globals_of, is_in_worker_import, worker_imports
+from ._framework import DjangoTask
+from ._task import Task
 
-from django.conf import settings
-from django.tasks import Task
-from django.utils.module_loading import autodiscover_modules
+ADVICE = "the tasks.py of an installed app must define or import it"
 
-declared: dict[str, Task] = {}  # By the path of the function, which need not be that of its task.
-
-
-@functools.cache
-def discover() -> None:
-    autodiscover_modules("tasks")
-    urls = getattr(settings, "ROOT_URLCONF", None)
-    if urls:
-        import_module(urls)
+# By the path of the function, which need not be that of its task.
+declared: dict[str, DjangoTask] = {}
+# The paths of those that a worker may lack, until their first call.
+_doubtful: set[str] = set()
 
 
-def find_task(path: str) -> Task:
+def declare(task: DjangoTask) -> None:
+    """Ignores the copies that `using` makes."""
+    if task.module_path in declared:
+        return
+    declared[task.module_path] = task
+    if not is_in_worker_import():
+        _doubtful.add(task.module_path)
+
+
+def belongs_to(alias: str, task: DjangoTask) -> bool:
+    """Whether it was declared for this backend, and not only sent there by `using`."""
+    original = declared.get(task.module_path, task)
+    return isinstance(original, Task) and original.backend == alias
+
+
+def paths_of(alias: str) -> list[str]:
+    """Returns the paths of all tasks that belong to a backend."""
+    discover()
+    return [path for path in sorted(declared) if belongs_to(alias, declared[path])]
+
+
+def look_up(path: str) -> DjangoTask | None:
     if path not in declared:
         discover()
-    task = declared.get(path) or _find_loaded(path)  # It may be declared for another backend.
-    if not issubclass(type(task), Task):  # isinstance would evaluate a lazy object.
-        raise LookupError(
-            f"{path!r:.200} is not a task; "
-            "the tasks.py of an installed app must define or import it"
-        )
+    module, _, name = path.rpartition(".")
+    task = declared.get(path) or globals_of(module).get(name)  # It may have another backend.
+    is_task = issubclass(type(task), DjangoTask)  # isinstance would evaluate a lazy object.
+    return task if is_task else None
+
+
+def find_task(path: str) -> DjangoTask:
+    task = look_up(path)
+    if task is None:
+        raise LookupError(f"{path!r:.200} is not a task; {ADVICE}")
     return task
 
 
-def _find_loaded(path: str) -> Any:
-    """Looks a name up without running any of its module's code."""
-    module, _, name = path.rpartition(".")
-    members = getattr(sys.modules.get(module), "__dict__", {})
-    return members.get(name)
+def warn_if_workers_lack(task: DjangoTask) -> None:
+    """Warns once for each task. It never raises, because the job must be added in any case."""
+    path = task.module_path
+    if path not in _doubtful:
+        return
+    _doubtful.discard(path)
+    try:
+        if not worker_imports(task.func.__module__):
+            log.warning("Workers do not import the task %s, so its jobs wait; %s", path, ADVICE)
+    except Exception as error:
+        log.warning("Queen cannot tell whether workers import the task %s: %r", path, error)

@@ -1,19 +1,20 @@
 """Turns Queen's jobs into Django's results."""
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
+import json
 import re
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
-from urllib.parse import quote, unquote
 
+from asgiref.sync import sync_to_async
 from django.conf import settings
-from django.tasks import Task, TaskResult, TaskResultStatus
-from django.tasks.base import TaskError
 from django.utils import timezone
 
 from .._errors import PermanentError
-from ._registry import find_task
+from ._framework import DjangoResult, DjangoTask, TaskError, TaskResultStatus, task_backends
+from ._registry import belongs_to, find_task
+from ._routes import Route
 
 STATUSES = {
     "running": "RUNNING",
@@ -24,12 +25,37 @@ STATUSES = {
 # Finds ValueError or shop.errors.Declined at the start of a line.
 ERROR_CLASS = re.compile(r"^((?:\w+\.)+\w+|[A-Z]\w*)(?::|$)", re.MULTILINE)
 WORKER_ID = "queen"  # Django counts attempts by their workers' ids, which the broker does not keep.
+# A job's header. The broker's own time is later, and changes when a delayed job becomes ready.
+ENQUEUED_AT = "django-enqueued-at"
 
 
-def new_result(task: Task, job_id: str, args: object, kwargs: object) -> TaskResult:
+class TaskResult(DjangoResult):
+    """What `enqueue` and `get_result` return with this backend."""
+
+    __slots__ = ()
+
+    def cancel(self) -> bool:
+        """Cancels the call, even if it is running. After `refresh`, its status is FAILED.
+
+        Returns:
+            False if it has already succeeded or failed, or its job is unknown.
+
+        Raises:
+            TransactionManagementError: The transaction that enqueued it is still open.
+            QueenError: The broker has refused the request.
+        """
+        backend: Any = task_backends[self.backend]
+        return bool(backend.cancel(self.id))
+
+    async def acancel(self) -> bool:
+        """The async form of `cancel`."""
+        return bool(await sync_to_async(self.cancel)())
+
+
+def new_result(task: DjangoTask, result_id: str, args: object, kwargs: object) -> TaskResult:
     return TaskResult(
         task=task,
-        id=f"{quote(task.queue_name, safe='')}:{job_id}",
+        id=result_id,
         status=TaskResultStatus.READY,
         args=args,
         kwargs=kwargs,
@@ -43,40 +69,42 @@ def new_result(task: Task, job_id: str, args: object, kwargs: object) -> TaskRes
     )
 
 
-def split_id(result_id: str) -> tuple[str, str]:
-    queue, _, job_id = result_id.partition(":")
-    return unquote(queue), job_id
-
-
 def update(result: TaskResult, **fields: object) -> TaskResult:
     for name, value in fields.items():
         object.__setattr__(result, name, value)  # A result is frozen for all but its backend.
     return result
 
 
-def result_of_payload(alias: str, queue: str, job_id: str, payload: object) -> TaskResult:
+def result_of_payload(route: Route, job_id: str, payload: object) -> TaskResult:
     """An unknown task is no permanent error, because a newer worker may have it."""
+    path = route.path_in(payload)
     match payload:
-        case {"task": str(path), "args": list(args), "kwargs": dict(kwargs)}:
-            task = find_task(path).using(backend=alias, queue_name=queue, priority=0)
-            return new_result(task, job_id, args, kwargs)
-    raise PermanentError(
-        'the payload of a Django task must be {"task": "path", "args": [], "kwargs": {}}'
-    )
+        case {"args": list(args), "kwargs": dict(kwargs)} if path:
+            return new_result(_task_in(route, path), route.result_id(job_id), args, kwargs)
+    form = json.dumps(route.payload_of("path", [], {}))
+    raise PermanentError(f"the payload of a Django task must be {form}")
 
 
-def result_of_job(alias: str, job: Mapping[str, Any]) -> TaskResult:
+def _task_in(route: Route, path: str) -> DjangoTask:
+    """Returns the task as `using` would send it to this queue."""
+    task = find_task(path)
+    if not belongs_to(route.alias, task):
+        return task.using(backend=route.alias, queue_name=route.queue, priority=0)
+    return task if task.queue_name == route.queue else task.using(queue_name=route.queue)
+
+
+def result_of_job(route: Route, job: Mapping[str, Any]) -> TaskResult:
     history = job.get("history") or []
     starts = [each["started_at"] for each in (*history, job) if each.get("started_at")]
     attempts = 1 if job["attempts"] is None else job["attempts"]
     return update(
-        result_of_payload(alias, job["queue"], job["id"], job["payload"]),
+        result_of_payload(route, job["id"], job["payload"]),
         status=TaskResultStatus(STATUSES.get(job["state"], "READY")),
         _return_value=job["result"],
-        enqueued_at=_time_of(job.get("created_at")),
-        started_at=_time_of(starts[0]) if starts else None,
-        last_attempted_at=_time_of(starts[-1]) if starts else None,
-        finished_at=_time_of(job.get("ended_at")),
+        enqueued_at=time_of(job["headers"].get(ENQUEUED_AT) or job.get("created_at")),
+        started_at=time_of(starts[0]) if starts else None,
+        last_attempted_at=time_of(starts[-1]) if starts else None,
+        finished_at=time_of(job.get("ended_at")),
         errors=[error_of(text) for text in _error_texts_of(job)],
         worker_ids=[WORKER_ID] * attempts,
     )
@@ -103,10 +131,10 @@ def error_of(text: str) -> TaskError:
     return TaskError(exception_class_path=path, traceback=text)
 
 
-def _time_of(text: str | None) -> datetime | None:
+def time_of(text: str | None) -> datetime | None:
     if not text:
         return None
-    time = datetime.fromisoformat(text)
+    time = datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.10 takes no Z.
     if settings.USE_TZ:
         return time
     naive: datetime = timezone.make_naive(time, timezone.get_default_timezone())

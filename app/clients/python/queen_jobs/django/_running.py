@@ -8,33 +8,32 @@ import inspect
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any
 
 from asgiref.sync import sync_to_async
 from django.db import reset_queries
-from django.tasks import TaskContext, TaskResult, TaskResultStatus
-from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
-from django.utils.json import normalize_json
 
-from .._errors import PermanentError, error_text
+from .._errors import PermanentError, error_text, log
 from .._http.encoding import to_json
-from .._jobs import Jobs, core_of
+from .._tasks.base import AnyTask, definition_of
 from .._tasks.task import Task
-from .._tasks.task_handlers import handler_of, work_of
-from .._types import Around, Handler, RunningJob, is_real, postponement_of
+from .._tasks.task_handlers import handler_of, record_of
+from .._types import Around, RunningJob, is_real, postponement_of
 from .._worker.work_options import QueueWork
-from ._registry import find_task
-from ._results import WORKER_ID, error_of, result_of_payload, update
+from ._framework import DjangoContext, DjangoTask, TaskResultStatus, normalize_json, signals
+from ._registry import ADVICE, look_up
+from ._results import ENQUEUED_AT, WORKER_ID, error_of, result_of_payload, time_of, update
+from ._routes import Route
 
-if TYPE_CHECKING:
-    _TaskContext: TypeAlias = TaskContext[..., Any]  # It is generic only in django-stubs.
-else:
-    _TaskContext = TaskContext
+# The job of an unknown task is postponed, each time a step longer. In all, it waits over a day.
+WAIT_STEP_SECONDS = 5
+LONGEST_WAIT_SECONDS = 300
+MAX_WAITS = 320
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Context(_TaskContext):
+class Context(DjangoContext):
     """What a task with `takes_context=True` gets as its first argument."""
 
     job: RunningJob
@@ -42,12 +41,13 @@ class Context(_TaskContext):
 
 
 class _Run:
-    def __init__(self, alias: str, job: RunningJob) -> None:
+    def __init__(self, route: Route, job: RunningJob) -> None:
         self._job = job
         now = timezone.now()
-        self.result: TaskResult = update(
-            result_of_payload(alias, job.queue, job.id, job.payload),
+        self.result = update(
+            result_of_payload(route, job.id, job.payload),
             status=TaskResultStatus.RUNNING,
+            enqueued_at=time_of(job.headers.get(ENQUEUED_AT)),
             started_at=now,
             last_attempted_at=now,
             worker_ids=[WORKER_ID] * job.attempt,
@@ -61,7 +61,7 @@ class _Run:
         # With DEBUG, Django keeps queries until the next request. A test may be counting them.
         if is_real(self._job):
             reset_queries()
-        self._send(task_started)
+        self._send(signals.task_started)
 
     def succeed(self, value: object) -> object:
         try:
@@ -71,7 +71,7 @@ class _Run:
             raise PermanentError(f"the task's return value is not JSON: {error}") from error
         if self._decides():
             self._send(
-                task_finished,
+                signals.task_finished,
                 status=TaskResultStatus.SUCCESSFUL,
                 finished_at=timezone.now(),
                 _return_value=value,
@@ -83,7 +83,7 @@ class _Run:
         is_final = self._job.last_attempt or isinstance(error, PermanentError)
         if is_outcome and is_final:
             self._send(
-                task_finished,
+                signals.task_finished,
                 status=TaskResultStatus.FAILED,
                 finished_at=timezone.now(),
                 errors=[error_of(error_text(error))],
@@ -100,8 +100,9 @@ class _Run:
         signal.send_robust(type(backend), task_result=self.result)
 
 
-def run_plain(alias: str, payload: object, job: RunningJob) -> object:
-    run = _Run(alias, job)
+def run_plain(route: Route, payload: object, job: RunningJob) -> object:
+    _postpone_if_unknown(route, job)
+    run = _Run(route, job)
     run.start()
     try:
         value = run.result.task.call(*run.args, **run.result.kwargs)
@@ -111,8 +112,8 @@ def run_plain(alias: str, payload: object, job: RunningJob) -> object:
         raise
 
 
-async def _run_async(alias: str, payload: object, job: RunningJob) -> object:
-    run = _Run(alias, job)
+async def _run_async(route: Route, payload: object, job: RunningJob) -> object:
+    run = _Run(route, job)
     await sync_to_async(run.start)()
     try:
         value = await run.result.task.func(*run.args, **run.result.kwargs)
@@ -122,27 +123,41 @@ async def _run_async(alias: str, payload: object, job: RunningJob) -> object:
         raise
 
 
-def report_lost(alias: str, error: BaseException, job: RunningJob) -> None:
+def report_lost(route: Route, error: BaseException, job: RunningJob) -> None:
     with suppress(LookupError, PermanentError):
-        _Run(alias, job).fail(error, lost=True)
+        _Run(route, job).fail(error, lost=True)
 
 
-def _names_async_task(payload: Any) -> bool:
-    try:
-        return inspect.iscoroutinefunction(find_task(payload["task"]).func)
-    except (LookupError, TypeError, AttributeError):
-        return False  # The plain handler reports a bad payload.
+def _task_of(route: Route, payload: object) -> DjangoTask | None:
+    path = route.path_in(payload)
+    return look_up(path) if path else None
 
 
-def records_of(alias: str, jobs: Jobs, around: Around | None) -> list[QueueWork]:
-    """A queue has both kinds of task. Async ones share one event loop, and so can share clients."""
+def _postpone_if_unknown(route: Route, job: RunningJob) -> None:
+    """The application's next release may have the task."""
+    path = route.path_in(job.payload)
+    is_unknown = path and look_up(path) is None
+    if is_unknown and job.attempt <= MAX_WAITS:
+        log.warning("Job %s waits for a worker that has the task %.200r; %s", job.id, path, ADVICE)
+        job.postpone(min(job.attempt * WAIT_STEP_SECONDS, LONGEST_WAIT_SECONDS))
 
-    def handle(plain: Handler, payload: Any, job: RunningJob) -> object:
-        handler = in_loop if _names_async_task(payload) else plain
+
+def span_subject_of(route: Route, payload: object) -> str:
+    """A task's spans have the same name with and without QUEUE_PER_TASK."""
+    task = _task_of(route, payload)
+    return f"{route.queue}.{task.module_path}" if task else route.name
+
+
+def record_for(route: Route, plain: AnyTask, around: Around | None) -> QueueWork:
+    """In a worker, async tasks share one event loop, and so can share clients."""
+    record = record_of(plain, around)
+    core = definition_of(plain).core
+    in_loop = handler_of(Task(core, route.name, partial(_run_async, route), {}), around)
+
+    def handle(payload: object, job: RunningJob) -> object:
+        task = _task_of(route, payload)
+        is_async = task and inspect.iscoroutinefunction(task.func)
+        handler = in_loop if is_async else record.handler  # That also reports a bad payload.
         return handler(payload, job)
 
-    in_loop = handler_of(Task(core_of(jobs), alias, partial(_run_async, alias), {}), around)
-    return [
-        replace(record, handler=partial(handle, record.handler))
-        for record in work_of(jobs.tasks.values(), around)
-    ]
+    return replace(record, handler=handle)

@@ -1,39 +1,39 @@
-"""Makes a client from a backend's settings. Each of Django's queues is one of its tasks."""
+"""Checks a backend's settings, and gives each of the broker's queues its options."""
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
-from collections.abc import Collection, Mapping
-from functools import partial
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any, TypedDict
 
+from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
 from .._checks import check_names
 from .._http.credentials import Token
-from .._jobs import FakeJobs, Jobs
-from ._running import run_plain
+from ._registry import find_task
+from ._routes import Route
+from ._task import options_of
 
 
 class Options(TypedDict, total=False):
     URL: str
     TOKEN: Token
     DATABASE: str  # The one that has the schema queen.
+    QUEUE_PER_TASK: bool
     QUEUE_OPTIONS: Mapping[str, Mapping[str, Any]]
+    TASK_OPTIONS: Mapping[str, Mapping[str, Any]]  # By the task's path.
 
 
-def jobs_of(alias: str, queues: Collection[str], options: Options, *, fake: bool) -> Jobs:
+@contextmanager
+def configuring(subject: str) -> Iterator[None]:
     try:
-        _check(queues, options)
-        jobs = FakeJobs() if fake else Jobs(options.get("URL"), options.get("TOKEN"))
-        for queue in sorted(queues):
-            define = jobs.task(queue, **_task_options_of(queue, options))
-            define(partial(run_plain, alias))
-        return jobs
+        yield
     except (TypeError, ValueError) as error:
-        raise ImproperlyConfigured(f"TASKS[{alias!r}]: {error}") from None
+        raise ImproperlyConfigured(f"{subject}: {error}") from None
 
 
-def _check(queues: Collection[str], options: Options) -> None:
+def check_settings(queues: Collection[str], options: Options) -> None:
     check_names(options, Options, "the backend")
     if not queues:
         raise ValueError("QUEUES must name each queue")
@@ -43,27 +43,64 @@ def _check(queues: Collection[str], options: Options) -> None:
     database = options.get("DATABASE")
     if database and database not in connections:
         raise ValueError(f"DATABASE must be a name in DATABASES, not {database!r}")
+    if not isinstance(options.get("QUEUE_PER_TASK", False), bool):
+        raise TypeError("QUEUE_PER_TASK must be True or False")
+    if not isinstance(options.get("TASK_OPTIONS", {}), Mapping):
+        raise TypeError("TASK_OPTIONS must be a dict by the path of each task")
+    if options.get("TASK_OPTIONS") and not options.get("QUEUE_PER_TASK"):
+        raise ValueError("TASK_OPTIONS needs QUEUE_PER_TASK")
 
 
-def _task_options_of(queue: str, options: Options) -> dict[str, Any]:
-    given = dict(options.get("QUEUE_OPTIONS", {}).get(queue, {}))
+def own_options_of(path: str, options: Options) -> dict[str, Any]:
+    """The settings take precedence, because the task may be another package's."""
+    return {**options_of(find_task(path)), **options.get("TASK_OPTIONS", {}).get(path, {})}
+
+
+def route_options_of(route: Route, options: Options) -> dict[str, Any]:
+    """Returns the options for `Jobs.task`."""
+    given = _given_for(route, options)
     if "schema" in given:
-        raise ValueError(f"the queue {queue} cannot have a schema")
+        raise ValueError(f"the queue {route.name} cannot have a schema")
     if options.get("DATABASE") and given.get("encryption_enabled"):
-        raise ValueError(f"the encrypted queue {queue} needs a backend without DATABASE")
-    schedules = dict(given.get("schedules", {}))
-    given["schedules"] = {key: _schedule_of(key, **schedule) for key, schedule in schedules.items()}
-    return given
+        raise ValueError(f"the encrypted queue {route.name} needs a backend without DATABASE")
+    schedules = {
+        key: _schedule_of(route, key, **schedule)
+        for key, schedule in dict(given.get("schedules", {})).items()
+    }
+    if options.get("QUEUE_PER_TASK"):
+        for schedule in filter(lacks_timezone, schedules.values()):
+            schedule["timezone"] = settings.TIME_ZONE
+    return {**given, "schedules": schedules}
+
+
+def lacks_timezone(schedule: Mapping[str, object]) -> bool:
+    return bool(schedule.get("cron")) and not schedule.get("timezone")
+
+
+def _given_for(route: Route, options: Options) -> dict[str, Any]:
+    """Each schedule is in one queue only.
+
+    Those of QUEUE_OPTIONS stay in the shared queue. If QUEUE_PER_TASK moved them, a worker of the
+    application's previous release would create them there again, and they would fire twice.
+    """
+    queue_options = dict(options.get("QUEUE_OPTIONS", {}).get(route.queue, {}))
+    if not route.path:
+        return queue_options
+    own = own_options_of(route.path, options)
+    is_declared_queue = route.queue == find_task(route.path).queue_name
+    schedules = own.get("schedules", {}) if is_declared_queue else {}
+    return {**queue_options, **own, "schedules": schedules}
 
 
 def _schedule_of(
-    key: str, /, task: object = None, args: object = (), kwargs: object = None, **times: object
+    route: Route, key: str, /, args: object = (), kwargs: object = None, **times: object
 ) -> dict[str, object]:
+    path = route.path or times.pop("task", None)
+    if not isinstance(path, str):
+        raise TypeError(f"the schedule {key} needs the path of a task")
     has_valid_arguments = isinstance(args, list | tuple) and isinstance(kwargs, dict | None)
-    is_call = isinstance(task, str) and has_valid_arguments
-    if not is_call or "payload" in times:
+    if not has_valid_arguments or "payload" in times:
         raise TypeError(
-            f"the schedule {key} needs the path of a task, "
-            "and takes a list args and a dict kwargs instead of a payload"
+            f"the schedule {key} takes a list args and a dict kwargs instead of a payload"
         )
-    return {"payload": {"task": task, "args": args, "kwargs": kwargs or {}}, **times}
+    return {"payload": route.payload_of(path, args, kwargs or {}), **times}

@@ -3,19 +3,21 @@
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 from argparse import ArgumentParser, Namespace
 from contextlib import suppress
-from functools import partial
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 from django.db import DatabaseError, connections
 from django.db.backends.signals import connection_created
-from django.tasks import DEFAULT_TASK_BACKEND_ALIAS, task_backends
 
 from queen_jobs._jobs import core_of
 from queen_jobs._processes.command import CannotWork, add_arguments, work
-from queen_jobs.django._backend import Backend, client_of
-from queen_jobs.django._registry import discover
-from queen_jobs.django._running import records_of, report_lost
+from queen_jobs._types import Around, RunningJob
+from queen_jobs._worker.work_options import QueueWork
+from queen_jobs.django._backend import Backend, queues_of
+from queen_jobs.django._discovery import discover
+from queen_jobs.django._framework import task_backends
+from queen_jobs.django._queues import Queues
+from queen_jobs.django._running import record_for, report_lost
 
 CHECK_CLIENT = """select set_config('client_connection_check_interval', '1s', false)
     where current_setting('client_connection_check_interval', true) = '0'"""
@@ -36,9 +38,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         """Adds --backend, and the options of `python -m queen_jobs work`."""
-        parser.add_argument(
-            "--backend", default=DEFAULT_TASK_BACKEND_ALIAS, help="its name in TASKS"
-        )
+        parser.add_argument("--backend", default="default", help="its name in TASKS")
         add_arguments(parser)
 
     def handle(self, backend: str, **options: Any) -> None:
@@ -52,18 +52,26 @@ class Command(BaseCommand):
             raise CommandError(
                 f"TASKS[{backend!r}] must have the BACKEND queen_jobs.django.Backend"
             )
-        jobs = client_of(task_backends[backend])
-        if core_of(jobs).is_fake:
+        queues = queues_of(task_backends[backend])
+        if core_of(queues.jobs).is_fake:
             raise CommandError("a test has no worker; call the backend's run()")
         discover()
-        connections.close_all()  # Tasks run in other threads, so these would only stay idle.
+        connections.close_all()  # In the parent, they would only stay idle.
         connection_created.connect(end_queries_with_process)
         try:
-            work(
-                core_of(jobs),
-                partial(records_of, backend, jobs),
-                Namespace(**options),
-                partial(report_lost, backend),
-            )
+            _work(queues, Namespace(**options))
         except CannotWork as error:
             raise CommandError(error) from None
+
+
+def _work(queues: Queues, given: Namespace) -> None:
+    def records_of(around: Around | None) -> list[QueueWork]:
+        return [record_for(route, queues.task_of(route), around) for route in queues.served()]
+
+    def on_lost(error: BaseException, job: RunningJob) -> None:
+        report_lost(queues.by_name[job.queue], error, job)
+
+    def names_of(name: str) -> list[str]:
+        return [queues.by_name[name].queue, name]
+
+    work(core_of(queues.jobs), records_of, given, on_lost, names_of=names_of)

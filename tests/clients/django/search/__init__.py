@@ -1,0 +1,1 @@
+"""The app of docs/django.md whose tasks have options."""

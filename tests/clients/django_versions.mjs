@@ -1,0 +1,34 @@
+// The two forms of Django's tasks framework. Each is a few packages on top of the environment of Django 5.2.
+import { checkout, run } from '../lib/instance.mjs';
+import { pythonWith, recentPython } from './venv.mjs';
+
+/** @typedef {{python: string, packages: string}} Django `packages` is a PYTHONPATH. */
+
+const INSTALL = `
+    cmp -s "$2" "$1/installed" && exit
+    rm -rf "$1"
+    "$0" -m pip install --quiet --no-compile --no-deps --ignore-requires-python --target "$1" -r "$2"
+    cp "$2" "$1/installed"`;
+
+/** @param {string} name of a file in requirements/
+ * @returns {Promise<Django>} */
+async function withPackages(name) {
+    const python = await pythonWith('django');
+    const packages = `${checkout}/build/clients/${name}`;
+    const requirements = `${checkout}/tests/clients/requirements/${name}.txt`;
+    await run('flock', [`${packages}.lock`, 'sh', '-ec', INSTALL, python, packages, requirements]);
+    return { python, packages };
+}
+
+/** Django 5.2 with the backport, on the system's Python. */
+export const django5 = () => withPackages('django-tasks');
+
+/** The other packages are those of the older Python, and also work without their compiled parts.
+ * @returns {Promise<Django | undefined>} nothing if no Python is recent enough */
+export async function django6() {
+    const python = await recentPython();
+    if (!python) return undefined;
+    const older = await withPackages('django-6');
+    const others = await run(older.python, ['-c', 'import site; print(site.getsitepackages()[0])']);
+    return { python, packages: `${older.packages}:${others.trim()}` };
+}
