@@ -1,6 +1,7 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
+import { django } from './django.mjs';
 import { endurance } from './endurance.mjs';
 import { everyday } from './everyday.mjs';
 import { flows } from './flows.mjs';
@@ -30,6 +31,7 @@ const DETAILS = { queen: queenLoads, delay: delayedLoads, ...nextParts, standby,
 export const PARTS = {
   ...DETAILS,
   ...peers,
+  django,
   endurance,
   everyday,
   flows,
