@@ -4,7 +4,7 @@ import os
 import unittest
 from datetime import datetime, timedelta
 
-from case import PATIENCE_SECONDS, jobs, until
+from case import jobs, until
 from command import Command
 from django.core import mail
 from django.db import connection, transaction

@@ -4,6 +4,7 @@ import unittest
 
 from case import PATIENCE_SECONDS, jobs, until
 from command import Command
+from django.core.management import CommandError, call_command
 from django.db import transaction
 from django.tasks.exceptions import TaskResultDoesNotExist
 from search.tasks import index
@@ -114,6 +115,10 @@ class OwnQueues(unittest.TestCase):
             return result.return_value
 
         self.assertEqual([value_of(long_a.enqueue()), value_of(long_b.enqueue())], ["a", "b"])
+
+    def test_too_many_queues_for_one_worker(self):
+        with with_options(queues=[f"queue{n}" for n in range(100)]):
+            self.assertRaisesRegex(CommandError, "at most 1000 queues", call_command, "queen_worker")
 
     def test_a_unique_key(self):
         resume = self.pause_index()

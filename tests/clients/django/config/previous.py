@@ -1,5 +1,5 @@
 """The site's previous release, which has neither QUEUE_PER_TASK nor the app search."""
-from .switched import *  # noqa: F403
+from .switched import *  # noqa: F401, F403
 from .switched import INSTALLED_APPS, TASKS
 
 INSTALLED_APPS.remove("search")

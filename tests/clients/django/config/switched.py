@@ -1,5 +1,5 @@
 """The page's settings, with the QUEUE_OPTIONS that the site had before QUEUE_PER_TASK."""
-from .settings import *  # noqa: F403
+from .settings import *  # noqa: F401, F403
 from .settings import TASKS
 
 queue_options = TASKS["default"]["OPTIONS"]["QUEUE_OPTIONS"]

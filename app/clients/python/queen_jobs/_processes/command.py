@@ -18,7 +18,7 @@ from .._client.core import Core
 from .._execution.loops import run_in_own_loop
 from .._types import Around, OnError, RunningJob
 from .._worker.stopping import stop_requests
-from .._worker.work_options import MAX_JOBS, QueueWork, WorkOptions
+from .._worker.work_options import MAX_JOBS, MAX_QUEUES, QueueWork, WorkOptions
 from .channel import VARIABLE
 from .child import JobServer
 from .child_process import INTERRUPT_SECONDS
@@ -197,6 +197,8 @@ def _choose(records: list[QueueWork], given: Namespace, names_of: NamesOf) -> li
     chosen = [record for record in included if record not in excluded]
     if not chosen:
         raise CannotWork("--exclude-queues leaves no queue to run")
+    if len(chosen) > MAX_QUEUES:
+        raise CannotWork(f"a worker runs at most {MAX_QUEUES} queues; choose some with --queues")
     return chosen
 
 
