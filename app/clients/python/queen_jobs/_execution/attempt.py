@@ -119,6 +119,10 @@ class Attempt:
     def uses_handler_loop(self) -> bool:
         return self._request_loop is not None
 
+    def is_in_transit(self) -> bool:
+        """Whether its handler has yet to start, or has ended. Other acks then wait a moment."""
+        return self.ended or self.started_at is None
+
     def start_plain(self, call: Callable[[], T]) -> Future[T]:
         """Starts a task's plain function from the event loop, as inside an async `around`."""
         return in_thread(call)

@@ -1,4 +1,6 @@
-"""The two sockets between the worker and one of its child processes. A message is a line of JSON.
+"""The two sockets between the worker and one of its child processes.
+
+A message is its length and a dict in the format of marshal, which costs far less than JSON.
 
 On the first socket, the child sends `ready`, gets a `job`, and sends the `outcome`. It then sends
 `ready` again, or `spent` if it has reached a limit. That goes into the outcome's message, unless
@@ -10,55 +12,69 @@ faulthandler writes plain text to the second.
 """
 
 import asyncio
-import json
+import marshal
 import signal
 import socket
+import struct
 import sys
 import threading
+from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from typing import Any, cast
 
 VARIABLE = "QUEEN_JOBS_CHANNEL"  # Marks a child, and names its ends of the sockets.
 
 # Raises JobCancelled in a child that has got a `stop`. Applications rarely use a real-time signal.
 INTERRUPT: int = signal.SIGRTMIN + 9 if sys.platform == "linux" else signal.SIGUSR2
 
+_LENGTH = struct.Struct("Q")
+
 Message = dict[str, Any]
 
 
 def encode(**message: object) -> bytes:
-    return json.dumps(message).encode() + b"\n"
+    body = marshal.dumps(message)
+    return _LENGTH.pack(len(body)) + body
 
 
-def _decode(line: bytes) -> Message | None:
-    return json.loads(line.decode()) if line.endswith(b"\n") else None
+class Channel(asyncio.Protocol):
+    """The worker's end. A stream would cost each job another turn of the loop."""
 
+    _transport: asyncio.Transport
 
-class Channel:
-    """The worker's end."""
-
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._reader = reader
-        self._writer = writer
+    def __init__(self) -> None:
+        self.on_message: Callable[[Message], None] = lambda message: None
+        self.closed = asyncio.Event()  # By either end.
+        self._unread = bytearray()
 
     @classmethod
     async def open(cls, end: socket.socket) -> "Channel":
-        reader, writer = await asyncio.open_connection(sock=end, limit=sys.maxsize)
-        return cls(reader, writer)
+        _, channel = await asyncio.get_running_loop().create_connection(cls, sock=end)
+        return channel
 
     def send(self, **message: object) -> None:
-        if not self._writer.is_closing():
-            self._writer.write(encode(**message))
-
-    async def receive(self) -> Message | None:
-        """Returns None once either end is closed."""
-        try:
-            return _decode(await self._reader.readline())
-        except OSError:
-            return None
+        if not self._transport.is_closing():
+            self._transport.write(encode(**message))
 
     def close(self) -> None:
-        self._writer.transport.abort()
+        self._transport.abort()
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+
+    def data_received(self, data: bytes) -> None:
+        self._unread += data
+        while len(self._unread) >= _LENGTH.size:
+            [length] = _LENGTH.unpack_from(self._unread)
+            end = _LENGTH.size + length
+            if len(self._unread) < end:
+                return
+            message = marshal.loads(self._unread[_LENGTH.size : end])
+            del self._unread[:end]
+            self.on_message(message)
+
+    def connection_lost(self, error: Exception | None) -> None:
+        self.closed.set()
 
 
 class BlockingChannel:
@@ -69,7 +85,7 @@ class BlockingChannel:
         self._socket = socket.socket(fileno=descriptor)
         self._socket.set_inheritable(False)
         self._socket.setblocking(True)  # The application may have set a default timeout.
-        self._lines = self._socket.makefile("rb")
+        self._reader = self._socket.makefile("rb")
         self._sending = threading.Lock()
 
     def send(self, **message: object) -> None:
@@ -79,10 +95,11 @@ class BlockingChannel:
     def receive(self) -> Message | None:
         """Returns None once the worker's end is closed."""
         try:
-            return _decode(self._lines.readline())
-        except ConnectionError:
+            [length] = _LENGTH.unpack(self._reader.read(_LENGTH.size))
+            return cast(Message, marshal.loads(self._reader.read(length)))
+        except (ConnectionError, EOFError, struct.error):
             return None
 
     def close(self) -> None:
-        self._lines.close()
+        self._reader.close()
         self._socket.close()

@@ -54,6 +54,8 @@ class JobServer:
         outcome = attempt.run_to_end()
         self._interrupts.end_job()
         self._jobs += 1
+        if outcome.delay_seconds is not None:
+            outcome.delay_seconds = float(outcome.delay_seconds)  # marshal refuses an IntEnum.
         if attempt.stop_reason:
             self._channel.send(stopped=attempt.stop_reason)
         elif outcome.error is None:

@@ -12,6 +12,8 @@ from .channel import Message
 from .child_process import Child
 from .children import Children
 
+TRANSIT_SECONDS = 0.002  # For the way to a child and back, on a busy machine.
+
 
 class ChildAttempt(Attempt):
     """Belongs to the worker's request loop."""
@@ -23,6 +25,12 @@ class ChildAttempt(Attempt):
         self._children = children
         self._child: Child | None = None
         self._answer: asyncio.Future[Message | None] | None = None
+
+    def is_in_transit(self) -> bool:
+        """A child does not report the start of a job. The wait for a new child is too long."""
+        if self.started_at is None:
+            return False
+        return self.ended or time.monotonic() - self.started_at < TRANSIT_SECONDS
 
     def stop(self, reason: str, *, timed_out: bool = False) -> None:
         if self.ended or self.stop_reason:

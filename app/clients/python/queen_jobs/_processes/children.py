@@ -3,6 +3,7 @@
 import asyncio
 import time
 from collections.abc import Callable
+from functools import partial
 
 from .._errors import log
 from .._http.broker import backoff_seconds
@@ -104,19 +105,24 @@ class Children:
         """Returns when the child can take no more jobs."""
         start_seconds = 0 if self._closed else START_SECONDS
         child.kill_after(start_seconds, f"it was not ready after {START_SECONDS} seconds")
-        while message := await child.channel.receive():
-            child.note(message)
-            if "outcome" in message:
-                self._end_job(child, message)
-            # A stopped job may have left threads or processes, so its child is not used again.
-            is_free = "ready" in message or "stopped" in message
-            if self._closed or child.is_spent or (is_free and child.stop_reason):
-                return
-            if is_free:
-                child.spare()
-                child.ready_at = time.monotonic()
-                self._idle.append(child)
-                self._changed.set()
+        child.channel.on_message = partial(self._receive, child)
+        await child.channel.closed.wait()
+
+    def _receive(self, child: Child, message: Message) -> None:
+        child.note(message)
+        if "outcome" in message:
+            self._end_job(child, message)
+        is_free = "ready" in message or "spent" in message or "stopped" in message
+        if not is_free:
+            return
+        # A stopped job may have left threads or processes, so its child is not used again.
+        if self._closed or child.is_spent or child.stop_reason:
+            child.channel.close()
+            return
+        child.spare()
+        child.ready_at = time.monotonic()
+        self._idle.append(child)
+        self._changed.set()
 
     def _end_job(self, child: Child, answer: Message) -> None:
         child.spare()

@@ -12,7 +12,7 @@ from .state import State, now_ms
 
 MAX_REQUESTS = 2  # While this many are open, further acks gather.
 GATHER_SECONDS = 0.001  # Lets the rest of a batch of quick jobs finish, so that they share an ack.
-GATHER_ROUNDS = 20  # At most, while jobs are on their way to or from another thread.
+GATHER_ROUNDS = 20  # At most, while jobs are on their way to or from a thread or a child.
 
 Batch = dict[Slot, Ack]
 

@@ -54,11 +54,11 @@ class Slot:
         return not (self.outcome.done() or handler_has_ended)
 
     @property
-    def is_between_threads(self) -> bool:
-        """Whether the job is on its way to its handler, or its outcome is on the way back."""
-        if self.attempt is None or self.outcome.done():
-            return False
-        return self.attempt.ended or self.attempt.started_at is None
+    def is_in_transit(self) -> bool:
+        """Whether a job with a turn is on its way to its handler, or its outcome is coming back."""
+        if self.attempt is None:
+            return True
+        return self.attempt.ended if self.outcome.done() else self.attempt.is_in_transit()
 
     def end(self, outcome: Outcome) -> None:
         if not self.outcome.done():

@@ -84,7 +84,7 @@ class Worker:
         self._acks = AckBatches(
             broker,
             state,
-            expects_more=self._has_jobs_between_threads,
+            expects_more=self._has_jobs_in_transit,
             on_result=self._remove,
             on_jobs=self._receive,
         )
@@ -183,8 +183,8 @@ class Worker:
         has_reports = self._leases.unlogged_losses or self._reports.pending
         return not (has_jobs or has_reports)
 
-    def _has_jobs_between_threads(self) -> bool:
-        return any(slot.is_between_threads for slot in self._runner.running)
+    def _has_jobs_in_transit(self) -> bool:
+        return any(slot.is_in_transit for slot in self._runner.running)
 
     def _answer_heartbeat(self, wanted: list[str] | None) -> None:
         if not self._state.is_stopping():
