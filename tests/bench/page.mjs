@@ -70,7 +70,7 @@ const asReported = (heading) => (results) => results.table(heading);
 
 /** By the names of SECTIONS in published.mjs, and then by the page's headings. @type {Record<string, Record<string, Table[]>>} */
 const TABLES = {
-  jobs: { 'Job libraries': libraries },
+  jobs: { 'Job libraries': libraries, 'Child processes': [asReported('Children')] },
   tasks: { 'Many tasks and flows': [asReported('Backlogs'), asReported('Arrivals')] },
   endurance: { 'A long run': [asReported('Endurance')] },
   waits: { 'Waits of jobs': [waits] },

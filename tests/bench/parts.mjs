@@ -2,6 +2,7 @@
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
 import { django } from './django.mjs';
+import { children } from './children.mjs';
 import { endurance } from './endurance.mjs';
 import { everyday } from './everyday.mjs';
 import { flows } from './flows.mjs';
@@ -32,6 +33,7 @@ export const PARTS = {
   ...DETAILS,
   ...peers,
   django,
+  children,
   endurance,
   everyday,
   flows,

@@ -22,7 +22,7 @@ export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   waits: onBothDisks(['waits']),
   jobs: [...['^Node, add', '^Node, .*slots', '^Python, add', '^Python, .*slots'].map((loads, i) => run('libraries', loads, 0, i + 1)),
-    run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
+    run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS), run('children')],
   tasks: ['^Node', '^Python'].map((loads, i) => run('tasks', loads, 0, i + 1)),
   endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
   flows: [run('flows')],
