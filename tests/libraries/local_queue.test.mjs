@@ -39,6 +39,11 @@ it('fetches the backlogs of thirty tasks in a few answers each', () => {
     assert.ok(answers <= 30 * 5, `${answers} answers`);
 });
 
+it('lists no more entries for 400 idle tasks than for 100', () => {
+    const [few, many] = [100, 400].map((idle) => withTenSlots(backlog(1500, { jobMs: 10 }), ...Array(idle).fill(backlog(0))));
+    assert.ok(many.entries < 1.5 * few.entries, `${few.entries} and ${many.entries} entries`);
+});
+
 it('fills the buffer, and no more', () => {
     const { mostWaiting } = withTenSlots(backlog(4000));
     assert.ok(mostWaiting >= 490 && mostWaiting <= 1000, `${mostWaiting} jobs`);

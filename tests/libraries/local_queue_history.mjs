@@ -39,6 +39,8 @@ export class History {
     givenBack = [];
     mostWaiting = 0;
     answers = 0;
+    /** Of all requests. */
+    entries = 0;
     now = 0;
     #localQueue;
     #random;
@@ -55,7 +57,7 @@ export class History {
     /** Runs until each job has started and is acked. */
     constructor({ seed = 1, concurrency, sources, latencyMs }) {
         this.concurrency = concurrency;
-        this.sources = sources.map((source, id) => ({ ...source, id, isReady: true, ready: [] }));
+        this.sources = sources.map((source, id) => ({ ...source, id, queue: `${id}`, isReady: true, ready: [] }));
         this.#localQueue = new LocalQueue(this.sources, concurrency);
         this.#random = random(seed);
         this.#latencyMs = latencyMs;
@@ -73,7 +75,7 @@ export class History {
 
     /** What a port needs for its replay. */
     toJSON() {
-        const sources = this.sources.map(({ priority, limit, prefetchRate }) => ({ priority, limit, prefetchRate }));
+        const sources = this.sources.map(({ queue, priority, limit, prefetchRate }) => ({ queue, priority, limit, prefetchRate }));
         return { concurrency: this.concurrency, sources, calls: this.calls };
     }
 
@@ -135,6 +137,7 @@ export class History {
         const entries = reservation?.entries.map(({ source, jobs }) => [source.id, jobs]);
         this.calls.push(['reserve', [options, this.now], entries ?? null]);
         if (!reservation) return undefined;
+        this.entries += entries.length;
         reservation.id = this.#reservations++;
         this.#checkRequest(reservation.entries, options);
         return reservation;
@@ -176,7 +179,7 @@ export class History {
     }
 
     #receive(reservation, jobs) {
-        this.#tell('close', reservation);
+        this.#tell('close', reservation, jobs[0]?.source.queue);
         if (jobs.length === 0) return;
         this.answers++;
         for (const job of jobs) {

@@ -9,10 +9,12 @@ import { crashScenarios } from './crashes.mjs';
 import { heartbeatScenarios } from './heartbeats.mjs';
 import { leaseScenarios } from './leases.mjs';
 import { outcomeScenarios } from './outcomes.mjs';
+import { cancelScenarios } from './prefetch.mjs';
 import { slotScenarios } from './slots.mjs';
 import { stopScenarios } from './stops.mjs';
 
-const SCENARIOS = [crashScenarios, leaseScenarios, connectionScenarios, heartbeatScenarios, stopScenarios, slotScenarios, outcomeScenarios];
+const SCENARIOS = [crashScenarios, leaseScenarios, connectionScenarios, heartbeatScenarios, stopScenarios, slotScenarios, outcomeScenarios,
+    cancelScenarios];
 
 /* The instance is restarted, so it must be the caller's own. */
 export function workerScenarios(context, forms) {

@@ -7,6 +7,7 @@ import { unique } from '../../lib/queen.mjs';
 import { sleep, until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
 import { definitionScenarios, lacksWorkerDefinitions } from './definitions.mjs';
+import { prefetchScenarios } from './prefetch.mjs';
 import { stuckScenarios } from './stuck.mjs';
 
 const many = (count, payload = 0) => Array(count).fill(payload);
@@ -175,5 +176,5 @@ function reportScenarios(form) {
     });
 }
 
-export const taskScenarios = (form) => [definitionScenarios, aheadScenarios, handOverScenarios, turnScenarios, reportScenarios, stuckScenarios]
-    .forEach((declare) => declare(form));
+export const taskScenarios = (form) => [definitionScenarios, aheadScenarios, handOverScenarios, turnScenarios, reportScenarios, stuckScenarios,
+    prefetchScenarios].forEach((declare) => declare(form));

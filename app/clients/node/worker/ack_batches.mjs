@@ -16,6 +16,8 @@ import { changes, suspects } from './process_state.mjs';
 
 /** While this many requests are open, further acks gather. */
 const MAX_REQUESTS = 2;
+/** So many acks go in two requests, so that the broker and the worker then work side by side. */
+const SPLIT_ACKS = 200;
 
 export class AckBatches {
     #parts;
@@ -63,10 +65,12 @@ export class AckBatches {
     /** A request has the acks of one consumer group. */
     #takeBatch() {
         const group = groupOf(this.#unsent[0]);
+        const isSplit = this.#requests.size === 0 && this.#unsent.length >= SPLIT_ACKS;
+        const size = Math.min(isSplit ? this.#unsent.length / 2 : Infinity, MAX_BATCH);
         const batch = [];
         const rest = [];
         for (const finished of this.#unsent) {
-            const fits = groupOf(finished) === group && batch.length < MAX_BATCH;
+            const fits = groupOf(finished) === group && batch.length < size;
             if (fits) batch.push(finished);
             else rest.push(finished);
         }
@@ -83,7 +87,7 @@ export class AckBatches {
         const prefetch = !suspects.current;
         const reservation = mayFetch ? localQueue.reserve({ prefetch }, start) : undefined;
         const { results, next } = await this.#request(batch, reservation);
-        if (reservation) localQueue.close(reservation);
+        if (reservation) localQueue.close(reservation, next?.messages?.[0]?.queue);
         batch.forEach((finished, i) => {
             if (!isRefilled(finished)) finished.slot.letGo();
             onResult(finished.slot, results[i]);

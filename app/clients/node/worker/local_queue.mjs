@@ -41,9 +41,12 @@ const JOBS_PER_SAMPLE = 32;
 const AVERAGE_SAMPLES = 16;
 /** A queue competes for slots for this long after its latest answer. */
 const BUSY_MS = 1000;
+/** Acks leave out an empty queue for this long, times the number of queues. */
+const SKIP_MS_PER_QUEUE = 0.5;
 
 /**
  * @typedef {object} Source A queue of the broker.
+ * @property {string} queue its name
  * @property {number} priority
  * @property {number} limit its most jobs at a time, which is at most the worker's concurrency
  * @property {boolean} isReady whether it may be requested
@@ -64,6 +67,7 @@ const BUSY_MS = 1000;
  * @typedef {object} Reservation The room of one request.
  * @property {{ source: S, jobs: number }[]} entries the first that has jobs supplies the answer
  * @property {Room} room
+ * @property {number} at when it was made
  */
 
 /**
@@ -116,7 +120,9 @@ export class LocalQueue {
         if (!prefetch && slots === 0) return undefined;
         this.#updateEstimates();
         this.#updateShares(now);
-        const entries = this.#entriesFor({
+        const ready = [...this.#lines.values()].filter(({ source }) => source.isReady);
+        const lines = prefetch ? withoutEmpty(ready, now) : ready;
+        const entries = this.#entriesFor(lines, {
             slots,
             slotsSoon: prefetch ? this.#freeSlotsSoon() : 0,
             buffer: prefetch ? this.#freeBuffer() : 0,
@@ -132,15 +138,25 @@ export class LocalQueue {
             if (line.isQuick) room.buffer = Math.max(room.buffer, jobs / line.capacity);
             else room.slotsSoon = Math.max(room.slotsSoon, jobs);
         }
-        const reservation = { entries, room };
+        this.#lineOf(entries[0].source).openTurns++;
+        const reservation = { entries, room, at: now };
         this.#reservations.add(reservation);
         return reservation;
     }
 
-    /** @param {Reservation<S>} reservation of a request that has ended */
-    close(reservation) {
+    /**
+     * @param {Reservation<S>} reservation of a request that has ended
+     * @param {string} [queue] whose jobs it has brought; the entries before that one were empty
+     */
+    close(reservation, queue) {
+        const { entries, at } = reservation;
         this.#reservations.delete(reservation);
-        for (const { source, jobs } of reservation.entries) this.#lineOf(source).requested -= jobs;
+        this.#lineOf(entries[0].source).openTurns--;
+        for (const { source, jobs } of entries) this.#lineOf(source).requested -= jobs;
+        for (const { source } of entries) {
+            if (source.queue === queue) break;
+            this.#lineOf(source).emptyAt = at;
+        }
     }
 
     /** @param {number} ms of an ack that has brought jobs */
@@ -288,7 +304,7 @@ export class LocalQueue {
                 isWarm && line.fits(windowMs) && this.#jobsPerSecond >= line.source.prefetchRate;
         }
         const slots = Math.max(this.#quickSlots(), 1);
-        const maxJobs = Math.min(BUFFER_JOBS, this.#jobsPerSecond);
+        const maxJobs = Math.min(BUFFER_JOBS, 2 * this.#jobsPerSecond);
         for (const line of this.#lines.values()) {
             if (!line.isQuick) continue;
             const jobsPerSlot = windowMs / Math.max(line.jobMs.value, 0.001);
@@ -316,10 +332,10 @@ export class LocalQueue {
     /**
      * Lists the queues in their turn. One that lacks room shuts out the lower priorities, unless
      * its own limit is the cause.
+     * @param {Line<S, J>[]} lines
      * @param {Room} room
      */
-    #entriesFor(room) {
-        const lines = [...this.#lines.values()].filter(({ source }) => source.isReady);
+    #entriesFor(lines, room) {
         const entries = [];
         let minPriority = -Infinity;
         for (const line of lines.sort(requestOrder)) {
@@ -342,6 +358,8 @@ export class LocalQueue {
  */
 export class Line {
     requested = 0;
+    /** The open requests that list it first. */
+    openTurns = 0;
     /** Jobs from their arrival until their release. */
     held = 0;
     heldBytes = 0;
@@ -354,6 +372,7 @@ export class Line {
     /** The expected size of the next jobs. */
     jobBytes = 1;
     answeredAt = -Infinity;
+    emptyAt = -Infinity;
     /** Of the jobs in the latest answer. */
     latest = { alone: false, isRedelivery: false };
 
@@ -466,13 +485,29 @@ export class Line {
 }
 
 /**
+ * Leaves out the queues that were empty just now, so that idle tasks do not slow down busy ones.
+ * A queue stays if a lower priority could otherwise pass it.
+ * @template {Line} L
+ * @param {L[]} lines
+ * @param {number} now
+ */
+function withoutEmpty(lines, now) {
+    /** @param {L} line */
+    const mayHaveJobs = (line) => now - line.emptyAt >= lines.length * SKIP_MS_PER_QUEUE;
+    const lowest = Math.min(...lines.filter(mayHaveJobs).map(({ source }) => source.priority));
+    return lines.filter((line) => mayHaveJobs(line) || line.source.priority > lowest);
+}
+
+/**
  * Negative if a request lists `a` first. Equal queues take turns.
  * @param {Line} a
  * @param {Line} b
  */
 function requestOrder(a, b) {
     return (
-        b.source.priority - a.source.priority || Number(b.belowShare > 0) - Number(a.belowShare > 0)
+        b.source.priority - a.source.priority ||
+        Number(b.belowShare > 0) - Number(a.belowShare > 0) ||
+        a.openTurns - b.openTurns
     );
 }
 

@@ -30,7 +30,7 @@ const CUT_POLL_MS = 1000;
  */
 export function pollBodyOf({ entries }, leaseSeconds) {
     const queues = entries.map(({ source, jobs }) => ({
-        queue: source.work.queue,
+        queue: source.queue,
         consumerGroup: source.consumerGroup,
         batch: jobs,
         partitions: jobs,
@@ -126,6 +126,8 @@ export class Polls {
             const earliestEnd = start + Math.min(waitMs, EMPTY_POLL_MS);
             if (!gotJobs) await broker.pause(earliestEnd - performance.now());
         } catch (error) {
+            const isKnownFailure = this.#probing && !isProbe; // Another poll has failed first.
+            if (isKnownFailure) return;
             this.#probing = true;
             const wasIdle = isLong && performance.now() - start >= CUT_POLL_MS;
             const wasCut =
@@ -142,6 +144,7 @@ export class Polls {
      */
     async #poll(reservation, waitMs) {
         const { broker, localQueue, leaseSeconds, onAnswer } = this.#parts;
+        let queue;
         this.#openRequests++;
         try {
             const path = `pop/queues?wait=true&timeout=${waitMs}`;
@@ -150,11 +153,12 @@ export class Polls {
             const messages = answer?.messages ?? [];
             onAnswer(messages);
             if (messages.length === 0) return false;
-            this.#answers.push({ queue: messages[0].queue, at: performance.now() });
+            queue = messages[0].queue;
+            this.#answers.push({ queue, at: performance.now() });
             this.#answers = this.#answers.slice(-MAX_POLLS);
             return true;
         } finally {
-            localQueue.close(reservation);
+            localQueue.close(reservation, queue);
             this.#openRequests--;
             changes.notify();
         }

@@ -17,6 +17,7 @@ export class Source {
      */
     constructor(work, queues, concurrency) {
         this.work = work;
+        this.queue = work.queue;
         this.priority = work.priority ?? 0;
         this.limit = Math.min(Math.floor(work.concurrency ?? Infinity), concurrency);
         this.#queues = queues;

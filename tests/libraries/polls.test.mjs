@@ -1,0 +1,58 @@
+// How many polls the Node worker keeps open, and for how many slots.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { LocalQueue } from '../../app/clients/node/worker/local_queue.mjs';
+import { Polls } from '../../app/clients/node/worker/polls.mjs';
+import { changes } from '../../app/clients/node/worker/process_state.mjs';
+
+/** Polls for twelve slots, after an answer from each of the `delivering` queues. */
+async function pollsAfter(t, delivering) {
+    const rig = { now: 0, open: [], warnings: [], isStopping: false };
+    t.mock.method(performance, 'now', () => rig.now);
+    const sources = [...'abcdef'].map((queue) => ({ queue, priority: 0, limit: 12, isReady: true }));
+    const request = (_method, path, { queues }) => new Promise((resolve, reject) => {
+        rig.open.push({ text: `${queues[0].batch} slots, ${path.split('=').at(-1)} ms`, resolve, reject });
+    });
+    new Polls({
+        broker: { request, pause() {}, warn: (text) => rig.warnings.push(text) },
+        localQueue: new LocalQueue(sources, 12),
+        concurrency: 12,
+        queueCount: sources.length,
+        isStopping: () => rig.isStopping,
+        onAnswer() {},
+        onFailure() {},
+    }).run();
+    t.after(() => {
+        rig.isStopping = true;
+        changes.notify();
+    });
+    for (const queue of delivering) {
+        rig.open.shift().resolve({ messages: [{ queue }] });
+        await nextTurn();
+    }
+    return rig;
+}
+
+const openPolls = (rig) => rig.open.map(({ text }) => text);
+
+it('keeps one long poll while one queue delivers', async (t) => {
+    assert.deepEqual(openPolls(await pollsAfter(t, 'aaaaaa')), ['12 slots, 30000 ms']);
+});
+
+it('divides the slots among four polls while many queues deliver, and no longer', async (t) => {
+    const rig = await pollsAfter(t, 'abcdefabcdef');
+    assert.deepEqual(openPolls(rig), Array(4).fill('3 slots, 250 ms'));
+
+    rig.now += 250;
+    for (const { resolve } of rig.open.splice(0)) resolve(null);
+    await nextTurn();
+    assert.deepEqual(openPolls(rig), ['12 slots, 30000 ms']);
+});
+
+it('warns and probes once when all polls fail', async (t) => {
+    const rig = await pollsAfter(t, 'abcdefabcdef');
+    for (const { reject } of rig.open.splice(0)) reject(new Error('the broker is down'));
+    await nextTurn();
+    assert.deepEqual([rig.warnings.length, openPolls(rig)], [1, ['12 slots, 1 ms']]);
+});
