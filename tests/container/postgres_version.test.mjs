@@ -59,7 +59,7 @@ before(async () => {
     await asApplication('create database reports');
     await asApplication('create table totals as select 30', 'reports');
     await queen.push('mail', ['done', 'waiting']);
-    await (await queen.take('mail', ['done'])).complete();
+    await (await queen.take('mail', ['done'], { batch: 1 })).complete();
     await container.stop('SIGTERM');
 });
 after(async () => {
