@@ -20,7 +20,8 @@ begin
                queen.push_digest_v1(p.partition,
                                     case when p_receipt_by_key then p.key else convert_from(p.txn, 'UTF8') end),
                p.undelayed, nullif(p.flow is not null, false)
-        from unnest(p_pushes) as p
+        from (select unnest(p_pushes) as push) as u -- as a table, unnest would copy large payloads to a file
+        cross join lateral (select (u.push).*) as p
         on conflict (queue, timer_key) do update set attempts = t.attempts where false
         returning t.message_id
     )
