@@ -9,7 +9,8 @@ import os
 import threading
 from collections.abc import Awaitable, Callable, Hashable
 from concurrent.futures import Future
-from typing import Any, NamedTuple
+from dataclasses import dataclass
+from typing import Any
 from urllib.error import URLError
 
 from .._errors import has_status
@@ -29,9 +30,10 @@ Outcome = Results | Exception | None  # None tells the caller to send its job al
 Waiter = Future[Outcome] | asyncio.Future[Outcome]
 
 
-class Add(NamedTuple):
+@dataclass(slots=True)
+class Add:
     text: str  # The JSON of one job.
-    names: set[str]  # Its id and its unique key.
+    names: tuple[str, str]  # Its id and its unique key.
     post: Callable[[str], Awaitable[Results]]  # Pushes such texts, with commas between them.
     blocks: bool  # Whether the caller waits in a thread, and not in an event loop.
 
@@ -55,6 +57,9 @@ class _Batch:
         self.due = threading.Event() if first.blocks else asyncio.Event()
         self._names: set[str] = set()
         self._bytes = 0
+        self._new_waiter: Callable[[], Waiter] = (
+            Future if first.blocks else asyncio.get_running_loop().create_future
+        )
 
     def accepts(self, add: Add) -> bool:
         """The broker treats twins in one request otherwise than twins in two."""
@@ -62,9 +67,9 @@ class _Batch:
         return has_room and self._names.isdisjoint(add.names)
 
     def append(self, add: Add) -> Waiter:
-        waiter: Waiter = Future() if add.blocks else asyncio.get_running_loop().create_future()
+        waiter = self._new_waiter()
         self.texts[waiter] = add.text
-        self._names |= add.names
+        self._names.update(add.names)
         self._bytes += len(add.text) + 1  # With its comma.
         return waiter
 
@@ -87,14 +92,16 @@ class _Lanes:
         self._gathering: dict[Hashable, _Batch] = {}
         self._tasks: dict[asyncio.Task[None], _Batch] = {}
 
-    async def add(self, lane: Hashable, add: Add) -> Results:
+    def add(self, lane: Hashable, add: Add) -> Awaitable[Results]:
+        """The result must be awaited at once."""
         with self._lock:
             batch = self._batch_for(lane, add)
-            waiter = batch.append(add) if batch else None
-            if waiter is None:
-                self._count_requests(lane, +1)
-        if waiter is not None:
-            return await self._wait_for_batch(waiter, add)
+            if batch:
+                return self._wait_for_batch(batch.append(add), add)
+            self._count_requests(lane, +1)
+            return self._send_alone(lane, add)
+
+    async def _send_alone(self, lane: Hashable, add: Add) -> Results:
         try:
             return await add.post(add.text)
         finally:

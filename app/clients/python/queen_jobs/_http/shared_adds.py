@@ -31,15 +31,16 @@ async def send_push(broker: Broker, push: Push) -> Results:
     if broker.is_mocked():  # A mock must see each job.
         return list(await broker.request("POST", "push", {"items": json.loads(push.json)}))
     text = push.json[1:-1]
-    kinds = {_kind_of(item) for item in push.items}
     authorization = await broker.authorization()
-    target = _Target(broker, push.queue, authorization, is_plain=kinds == {"plain"})
     if len(push.items) != 1:
-        return await target.post(text)
+        are_plain = all(_kind_of(item) == "plain" for item in push.items)
+        return await _Target(broker, push.queue, authorization, are_plain).post(text)
 
     [item] = push.items
-    names = {str(item[field]) for field in ("transactionId", "uniqueKey") if field in item}
-    lane = (broker.url, broker.task, authorization, push.queue, *kinds)
+    kind = _kind_of(item)
+    target = _Target(broker, push.queue, authorization, kind == "plain")
+    names = item["transactionId"], str(item.get("uniqueKey", item["transactionId"]))
+    lane = broker.url, broker.task, authorization, push.queue, kind
     return await share(lane, Add(text, names, target.post, broker.blocks))
 
 
@@ -55,7 +56,7 @@ def _kind_of(item: dict[str, Any]) -> str:
     return "plain" if is_immediate else "delayed"
 
 
-@dataclass(repr=False)  # It would show the token.
+@dataclass(slots=True, repr=False)  # A repr would show the token.
 class _Target:
     """Where jobs go, and in whose name."""
 

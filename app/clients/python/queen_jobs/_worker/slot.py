@@ -17,7 +17,7 @@ class Lease:
     failing: bool = False
 
 
-@dataclass(eq=False)
+@dataclass(eq=False, slots=True)
 class Slot:
     source: Source
     message: Message
