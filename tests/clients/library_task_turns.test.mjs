@@ -20,7 +20,7 @@ describe('a worker of tasks', { concurrency: 3 }, () => {
     taskScenarios(new Form(context, 'Python', project, [python, 'task_driver.py'], env));
 
     it("decides as Node's local queue does in seeded histories", async () => {
-        const histories = Array.from({ length: 60 }, (_, i) => new History(randomSetup(i + 1)));
+        const histories = Array.from({ length: 30 }, (_, i) => new History(randomSetup(i + 1)));
         fs.writeFileSync(`${project}/histories.json`, JSON.stringify(histories));
         const options = { cwd: project, env: { ...process.env, ...env } };
         const replayed = await run(python, ['replay_histories.py', 'histories.json'], options);

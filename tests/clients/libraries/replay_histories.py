@@ -39,8 +39,8 @@ class Replay:
                 self.jobs[id] = Record(id, fields | {"source": self.sources[fields["source"]]})
             case ["reserve", options, now]:
                 return self.reserve(options, now)
-            case ["close", id]:
-                self.queue.close(self.reservations[id])
+            case ["close", id, queue]:
+                self.queue.close(self.reservations[id], queue)
             case ["noteRoundTrip", ms]:
                 self.queue.note_round_trip(ms)
             case ["start"]:

@@ -86,7 +86,7 @@ class AckBatches:
         messages = [slot.message for slot in batch]
         answer = await self._acks.send(group, list(batch.values()), messages, poll, may_repeat)
         if reservation:
-            state.local_queue.close(reservation)
+            state.local_queue.close(reservation, answer.jobs[0]["queue"] if answer.jobs else None)
         return answer
 
 

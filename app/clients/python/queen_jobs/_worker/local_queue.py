@@ -27,6 +27,8 @@ Two guarantees restrict the rule:
   starts next, and waits only 250 ms.
 """
 
+from __future__ import annotations
+
 import math
 from collections import Counter, OrderedDict
 from dataclasses import dataclass
@@ -46,6 +48,7 @@ WARM_UP_JOBS = 40  # No queue is quick until the worker has finished so many job
 JOBS_PER_SAMPLE = 32  # Each measured job of a queue allows so many more in a batch.
 AVERAGE_SAMPLES = 16  # A moving average follows about so many of the latest samples.
 BUSY_MS = 1000  # A queue competes for slots for this long after its latest answer.
+SKIP_MS_PER_QUEUE = 0.5  # Acks leave out an empty queue for this long, times the number of queues.
 
 
 class Job(Protocol):
@@ -71,6 +74,7 @@ class Reservation:
 
     entries: dict[Source, int]  # The first queue that has jobs supplies the answer.
     room: Room
+    at: float  # When it was made.
 
 
 class LocalQueue(Generic[J]):
@@ -100,11 +104,13 @@ class LocalQueue(Generic[J]):
         if not prefetch and free.slots == 0:
             return None
         self._update_estimates()
-        self._update_shares(now)
+        lines = [line for source, line in self._lines.items() if source.is_ready]
         if prefetch:
+            lines = _without_empty(lines, now)
             free.slots_soon = self._free_slots_soon()
             free.buffer = self._free_buffer()
-        entries = self._entries_for(free)
+        self._update_shares(lines, now)
+        entries = self._entries_for(lines, free)
         if not entries:
             return None
 
@@ -118,15 +124,22 @@ class LocalQueue(Generic[J]):
                 room.buffer = max(room.buffer, jobs / line.capacity)
             else:
                 room.slots_soon = max(room.slots_soon, jobs)
-        reservation = Reservation(entries, room)
+        self._lines[next(iter(entries))].open_turns += 1
+        reservation = Reservation(entries, room, now)
         self._reservations.append(reservation)
         return reservation
 
-    def close(self, reservation: Reservation) -> None:
-        """For a request that has ended."""
+    def close(self, reservation: Reservation, queue: str | None) -> None:
+        """A request has ended, with the jobs of `queue`. The entries before that one were empty."""
+        entries = reservation.entries
         self._reservations.remove(reservation)
-        for source, jobs in reservation.entries.items():
+        self._lines[next(iter(entries))].open_turns -= 1
+        for source, jobs in entries.items():
             self._lines[source].requested -= jobs
+        for source in entries:
+            if source.queue == queue:
+                break
+            self._lines[source].empty_at = reservation.at
 
     def note_round_trip(self, ms: float) -> None:
         """For an ack that has brought jobs."""
@@ -243,7 +256,7 @@ class LocalQueue(Generic[J]):
                 is_warm and line.fits(window_ms) and self._jobs_per_second >= source.prefetch_rate
             )
         slots = max(self._quick_slots(), 1)
-        max_jobs = min(BUFFER_JOBS, self._jobs_per_second)
+        max_jobs = min(BUFFER_JOBS, 2 * self._jobs_per_second)
         for source, line in self._lines.items():
             if line.is_quick:
                 jobs_per_slot = window_ms / max(line.job_ms.value, 0.001)
@@ -251,20 +264,18 @@ class LocalQueue(Generic[J]):
                 line.capacity = slots + waiting
                 line.max_held = source.limit * (1 + jobs_per_slot)
 
-    def _update_shares(self, now: float) -> None:
+    def _update_shares(self, lines: list[Line[J]], now: float) -> None:
         """Divides the slots equally among the busy queues of each priority."""
-        busy = {source for source, line in self._lines.items() if line.is_busy(now)}
-        by_priority = Counter(source.priority for source in busy)
-        for source, line in self._lines.items():
-            sharers = by_priority.get(source.priority, 0) + (0 if source in busy else 1)
+        busy = Counter(line.source.priority for line in self._lines.values() if line.is_busy(now))
+        for line in lines:
+            sharers = busy.get(line.source.priority, 0) + (0 if line.is_busy(now) else 1)
             line.share = self._concurrency // sharers or 1
 
-    def _entries_for(self, room: Room) -> dict[Source, int]:
+    def _entries_for(self, lines: list[Line[J]], room: Room) -> dict[Source, int]:
         """Lists the queues in their turn.
 
         One that lacks room shuts out the lower priorities, unless its own limit is the cause.
         """
-        lines = [line for source, line in self._lines.items() if source.is_ready]
         entries = {}
         min_priority = -math.inf
         for line in sorted(lines, key=_request_order):
@@ -288,6 +299,7 @@ class Line(Generic[J]):
         self.source = source
         self.has_one_slot = source.limit == 1
         self.requested = 0
+        self.open_turns = 0  # The open requests that list it first.
         self.held = 0  # Jobs from their arrival until their release.
         self.held_bytes = 0
         self.waiting: OrderedDict[J, float] = OrderedDict()  # Each has a deadline.
@@ -297,6 +309,7 @@ class Line(Generic[J]):
         self.job_ms = Average()
         self.job_bytes = 1.0  # The expected size of the next jobs.
         self.answered_at = -math.inf
+        self.empty_at = -math.inf
         self.latest_was_alone = False
         self.latest_was_redelivery = False
 
@@ -388,9 +401,20 @@ class Line(Generic[J]):
         return max(math.floor(jobs), 2)
 
 
+def _without_empty(lines: list[Line[J]], now: float) -> list[Line[J]]:
+    """Leaves out the queues that were empty just now, so that idle tasks do not slow busy ones.
+
+    A queue stays if a lower priority could otherwise pass it.
+    """
+    skip_ms = len(lines) * SKIP_MS_PER_QUEUE
+    may_have_jobs = {line for line in lines if now - line.empty_at >= skip_ms}
+    lowest = min((line.source.priority for line in may_have_jobs), default=math.inf)
+    return [line for line in lines if line in may_have_jobs or line.source.priority > lowest]
+
+
 def _request_order(line: Line[J]) -> tuple[float, ...]:
     """A request lists the lowest first. Equal queues take turns."""
-    return -line.source.priority, line.below_share <= 0
+    return -line.source.priority, line.below_share <= 0, line.open_turns
 
 
 def _start_order(line: Line[J]) -> tuple[float, ...]:

@@ -32,7 +32,7 @@ def poll_body_of(reservation: Reservation, lease_seconds: int) -> object:
     """The body of a poll, and the `next` of an ack."""
     queues = [
         {
-            "queue": source.work.queue,
+            "queue": source.queue,
             "consumerGroup": source.group,
             "batch": jobs,
             "partitions": jobs,
@@ -108,6 +108,9 @@ class Polls:
         try:
             got_jobs = await self._poll(reservation, seconds if is_long else SHORT_POLL_SECONDS)
         except Exception as error:
+            is_known_failure = self._probing and not is_probe  # Another poll has failed first.
+            if is_known_failure:
+                return
             was_idle = is_long and time.monotonic() - start >= CUT_POLL_SECONDS
             await self._recover(error, was_idle)
             return
@@ -123,14 +126,16 @@ class Polls:
         """Returns whether jobs came."""
         path = f"pop/queues?wait=true&timeout={round(seconds * 1000)}"
         body = poll_body_of(reservation, self._state.lease_seconds)
+        messages: list[Message] = []
         try:
             answer = await self._broker.request("POST", path, body)
+            messages = answer["messages"] if answer else []
         finally:
-            self._state.local_queue.close(reservation)
-        messages = answer["messages"] if answer else []
+            queue = messages[0]["queue"] if messages else None
+            self._state.local_queue.close(reservation, queue)
         self._on_answer(messages)
-        if messages:
-            self._answers.append((messages[0]["queue"], now_ms()))
+        if queue:
+            self._answers.append((queue, now_ms()))
         return bool(messages)
 
     async def _recover(self, error: Exception, was_idle: bool) -> None:

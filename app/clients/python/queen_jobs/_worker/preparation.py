@@ -67,7 +67,7 @@ class Preparation:
         sent = await self._definitions.send_again([source.work for source in sources])
         self._remember_options(sent)
         for source in sources:
-            source.is_missing = source.work.queue in sent.problems
+            source.is_missing = source.queue in sent.problems
         if sent.problems:
             self._some_are_missing.set()
 
@@ -83,7 +83,7 @@ class Preparation:
         sent = await self._definitions.send_first(tasks)
         self._remember_options(sent)
 
-        rest = (source for source in self._unprepared if source.work.queue not in sent.problems)
+        rest = (source for source in self._unprepared if source.queue not in sent.problems)
         await asyncio.gather(*(self._prepare(rest, sent) for _ in range(QUEUES_AT_A_TIME)))
         for reason in reasons_of(sent.problems):
             log.warning("The worker cannot poll, and will try again: %s", reason)
@@ -91,7 +91,7 @@ class Preparation:
     async def _prepare(self, sources: Iterator[Source], sent: Sent) -> None:
         """Looks up each queue that the broker has not described."""
         for source in sources:
-            queue = source.work.queue
+            queue = source.queue
             description = sent.descriptions.get(queue)
             if description:
                 source.group = self._groups.choose_among(queue, description["consumerGroups"])

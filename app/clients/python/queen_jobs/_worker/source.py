@@ -9,6 +9,7 @@ from .work_options import QueueWork
 class Source:
     def __init__(self, work: QueueWork, queues: Queues, concurrency: int) -> None:
         self.work = work
+        self.queue = work.queue
         self.priority = work.priority
         self.limit = min(int(work.concurrency or concurrency), concurrency)  # Jobs at a time.
         self.group: str | None = None  # Is set when the queue is prepared.
@@ -25,7 +26,7 @@ class Source:
 
         Under a limit of the broker, a waiting job would use a place, or risk its only delivery.
         """
-        options = self._queues.known_options(self.work.queue)
+        options = self._queues.known_options(self.queue)
         is_limited = (
             options.get("maxConcurrency")
             or options.get("rateLimit")

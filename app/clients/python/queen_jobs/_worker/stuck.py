@@ -29,7 +29,7 @@ class Stuck:
         if self._state.is_stopping():
             return
         now = time.monotonic()
-        queues = [source.work.queue for source in self.sources()]
+        queues = [source.queue for source in self.sources()]
         self._since = {queue: self._since.get(queue, now) for queue in queues}
         stuck = {queue for queue in queues if now - self._since[queue] >= LOG_AFTER_SECONDS}
         added = ", ".join(sorted(stuck - self._logged))

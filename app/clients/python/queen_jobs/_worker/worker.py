@@ -70,7 +70,7 @@ class Worker:
         sources = [Source(record, queues, int(options.concurrency)) for record in records]
         state = State(options, sources, handler_loop, stop_requests)
         self._state = state
-        self._sources = {source.work.queue: source for source in sources}
+        self._sources = {source.queue: source for source in sources}
         self._stuck = Stuck(state, sources)
         self._reports = Reports(options.on_error, handler_loop, state.spawn)
         self._leases = Leases(broker, state.lease_seconds, state.slots, state.spawn)
@@ -236,7 +236,7 @@ class Worker:
 
 
 def _heartbeat_entry(source: Source, is_stuck: bool) -> dict[str, object]:
-    entry: dict[str, object] = {"queue": source.work.queue, "consumerGroup": source.group}
+    entry: dict[str, object] = {"queue": source.queue, "consumerGroup": source.group}
     if is_stuck:  # Only then, because a host of 0.9.0 warns of the field.
         entry["stuck"] = True
     return entry
