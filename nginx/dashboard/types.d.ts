@@ -83,11 +83,14 @@ declare namespace Api {
     interface JobOverview {
         sampleSize: number; minutes: { minute: string; completed: number; failed: number }[];
         running: RunningJob[]; runningTotal: number; runningSampled: boolean; errors: JobError[]; errorsTotal: number; errorsSampled: boolean;
-        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null; noWorker?: boolean }[]; queuesTotal: number;
+        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null; noWorker?: boolean; trouble?: string[] }[];
+        queuesTotal: number;
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
+    interface HitTimer { state: string; runAt: string | null; isJob: boolean; timerKey?: string; consumerGroup?: string }
     interface Hit {
-        queue: string; partition: string; partitionId: string; transactionId: string | null; createdAt: string; data: unknown;
+        id: string | null; offset: number | null; timer?: HitTimer; inReplay?: boolean;
+        queue: string; partition: string; partitionId: string | null; transactionId: string | null; createdAt: string; data: unknown;
         inLog: boolean; dataOmitted?: boolean; dataBytes?: number; decryptionError?: string;
         groups: { name: string; state: string; reason?: string | null }[]; moreGroups: boolean;
     }

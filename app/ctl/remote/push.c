@@ -96,6 +96,8 @@ static const char *listed_age(struct arena *arena, struct json_value value)
  * They cannot be sorted, because they are a stream. */
 static void push_check_order(struct push *push, const struct shape *copy)
 {
+    if (answer_has(copy->value, "timer")) /* it has no place in a partition yet */
+        return;
     struct arena arena = {0};
     const char *partition = answer_text(&arena, copy->value, "partitionId");
     const char *age = listed_age(&arena, copy->value);

@@ -9,10 +9,10 @@ static const char *const item_members[] = {
 
 /* The members that describe where a stored message is and what happened to it. */
 static const char *const history_members[] = {
-    "id",          "partitionId",   "offset",       "ts",
-    "createdAt",   "groups",        "producerSub",  "replayOf",
-    "isEncrypted", "consumerGroup", "errorMessage", "retryCount",
-    "failedAt",    "inLog",         "moreGroups",   NULL};
+    "id",           "partitionId", "offset",   "ts",          "createdAt",
+    "groups",       "producerSub", "replayOf", "isEncrypted", "consumerGroup",
+    "errorMessage", "retryCount",  "failedAt", "inLog",       "moreGroups",
+    "inReplay",     "timer",       NULL};
 
 static bool key_among(struct json_value key, const char *const *names)
 {
@@ -38,7 +38,7 @@ static bool shape_find_list(struct shape *shape)
 {
     struct json_value message = answer_first(shape->value, "messages");
     bool listing = json_present(message)
-                       ? answer_has(message, "partitionId")
+                       ? answer_has(message, "partitionId") || answer_has(message, "timer.state")
                        : shape_has(shape, "pagination") || shape_has(shape, "progress");
     if (listing)
         shape->list = answer_get(shape->value, "messages");

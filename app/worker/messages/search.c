@@ -1,5 +1,5 @@
-/* One step of a search, in up to three statements: count further partitions for the progress, fetch
- * the next messages, and read the groups' states for the hits. */
+/* One step of a search, in up to four statements: count further partitions for the progress, fetch
+ * the next timers, fetch the next messages, and read the groups' states for the hits. */
 #include "worker/messages/search.h"
 
 #include "base/clock.h"
@@ -10,10 +10,11 @@
 #include "worker/call/admin.h"
 #include "worker/core/listing.h"
 #include "worker/messages/search_scan.h"
+#include "worker/messages/search_timers.h"
 
 enum {
     DEFAULT_LIMIT = 50,
-    STEP_ROWS = 10000, /* queues, partitions, segments and dead letters that a statement reads */
+    STEP_ROWS = 10000, /* queues, timers, partitions, segments and dead letters of a step */
     MAX_GROUPS = 50,   /* of one hit */
 };
 
@@ -34,21 +35,27 @@ PG_STATEMENT(count_statement, "search_count",
              WALK_TYPES);
 enum { COUNT_STARTED, COUNT_MESSAGES, COUNT_QUEUE_ID, COUNT_PARTITION };
 
+PG_STATEMENT(timers_statement, "search_timers",
+             "select " SEARCH_TIMERS_SQL " from queen.search_timers_step_v1(" WALK_SQL
+             ", $9, $10, $11, $12)",
+             WALK_TYPES, PG_INT4, PG_TEXT, PG_BYTEA, PG_INT4);
+
 PG_STATEMENT(step_statement, "search_step",
              "select " SEARCH_SCAN_SQL " from queen.search_step_v1(" WALK_SQL
-             ", $9, $10, $11, $12)",
-             WALK_TYPES, PG_INT4, PG_INT8, PG_BYTEA, PG_INT4);
+             ", $9, $10, $11, $12, $13)",
+             WALK_TYPES, PG_INT4, PG_INT8, PG_BYTEA, PG_INT4, PG_BOOL);
 
 PG_STATEMENT(
     groups_statement, "search_groups",
     "select g.groups, g.more from unnest($1, $2, $3) with ordinality as h (id, off, at, n),"
-    " queen.search_groups_v1(h.id, h.off, h.at, $4) as g order by h.n",
-    PG_UUID_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4);
+    " queen.search_groups_v1(h.id, h.off, h.at, $4, $5) as g order by h.n",
+    PG_UUID_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4, PG_BOOL);
 enum { GROUPS_JSON, GROUPS_MORE };
 
 struct search_call {
     struct admin_call admin;
     struct slice identity; /* ties a cursor to the scope and the parameters */
+    bool include_waiting;
     struct search_scan scan;
 };
 
@@ -66,10 +73,12 @@ static void search_write_progress(const struct search_call *call, struct buf *bo
 {
     const struct search_cursor *cursor = &call->scan.cursor;
     bool ended = cursor->round == SEARCH_ROUNDS;
-    int64_t total = ended || cursor->total < cursor->scanned ? cursor->scanned : cursor->total;
+    bool counted = cursor->counted && cursor->timers.round == SEARCH_TIMERS_NONE;
+    int64_t known = cursor->total + call->scan.timers_left;
+    int64_t total = ended || known < cursor->scanned ? cursor->scanned : known;
     buf_printf(body, ",\"progress\":{\"scanned\":%lld,\"total\":%lld,\"counting\":",
                (long long)cursor->scanned, (long long)total);
-    json_write_bool(body, !ended && !cursor->counted);
+    json_write_bool(body, !ended && !counted);
     buf_printf(body, "},\"unreadable\":{\"encrypted\":%lld,\"damaged\":%lld},\"next\":",
                (long long)cursor->undecryptable, (long long)cursor->damaged);
     if (ended) {
@@ -108,6 +117,7 @@ static void groups_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_INT8, scan->hit_count, scan->hits[i].offset);
     PG_ARRAY(params, PG_TIMESTAMPTZ, scan->hit_count, scan->hits[i].created_us - CLOCK_PG_EPOCH_US);
     pg_param_int4(params, MAX_GROUPS);
+    pg_param_bool(params, search_of_job(job)->include_waiting);
 }
 
 static void search_bind(const struct search_call *call, const struct search_place *place,
@@ -119,9 +129,21 @@ static void search_bind(const struct search_call *call, const struct search_plac
         pg_param_null(params);
     else
         pg_param_int8(params, call->scan.cursor.started_us - CLOCK_PG_EPOCH_US);
-    pg_param_int4(params, STEP_ROWS);
+    pg_param_int4(params, STEP_ROWS - call->scan.timer_rows);
     pg_param_uuid(params, &place->queue_id);
     pg_param_text(params, place->partition);
+}
+
+static void search_bind_hash_and_bytes(const struct search_scan *scan, struct pg_params *params)
+{
+    if (scan->criteria.transaction_id.n > 0) {
+        struct txn_hash hash = txn_hash_of(scan->criteria.transaction_id);
+        pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
+    } else {
+        pg_param_null(params);
+    }
+    bool has_room = search_scan_can_continue(scan);
+    pg_param_int4(params, has_room ? SEARCH_STEP_BYTES - (int32_t)scan->unpacked_bytes : 0);
 }
 
 static void step_build(struct pg_job *job, struct pg_params *params)
@@ -134,23 +156,51 @@ static void step_build(struct pg_job *job, struct pg_params *params)
         pg_param_int8(params, cursor->below);
     else
         pg_param_null(params);
-    if (call->scan.criteria.transaction_id.n > 0) {
-        struct txn_hash hash = txn_hash_of(call->scan.criteria.transaction_id);
-        pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
-    } else {
-        pg_param_null(params);
-    }
-    pg_param_int4(params, SEARCH_STEP_BYTES);
+    search_bind_hash_and_bytes(&call->scan, params);
+    pg_param_bool(params, call->include_waiting);
+}
+
+static int search_end_step(struct admin_call *admin, struct buf *body)
+{
+    if (search_of(admin)->scan.hit_count == 0)
+        return search_answer(admin, NULL, body);
+    admin_call_next(admin, &groups_statement, groups_build, search_answer);
+    return 0;
 }
 
 static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
+    search_scan_rows(&search_of(admin)->scan, r);
+    return search_end_step(admin, body);
+}
+
+static void timers_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct search_call *call = search_of_job(job);
+    const struct search_timer_place *place = &call->scan.cursor.timers;
+    search_bind(call, &(struct search_place){place->queue_id, place->queue}, params);
+    pg_param_int4(params, place->round);
+    pg_param_text(params, place->key);
+    search_bind_hash_and_bytes(&call->scan, params);
+}
+
+/* The log gets what the timers have left of the step's rows and bytes. */
+static int timers_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+{
     struct search_scan *scan = &search_of(admin)->scan;
-    search_scan_rows(scan, r);
-    if (scan->hit_count == 0)
-        return search_answer(admin, NULL, body);
-    admin_call_next(admin, &groups_statement, groups_build, search_answer);
+    search_timers_scan(scan, r);
+    if (scan->cursor.timers.round != SEARCH_TIMERS_NONE)
+        return search_end_step(admin, body);
+    admin_call_next(admin, &step_statement, step_build, step_render);
     return 0;
+}
+
+static void search_fetch(struct admin_call *admin)
+{
+    if (search_of(admin)->scan.cursor.timers.round != SEARCH_TIMERS_NONE)
+        admin_call_next(admin, &timers_statement, timers_build, timers_render);
+    else
+        admin_call_next(admin, &step_statement, step_build, step_render);
 }
 
 static void count_build(struct pg_job *job, struct pg_params *params)
@@ -173,7 +223,7 @@ static int count_render(struct admin_call *admin, const PGresult *r, struct buf 
         cursor->count_place.partition =
             arena_copy(scan->arena, pg_get_bytes(r, 0, COUNT_PARTITION));
     }
-    admin_call_next(admin, &step_statement, step_build, step_render);
+    search_fetch(admin);
     return 0;
 }
 
@@ -202,6 +252,11 @@ static bool search_read(struct search_call *call, struct slice query, struct err
         !uri_param_text(query, "cursor", scan->arena, &cursor, err))
         return false;
     scan->limit = (size_t)input_clamp("limit", limit, 1, SEARCH_MAX_HITS);
+    /* Released versions ignored this parameter, so an unknown value only warns. */
+    if (!uri_param_bool(query, "includeWaiting", &call->include_waiting, err))
+        input_warn("includeWaiting was ignored: it must be true or false");
+    if (call->include_waiting)
+        scan->cursor.timers.round = SEARCH_TIMERS_WAITING;
     return cursor.n == 0 ||
            search_cursor_read(cursor, call->identity, scan->arena, &scan->cursor, err);
 }
@@ -221,7 +276,7 @@ void search_handle(const struct route_call *c)
     if (!search_read(call, query, &err))
         request_answer_error(c->r, 400, "%s", err.text);
     else if (call->scan.cursor.counted)
-        admin_call_next(&call->admin, &step_statement, step_build, step_render);
+        search_fetch(&call->admin);
     else
         admin_call_next(&call->admin, &count_statement, count_build, count_render);
 }

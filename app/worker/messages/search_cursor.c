@@ -1,5 +1,7 @@
 /* A cursor is base64url of its numbers (big-endian), its two places and a checksum. A place is a
- * queue id and a partition name that ends in NUL. */
+ * queue id and a partition name that ends in NUL. The place among the timers precedes the checksum
+ * only while there is one, so a host that knows no such place can continue any search of the log.
+ */
 #include "worker/messages/search_cursor.h"
 
 #include "log/txn_hash.h"
@@ -51,6 +53,13 @@ static void place_write(const struct search_place *place, struct buf *out)
     buf_putc(out, '\0');
 }
 
+static void timer_place_write(const struct search_timer_place *place, struct buf *out)
+{
+    buf_put(out, &place->round, sizeof place->round);
+    place_write(&(struct search_place){place->queue_id, place->queue}, out);
+    buf_put_slice(out, place->key);
+}
+
 void search_cursor_write(const struct search_cursor *cursor, struct slice identity, struct buf *out)
 {
     struct buf bytes = {0};
@@ -62,6 +71,8 @@ void search_cursor_write(const struct search_cursor *cursor, struct slice identi
     }
     place_write(&cursor->place, &bytes);
     place_write(&cursor->count_place, &bytes);
+    if (cursor->timers.round != SEARCH_TIMERS_NONE)
+        timer_place_write(&cursor->timers, &bytes);
     struct txn_hash checksum = cursor_checksum(identity, buf_slice(&bytes));
     buf_put(&bytes, checksum.bytes, CHECKSUM_BYTES);
     size_t start = out->n;
@@ -94,6 +105,20 @@ static bool place_read(struct slice *rest, struct search_place *out)
     return n == 0 || name_check("partition", out->partition, &err) == 0;
 }
 
+static bool timer_place_read(struct slice rest, struct search_timer_place *out)
+{
+    struct search_place queue;
+    *out = (struct search_timer_place){0};
+    if (!bytes_take(&rest, &out->round, sizeof out->round))
+        return true;
+    if (!place_read(&rest, &queue))
+        return false;
+    out->queue_id = queue.queue_id;
+    out->queue = queue.partition;
+    out->key = rest;
+    return out->round == SEARCH_TIMERS_WAITING || out->round == SEARCH_TIMERS_CANCELLED;
+}
+
 static bool cursor_parse(struct slice bytes, struct slice identity, struct search_cursor *out)
 {
     if (bytes.n < CHECKSUM_BYTES)
@@ -109,8 +134,9 @@ static bool cursor_parse(struct slice bytes, struct slice identity, struct searc
         number = be64toh(number);
         memcpy((char *)out + number_fields[i], &number, sizeof number);
     }
-    return place_read(&rest, &out->place) && place_read(&rest, &out->count_place) && rest.n == 0 &&
-           out->started_us > 0 && out->round < SEARCH_ROUNDS;
+    return place_read(&rest, &out->place) && place_read(&rest, &out->count_place) &&
+           timer_place_read(rest, &out->timers) && out->started_us > 0 &&
+           out->round < SEARCH_ROUNDS;
 }
 
 bool search_cursor_read(struct slice text, struct slice identity, struct arena *arena,

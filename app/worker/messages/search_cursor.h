@@ -11,6 +11,16 @@
 
 enum { SEARCH_ROUNDS = 2 }; /* see search_step_v1 */
 
+/* See search_timers_step_v1. */
+enum { SEARCH_TIMERS_NONE, SEARCH_TIMERS_WAITING, SEARCH_TIMERS_CANCELLED, SEARCH_TIMERS_END };
+
+struct search_timer_place {
+    uint8_t round; /* SEARCH_TIMERS_NONE = the search is in the log */
+    struct uuid queue_id;
+    struct slice queue;
+    struct slice key; /* of the last timer that was searched */
+};
+
 struct search_place {
     struct uuid queue_id;
     struct slice partition;
@@ -26,6 +36,7 @@ struct search_cursor {
     int64_t counted; /* 1 = `total` covers all partitions */
     struct search_place count_place;
     int64_t total, scanned, undecryptable, damaged; /* messages */
+    struct search_timer_place timers;
 };
 
 /* Appends URL-safe text. `identity` is any bytes that tell this search from others. */

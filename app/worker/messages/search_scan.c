@@ -27,11 +27,18 @@ enum {
     ROW_BLOB,
     ROW_MESSAGE_ID,
     ROW_TRANSACTION_ID,
+    ROW_IS_REPLAY,
 };
 
 static bool scan_has_room(const struct search_scan *scan)
 {
     return scan->hit_count < scan->limit && scan->hit_bytes < HITS_MAX_BYTES;
+}
+
+bool search_scan_can_continue(const struct search_scan *scan)
+{
+    /* SQL only estimates the unpacked sizes. */
+    return scan_has_room(scan) && scan->unpacked_bytes < SEARCH_STEP_BYTES;
 }
 
 static void hit_write_content(struct worker *w, const struct frame *frame, struct buf *out)
@@ -47,13 +54,36 @@ static void hit_write_content(struct worker *w, const struct frame *frame, struc
         BUF_PUT_LITERAL(out, ",\"isEncrypted\":true");
 }
 
+void search_scan_keep(struct search_scan *scan, struct search_hit hit, const struct frame *frame,
+                      struct buf *members)
+{
+    hit_write_content(scan->w, frame, members);
+    hit.members = arena_copy(scan->arena, buf_slice(members));
+    scan->hits[scan->hit_count++] = hit;
+    scan->hit_bytes += members->n;
+    buf_free(members);
+}
+
+bool search_scan_judge(struct search_scan *scan, const struct frame *frame)
+{
+    scan->cursor.scanned++;
+    if (frame == NULL) {
+        scan->cursor.damaged++;
+        return false;
+    }
+    enum search_verdict verdict = search_criteria_judge(&scan->criteria, scan->w, frame);
+    if (verdict == SEARCH_UNDECRYPTABLE)
+        scan->cursor.undecryptable++;
+    return verdict == SEARCH_HIT;
+}
+
 /* Adds the message at the cursor. */
 static void hit_add(struct search_scan *scan, const PGresult *r, int row, const struct frame *frame)
 {
-    struct search_hit *hit = &scan->hits[scan->hit_count++];
-    hit->partition_id = pg_get_uuid(r, row, ROW_PARTITION_ID);
-    hit->offset = scan->cursor.below;
-    hit->created_us = pg_get_time_us(r, row, ROW_CREATED);
+    struct search_hit hit = {.partition_id = pg_get_uuid(r, row, ROW_PARTITION_ID),
+                             .offset = scan->cursor.below,
+                             .created_us = pg_get_time_us(r, row, ROW_CREATED)};
+    bool is_replay = pg_get_bool(r, row, ROW_IS_REPLAY);
     bool in_log = pg_get_bool(r, row, ROW_IN_LOG);
     struct buf out = {0};
     BUF_PUT_LITERAL(&out, "\"queue\":");
@@ -61,10 +91,10 @@ static void hit_add(struct search_scan *scan, const PGresult *r, int row, const 
     BUF_PUT_LITERAL(&out, ",\"partition\":");
     json_write_string(&out, partition_label(pg_get_bytes(r, row, ROW_PARTITION)));
     BUF_PUT_LITERAL(&out, ",\"partitionId\":");
-    struct uuid partition_id = job_id_of_message(&hit->partition_id, hit->offset);
+    struct uuid partition_id = job_id_of_message(&hit.partition_id, hit.offset);
     json_write_uuid(&out, &partition_id);
-    buf_printf(&out, ",\"offset\":%lld,\"id\":", (long long)hit->offset);
-    if (in_log || !pg_is_null(r, row, ROW_MESSAGE_ID))
+    buf_printf(&out, ",\"offset\":%lld,\"id\":", (long long)hit.offset);
+    if (in_log || is_replay || !pg_is_null(r, row, ROW_MESSAGE_ID))
         json_write_uuid(&out, &frame->message_id);
     else
         BUF_PUT_LITERAL(&out, "null");
@@ -73,10 +103,9 @@ static void hit_add(struct search_scan *scan, const PGresult *r, int row, const 
     listing_write_time(&out, "createdAt", r, row, ROW_CREATED);
     BUF_PUT_LITERAL(&out, ",\"inLog\":");
     json_write_bool(&out, in_log);
-    hit_write_content(scan->w, frame, &out);
-    hit->members = arena_copy(scan->arena, buf_slice(&out));
-    scan->hit_bytes += out.n;
-    buf_free(&out);
+    if (is_replay)
+        BUF_PUT_LITERAL(&out, ",\"inReplay\":true");
+    search_scan_keep(scan, hit, frame, &out);
 }
 
 /* Moves the cursor over one message. `frame` is NULL if it cannot be read. */
@@ -84,16 +113,8 @@ static void scan_message(struct search_scan *scan, const PGresult *r, int row,
                          const struct frame *frame)
 {
     scan->cursor.below--;
-    scan->cursor.scanned++;
-    if (frame == NULL) {
-        scan->cursor.damaged++;
-        return;
-    }
-    enum search_verdict verdict = search_criteria_judge(&scan->criteria, scan->w, frame);
-    if (verdict == SEARCH_HIT)
+    if (search_scan_judge(scan, frame))
         hit_add(scan, r, row, frame);
-    else if (verdict == SEARCH_UNDECRYPTABLE)
-        scan->cursor.undecryptable++;
 }
 
 static void scan_dead_letter(struct search_scan *scan, const PGresult *r, int row)
@@ -150,11 +171,9 @@ void search_scan_rows(struct search_scan *scan, const PGresult *r)
     struct buf starts = {0};
     for (int row = 0; row < PQntuples(r); row++) {
         scan_enter(&scan->cursor, r, row);
-        /* SQL only estimates the unpacked sizes. */
-        if (pg_is_null(r, row, ROW_BASE) || !scan_has_room(scan) ||
-            scan->unpacked_bytes >= SEARCH_STEP_BYTES)
+        if (pg_is_null(r, row, ROW_BASE) || !search_scan_can_continue(scan))
             break;
-        if (pg_get_bool(r, row, ROW_IN_LOG))
+        if (pg_get_bool(r, row, ROW_IN_LOG) || pg_get_bool(r, row, ROW_IS_REPLAY))
             scan_segment(scan, r, row, &starts);
         else
             scan_dead_letter(scan, r, row);

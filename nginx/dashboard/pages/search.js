@@ -4,7 +4,7 @@ import { get } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number } from '../core/format.js';
 import { jobOffset } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
-import { jobOrMessageLink } from '../ui/job_parts.js';
+import { jobLink, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
 import { badge, button, empty, field, formValues, heading, link, notice, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
@@ -13,9 +13,17 @@ import { table } from '../ui/table.js';
 /** A search waits for the user after this many more messages, so that a common word does not fill the browser. */
 const HITS_PER_RUN = 50;
 
+/** @param {Api.HitTimer} timer */
+function timerState({ state, runAt, consumerGroup }) {
+    return [
+        el('div', 'group-state', badge(state), ' ', consumerGroup && groupName(consumerGroup)),
+        runAt && el('div', 'muted', time(runAt)),
+    ];
+}
+
 /** @param {Api.Hit} hit */
 function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
-    const place = jobOffset(partitionId) < 0 ? { queue, partition } : { queue };
+    const place = jobOffset(partitionId ?? '') < 0 ? { queue, partition } : { queue };
     if (groups.length === 0) return el('span', 'muted', 'No consumer yet');
     return [
         ...groups.map(({ name, state, reason }) => el('div', { className: 'group-state', title: reason ?? '' }, badge(state), ' ',
@@ -24,9 +32,27 @@ function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
     ];
 }
 
+/** @param {Api.Hit} hit @param {Api.HitTimer} timer */
+function timerLink({ queue, partition, transactionId }, { isJob, timerKey, consumerGroup }) {
+    if (isJob && transactionId) return jobLink(transactionId, { queue, partition, consumerGroup });
+    return link(transactionId ?? NONE, 'timers', { queue, key: timerKey });
+}
+
+/** The message is gone, so only a group that has the replay can show it. @param {Api.Hit} hit */
+function replayLink({ queue, partition, partitionId, offset, transactionId, groups }) {
+    const consumerGroup = groups.find(({ state }) => !['completed', 'skipped'].includes(state))?.name;
+    const place = { queue, partition, consumerGroup };
+    const isJob = jobOffset(partitionId ?? '') >= 0;
+    const id = transactionId ?? NONE;
+    return [isJob ? jobLink(id, { ...place, offset }) : link(id, 'queue', place), el('div', 'muted', 'Only the replay is left')];
+}
+
 /** @param {Api.Hit} hit */
-function hitLink({ inLog, queue, partition, partitionId, transactionId }) {
-    if (inLog) return jobOrMessageLink({ queue, partitionId, transactionId });
+function hitLink(hit) {
+    const { inLog, queue, partition, partitionId, transactionId } = hit;
+    if (hit.timer) return timerLink(hit, hit.timer);
+    if (hit.inReplay) return replayLink(hit);
+    if (inLog && partitionId) return jobOrMessageLink({ queue, partitionId, transactionId });
     return [link(transactionId ?? NONE, 'dead-letters', { queue, partition }), el('div', 'muted', 'Only the dead letter is left')];
 }
 
@@ -43,10 +69,19 @@ function unreadableNotice({ encrypted, damaged }) {
 const hitTable = (hits) => table(hits, [
     ['Message', hitLink],
     ['Queue', (row) => [queueLink(row.queue), el('div', 'muted', row.partition)]],
-    ['Groups', groupStates],
+    ['Groups', (row) => (row.timer ? timerState(row.timer) : groupStates(row))],
     ['Pushed', (row) => time(row.createdAt)],
     ['Payload', hitPayload],
 ]);
+
+/** A timer that fires or is cancelled during the search can be found again, with its newer state.
+ * A replay for one group adds no message, so a later hit with its id is its original.
+ * @param {Api.Hit[]} hits @param {Api.Hit} hit */
+function addHit(hits, hit) {
+    const earlier = hits.findIndex(({ timer, id }) => timer && !timer.consumerGroup && id === hit.id);
+    if (earlier < 0) hits.push(hit);
+    else hits[earlier] = hit;
+}
 
 /** Starts a search. A step that fails or is stopped is repeated when the user continues.
  * @param {import('../core/address.js').Query} criteria */
@@ -87,9 +122,9 @@ function startSearch(criteria) {
             while (last?.next !== null && hits.length < enough) {
                 showProgress();
                 /** @type {Api.SearchStep} */
-                const step = await get('messages/search', { ...criteria, limit: enough - hits.length, cursor: last?.next }, signal);
+                const step = await get('messages/search', { ...criteria, includeWaiting: true, limit: enough - hits.length, cursor: last?.next }, signal);
                 last = step;
-                hits.push(...step.messages);
+                for (const hit of step.messages) addHit(hits, hit);
                 if (step.messages.length > 0) fill(results, hitTable(hits));
             }
         } catch (error) {
