@@ -1945,6 +1945,11 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queue'
         - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64}}
+        - $ref: '#/components/parameters/search'
+        - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some. Another value is ignored, with a warning.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: runningOffset, in: query, description: How many entries of running to skip., schema: {type: integer, format: int64, default: 0}}
+        - {name: errorsOffset, in: query, description: How many entries of errors to skip., schema: {type: integer, format: int64, default: 0}}
+        - {name: queuesOffset, in: query, description: How many entries of queues to skip., schema: {type: integer, format: int64, default: 0}}
       responses:
         '200':
           description: OK
@@ -2008,11 +2013,15 @@ paths:
                         failed: {type: integer, description: Jobs that became dead or were dropped.}
                   queues:
                     type: array
-                    description: One for each group, those with the most open jobs first.
+                    description: One for each group, those with the most open jobs first. With sort=trouble, the first entry of trouble decides before that.
                     items:
                       type: object
                       properties:
                         noWorker: {type: boolean, description: Present if the finding no_worker applied when the counts were measured.}
+                        trouble:
+                          type: array
+                          description: Only with sort=trouble, the most urgent first. dead and failing are current, like errors. The others are as old as the counts.
+                          items: {type: string, enum: [no_worker, flow_blocked, dead, failing]}
                         queue: {type: string}
                         consumerGroup: {type: [string, 'null']}
                         counts: {type: [object, 'null'], additionalProperties: {type: integer}, description: 'Jobs by state, as in the metric queen_jobs; null if they are not measured yet.'}
@@ -2516,7 +2525,7 @@ paths:
         | `limit` | At most this many hits in one answer: 1 to 100, by default 50 |
         | `cursor` | `next` of the previous answer |
 
-        Timers that have not fired and ephemeral queues are not searched. A replayed dead letter is a hit of its own,
+        Ephemeral queues, the outbox and the spool are not searched. Timers need `includeWaiting`. A replayed dead letter is a hit of its own,
         and its `replayOf` names the original. If it was replayed to another queue or partition, the original's id finds it only after the dedup window;
         `text` and `header` find it at once.
 
@@ -2541,6 +2550,20 @@ paths:
 
         If either `unreadable` count is above 0, the search may have missed a message.
 
+        ## Waiting jobs
+
+        With `includeWaiting=true`, the search also covers these messages. Their `inLog` is false.
+
+        | Message | Its hit has |
+        |---|---|
+        | A timer, such as a delayed push or a scheduled, debounced or held job | `timer`, and no `partitionId`, `offset` or groups |
+        | A job that was cancelled while it was a timer | The same |
+        | A replay for one group whose message retention has removed | `inReplay` |
+
+        The timers come first, and `counting` is true until they are searched. The search then covers all messages that have reached the log so far.
+        So a timer that fires or is cancelled meanwhile is not missed, but it can be found again with the same `id`.
+        A host before 0.10.0 ignores the parameter, and refuses a cursor that is still among the timers.
+
         ## Hits
 
         `inLog` is false if retention has removed the message and only its dead letter is left.
@@ -2551,6 +2574,7 @@ paths:
         | `state` | Meaning |
         |---|---|
         | `pending` | The message waits for delivery. |
+        | `scheduled` | `delayedProcessing` holds it back. Without `includeWaiting`, it is `pending`. |
         | `processing` | A consumer holds a lease on it. |
         | `retrying` | It has failed or its lease has expired, and it will be delivered again. |
         | `completed` | The group has acked it, or set a position past it. |
@@ -2571,6 +2595,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - {name: limit, in: query, description: 'Most messages in one step, up to 100.', schema: {type: integer, format: int64, default: 50}}
+        - {name: includeWaiting, in: query, description: Also search the jobs and timers that wait outside the log., schema: {type: boolean, default: false}}
         - {name: cursor, in: query, description: next of the previous step of the same search., schema: {type: string}}
       responses:
         '200':
@@ -2588,12 +2613,23 @@ paths:
                       properties:
                         queue: {type: string}
                         partition: {type: string}
-                        partitionId: {type: string}
-                        offset: {type: integer}
+                        partitionId: {type: [string, 'null'], description: Null only for a timer.}
+                        offset: {type: [integer, 'null'], description: Null only for a timer.}
                         id: {type: [string, 'null'], format: uuid}
                         transactionId: {type: [string, 'null']}
                         createdAt: {type: [string, 'null'], format: date-time}
-                        inLog: {type: boolean, description: False if only a dead letter is left of the message.}
+                        inLog: {type: boolean, description: 'False for a timer, or if only a dead letter or a replay is left of the message.'}
+                        inReplay: {type: boolean, description: Present if only a replay is left of the message.}
+                        timer:
+                          type: object
+                          description: Present if the message has not reached the log.
+                          required: [state, runAt, isJob]
+                          properties:
+                            state: {type: string, enum: [scheduled, held, cancelled]}
+                            runAt: {type: [string, 'null'], format: date-time}
+                            isJob: {type: boolean, description: 'Its queue is a job queue, so the job routes show it.'}
+                            timerKey: {type: string, description: Absent once it is cancelled.}
+                            consumerGroup: {type: string, description: Present if it is a replay for one group.}
                         data: {}
                         dataOmitted: {type: boolean, description: Present if the payload exceeds 256 KiB.}
                         dataBytes: {type: integer}
@@ -2610,7 +2646,7 @@ paths:
                             required: [name, state]
                             properties:
                               name: {type: string}
-                              state: {type: string, enum: [pending, processing, retrying, completed, dead_letter, cancelled, skipped]}
+                              state: {type: string, enum: [pending, scheduled, processing, retrying, completed, dead_letter, cancelled, skipped]}
                               dlqId: {type: string, format: uuid}
                               reason: {type: [string, 'null']}
                         moreGroups: {type: boolean}

@@ -74,10 +74,14 @@ bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at)
     return report_number(report, "limit", dflt, 1, most, at);
 }
 
+bool report_offset(struct report *report, const char *name, size_t at)
+{
+    return report_number(report, name, 0, 0, INT32_MAX, at);
+}
+
 bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first)
 {
-    return report_limit(report, dflt, most, first) &&
-           report_number(report, "offset", 0, 0, INT32_MAX, first + 1);
+    return report_limit(report, dflt, most, first) && report_offset(report, "offset", first + 1);
 }
 
 bool report_search(struct report *report, size_t first)

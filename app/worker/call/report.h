@@ -25,6 +25,9 @@ MUST_CHECK bool report_query(struct report *report, const char *const *names, si
 /* Reads limit (cut to 1 .. most) into call.number[at]. False: refused and answered. */
 MUST_CHECK bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at);
 
+/* Reads how many rows to skip into call.number[at]. False: refused and answered. */
+MUST_CHECK bool report_offset(struct report *report, const char *name, size_t at);
+
 /* Reads limit (cut to 1 .. most) and offset into call.number[first] and [first + 1]. False: refused
  * and answered. */
 MUST_CHECK bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);

@@ -1,6 +1,7 @@
 /* GET /api/v1/resources/jobs: what runs and what fails in all job queues. */
 #include "worker/jobs/jobs.h"
 
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "worker/call/report.h"
 #include "worker/core/payload.h"
@@ -9,8 +10,10 @@
 enum { OVERVIEW_DEFAULT_LIMIT = 25, OVERVIEW_MAX_LIMIT = 200, OVERVIEW_DATA_BYTES = 16 << 10 };
 
 PG_STATEMENT(overview_statement, "jobs_overview",
-             "select list, entry, blob, index, txn, progress from queen.jobs_overview_v1($1, $2)",
-             PG_TEXT, PG_INT4);
+             "select list, entry, blob, index, txn, progress"
+             " from queen.jobs_overview_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_TEXT, PG_INT4, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
+enum { TEXT_QUEUE, TEXT_SEARCH, TEXT_SORT, TEXTS };
 enum { ROW_LIST, ROW_ENTRY, ROW_BLOB, ROW_INDEX, ROW_TXN, ROW_PROGRESS };
 enum { LIST_RUNNING = 1, LIST_ERRORS };
 
@@ -71,10 +74,18 @@ static int overview_render(struct admin_call *call, const PGresult *r, struct bu
 
 void jobs_handle_overview(const struct route_call *c)
 {
-    static const char *const names[] = {"queue"};
+    static const char *const names[] = {"queue", "search", "sort"};
+    static const char *const offsets[] = {"runningOffset", "errorsOffset", "queuesOffset"};
     struct report *report = report_new(c->w, c->r, &overview_statement);
     report->call.render = overview_render;
-    if (report_limit(report, OVERVIEW_DEFAULT_LIMIT, OVERVIEW_MAX_LIMIT, 0) &&
-        report_query(report, names, 1, 0))
-        report_start(report);
+    if (!report_limit(report, OVERVIEW_DEFAULT_LIMIT, OVERVIEW_MAX_LIMIT, 0) ||
+        !report_query(report, names, TEXTS, 0))
+        return;
+    for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++)
+        if (!report_offset(report, offsets[i], 1 + i))
+            return;
+    struct slice sort = report->call.text[TEXT_SORT];
+    if (sort.n > 0 && !slice_is(sort, "trouble"))
+        input_warn("sort was ignored: it must be trouble");
+    report_start(report);
 }

@@ -5,7 +5,7 @@ import { errorCause, jobOffset, placeOf } from '../core/jobs.js';
 import { session } from '../core/session.js';
 import { show } from './dialog.js';
 import { el } from './dom.js';
-import { button, link, messageLink, noWorkerBadge } from './parts.js';
+import { button, messageLink, noWorkerBadge, queueLink } from './parts.js';
 import { codeBlock } from './payload.js';
 
 /** @param {string} transactionId @param {import('../core/address.js').Query} query */
@@ -23,9 +23,10 @@ export function jobCell(job) {
     return transactionId ? jobLink(transactionId, { queue, consumerGroup, ...placeOf(job) }) : el('span', 'id muted', offset == null ? 'No readable id' : `Offset ${offset}`);
 }
 
-/** @param {{queue: string, consumerGroup?: string | null, noWorker?: boolean}} row @param {string} [state] */
-export function queueCell({ queue, consumerGroup, noWorker }, state) {
-    return [link(queue, 'queue', { queue, consumerGroup, tab: 'jobs', state }), noWorkerBadge(queue, { noWorker }),
+/** @param {{queue: string, consumerGroup?: string | null, noWorker?: boolean}} row @param {string} [state]
+ * @param {(string | HTMLElement)[]} [badges] */
+export function queueCell({ queue, consumerGroup, noWorker }, state, badges) {
+    return [queueLink(queue, { consumerGroup, tab: 'jobs', state }), noWorkerBadge(queue, { noWorker }), badges,
         consumerGroup && consumerGroup !== DEFAULT_GROUP && el('div', 'muted', consumerGroup)];
 }
 

@@ -23,6 +23,17 @@ export function filterForm(filters, changed) {
     return form;
 }
 
+/** The range that a page shows, and the buttons that turn it. A list of one page has none.
+ * @param {{offset: number, end: number, total?: number, more: boolean}} range
+ * @param {() => void} previous @param {() => void} next */
+export function pageFooter({ offset, end, total, more }, previous, next) {
+    return (more || offset > 0) && el('footer', 'pager',
+        el('span', 'muted', end > offset && [`${number(offset + 1)}–${number(end)}`, total !== undefined && ` of ${number(total)}`]),
+        buttons(
+            el('button', { disabled: offset === 0, onclick: previous }, 'Previous'),
+            el('button', { disabled: !more, onclick: next }, 'Next')));
+}
+
 /** Without a total or a nextAfter, a full page is taken to have a successor.
  * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, above?: Content}} Page */
 
@@ -51,11 +62,9 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
         const shown = starts, { offset } = shown[0], end = offset + rows.length;
         let more = total === undefined ? rows.length === limit : end < total;
         if (nextAfter !== undefined) more = nextAfter !== null;
-        return (more || offset > 0) && el('footer', 'pager',
-            el('span', 'muted', rows.length > 0 && [`${number(offset + 1)}–${number(end)}`, total !== undefined && ` of ${number(total)}`]),
-            buttons(
-                el('button', { disabled: offset === 0, onclick: () => turnTo(shown.slice(1)) }, 'Previous'),
-                el('button', { disabled: !more, onclick: () => turnTo([{ offset: end, after: nextAfter ?? undefined }, ...shown]) }, 'Next')));
+        return pageFooter({ offset, end, total, more },
+            () => turnTo(shown.slice(1)),
+            () => turnTo([{ offset: end, after: nextAfter ?? undefined }, ...shown]));
     }
 
     function emptyState() {

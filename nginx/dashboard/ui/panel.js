@@ -12,7 +12,7 @@ export function refresh(within = document) {
 }
 
 /** Tells a control from its twins in other rows. @param {Element} control */
-const identity = (control) => `${control.closest('tr, article')?.firstElementChild?.textContent}\n${control.textContent}`;
+const identity = (control) => `${control.closest('tr, article, section')?.firstElementChild?.textContent}\n${control.textContent}`;
 
 /** @param {HTMLElement} element @param {Content} content */
 function fillKeepingFocus(element, content) {

@@ -12,8 +12,13 @@ export const link = (text, page, query) => el('a', { href: address(page, query) 
 /** @param {string} text @param {string} href @param {boolean} current */
 export const navLink = (text, href, current) => el('a', { href, ariaCurrent: current ? 'page' : null }, text);
 
-/** @param {string} queue */
-export const queueLink = (queue) => link(queue, 'queue', { queue });
+const LONG_NAME = 40;
+
+/** Lets a long name, such as a task's import path, wrap after its dots. @param {string} name */
+const wrappable = (name) => (name.length > LONG_NAME ? name.split(/(?<=\.)/).flatMap((part) => [part, el('wbr', '')]) : name);
+
+/** @param {string} queue @param {Query} [view] */
+export const queueLink = (queue, view) => link(wrappable(queue), 'queue', { queue, ...view });
 
 /** @param {string} partitionId @param {string | null} transactionId */
 export function messageLink(partitionId, transactionId) {
@@ -55,7 +60,7 @@ const TONES = {
     retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
     paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info', blocked: 'warn', schedules_blocked: 'warn',
     no_consumer: 'bad', no_worker: 'bad', flow_blocked: 'bad', flow_held: 'info', flow_paused: 'warn', starved: 'warn', working: 'good', stopping: 'warn', lost: 'bad',
-    worker_stuck: 'bad', stuck: 'bad',
+    worker_stuck: 'bad', stuck: 'bad', dead: 'bad', failing: 'warn',
 };
 
 /** @param {string} state */

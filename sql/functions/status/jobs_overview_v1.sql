@@ -1,6 +1,8 @@
 -- jobs_overview_v1: what runs and what fails in the caller's job queues, for GET /api/v1/resources/jobs.
 --
 -- Parameters: p_queue  '' = all; p_limit  of each list
+--             p_search  a part of the queues' names; p_sort  as for job_queues_measured_v1
+--             p_running_offset, p_errors_offset, p_queues_offset  how many entries each list skips
 -- Returns:    JSON objects in this order of `list`: 0 the rest of the answer, 1 a running job, 2 an error with its latest job.
 --             The job's id is txn, or that of frame `index` in blob, which is empty if it is that of the row before.
 --             Both are NULL if its segment is very large.
@@ -8,7 +10,9 @@
 --             named partitions, so its cost does not grow with the backlog. With many groups, the samples are smaller.
 -- Tables:     queues, log_catalog, log_dlq, log_work, those of the functions called (read)
 -- Locks:      none
-create or replace function queen.jobs_overview_v1(p_queue text, p_limit int)
+create or replace function queen.jobs_overview_v1(p_queue text, p_limit int, p_search text default '',
+                                                  p_sort text default '', p_running_offset int default 0,
+                                                  p_errors_offset int default 0, p_queues_offset int default 0)
 returns table (list int, entry text, blob bytea, index int, txn bytea, progress bytea)
 language plpgsql stable
 set work_mem = '32MB'
@@ -20,10 +24,11 @@ declare
     c_segment_bytes constant bigint := 4 << 20;
     c_blob_bytes constant bigint := 16 << 20;
     c_named_size constant int := 5; -- the sample in a named partition
+    c_running_end constant bigint := p_running_offset::bigint + p_limit;
     c_queues constant uuid[] := array(
         select q.id
         from (select * from queen.queues x where p_queue = '' union all select * from queen.queues x where p_queue <> '' and x.name = p_queue) as q
-        where queen.scope_has_v1(q.name)
+        where queen.scope_has_v1(q.name) and queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
           and (queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0
                or exists (select from queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()))));
     c_groups constant queen.log_groups[] := array(select g from unnest(c_queues) as q (id), queen.job_groups_v1(q.id) as g);
@@ -63,9 +68,9 @@ begin
                 null::bytea as txn,
                 json_build_object('attempts', r.attempts, 'startedAt', queen.time_text_v1(r.started_at)::json,
                                   'leaseExpiresAt', queen.time_text_v1(r.expires_at)::json) as fields
-         from (select * from sample s where s.running > 0 order by s.started_at, s.group_id, s.partition_id, s."offset" limit p_limit) as r,
-              generate_series(r."offset", r."offset" + least(r.running, p_limit) - 1) as o
-         order by 2 limit p_limit)
+         from (select * from sample s where s.running > 0 order by s.started_at, s.group_id, s.partition_id, s."offset" limit c_running_end) as r,
+              generate_series(r."offset", r."offset" + least(r.running, c_running_end) - 1) as o
+         order by 2 limit p_limit offset p_running_offset)
         union all
         (select 2, row_number() over (order by e.failed_at > c_now - interval '1 hour' desc, e.jobs desc, e.group_id, e.cause), e.group_id,
                 e.partition_id, e."offset", e.txn,
@@ -73,7 +78,7 @@ begin
                                   'atLeast', array_remove(array[case when c.retrying then 'retrying' end, case when c.dead then 'dead' end], null),
                                   'lastError', nullif(e.error, ''), 'lastFailedAt', queen.time_text_v1(e.failed_at)::json)
          from errors e join cuts c on c.id = e.group_id
-         order by 2 limit p_limit)
+         order by 2 limit p_limit offset p_errors_offset)
     ), located as (
         select s.list, s.place, s.txn, m.blob, m.index, coalesce(queen.log_segment_size_v1(m.blob), 0) as bytes,
                coalesce(m.segment = lag(m.segment) over (order by s.list, s.place), false) as repeats,
@@ -91,7 +96,11 @@ begin
                    'sampleSize', c_size,
                    'runningTotal', (select coalesce(sum(s.running), 0) from sample s), 'runningSampled', exists (select from cuts c where c.partitions),
                    'errorsTotal', (select count(*) from errors), 'errorsSampled', exists (select from cuts c where c.retrying or c.dead),
-                   'minutes', queen.job_minutes_v1(c_queues)), queen.job_queues_measured_v1(c_queues, p_limit)),
+                   'minutes', queen.job_minutes_v1(c_queues)),
+                   queen.job_queues_measured_v1(
+                       c_queues, p_limit, p_queues_offset, p_sort,
+                       p_dead => array(select distinct e.group_id from errors e where e.dead > 0),
+                       p_failing => array(select distinct e.group_id from errors e where e.jobs > e.dead))),
                null::bytea, null::int, null::bytea, null::bytea
         union all
         select l.list, l.place, l.entry,
