@@ -18,8 +18,8 @@ class Caller:
 
     def __init__(self, broker: Broker, memory: Memory[Any], group: str | None) -> None:
         self.broker = broker
-        self.queues = Queues(broker, memory)
-        self.groups = Groups(broker, group, memory)
+        self.queues: Queues = Queues(broker, memory)
+        self.groups: Groups = Groups(broker, group, memory)
         # Until when each task's queue is taken to exist, and the open requests that create one.
         self.task_queues: Memory[float] = memory.section(f"{broker.task} tasks")
         self.creations: Memory[asyncio.Task[None]] = self.task_queues.section("requests")
