@@ -15,7 +15,7 @@ const PROCESSES = 2;
 const JOBS_IN_A_RUN = 1000;
 const WARM_UP_JOBS = 200;
 const IDLE_SECONDS = 10; // One interval of the worker's heartbeat.
-const HEADER = ['tasks', 'jobs/s', 'ratio to one task', 'idle worker, CPU ms/s', 'idle PostgreSQL, CPU ms/s'];
+const HEADER = ['tasks', 'jobs/s', 'ratio to one task', 'worker, CPU ms/job', 'idle worker, CPU ms/s', 'idle PostgreSQL, CPU ms/s'];
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance */
 
@@ -61,9 +61,11 @@ async function measure(instance, taskCount) {
   const ended = once(worker, 'exit');
   try {
     await rateOf(instance.url, WARM_UP_JOBS);
+    const cpuBefore = usage([worker.pid]).cpu;
     const rates = [];
     for (let run = 0; run < RUNS; run++) rates.push(await rateOf(instance.url, JOBS_IN_A_RUN));
-    return { rate: median(rates), idle: await idleCosts(instance, worker.pid) };
+    const msPerJob = (1000 * (usage([worker.pid]).cpu - cpuBefore)) / (RUNS * JOBS_IN_A_RUN);
+    return { rate: median(rates), msPerJob, idle: await idleCosts(instance, worker.pid) };
   } finally {
     worker.kill('SIGTERM');
     await ended;
@@ -73,8 +75,8 @@ async function measure(instance, taskCount) {
 export const django = () => onPlainInstance({ workers: '' }, async (instance) => {
   let rateWithOneTask;
   for (const taskCount of TASK_COUNTS) {
-    const { rate, idle } = await measure(instance, taskCount);
+    const { rate, msPerJob, idle } = await measure(instance, taskCount);
     rateWithOneTask ??= rate;
-    line("Django's worker", HEADER, [taskCount, round(rate), showRatio(rate / rateWithOneTask), ...idle]);
+    line("Django's worker", HEADER, [taskCount, round(rate), showRatio(rate / rateWithOneTask), round(msPerJob, 2), ...idle]);
   }
 });
