@@ -105,7 +105,7 @@ static bool list_claims_uncounted_jobs(const struct board_visit *v, const struct
     const struct board_entry *e = board_entry_at(v, list->queues[ENTRY_CLAIMED].first);
     while (e != NULL && !job_id_is(&e->partition))
         e = board_entry_at(v, e->after);
-    return e != NULL && e->last == BOARD_END;
+    return e != NULL && (e->last == BOARD_END || list->uncounted_push);
 }
 
 static void list_take(const struct board_visit *v, struct board_list *list, struct board_head *head,
@@ -416,8 +416,8 @@ void board_list_pushed(const struct shm *shm, const struct board_visit *v, struc
         return;
     }
     if (job_id_is(partition)) {
-        int64_t counted_upto = count > 0 ? last : BOARD_END;
-        struct board_entry *jobs = board_jobs_ready(v, list, partition, counted_upto);
+        struct board_entry *jobs = board_jobs_ready(v, list, partition, last);
+        list->uncounted_push |= count == 0;
         if (jobs != NULL)
             board_jobs_count(jobs, jobs->jobs + (int64_t)count);
         return;

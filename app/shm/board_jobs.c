@@ -31,8 +31,11 @@ struct board_entry *board_jobs_ready(const struct board_visit *v, struct board_l
         e = board_entry_new(v, list, &partition, ENTRY_GONE);
     if (e == NULL)
         return NULL;
+    if (e->state == ENTRY_GONE) {
+        e->last = -1;
+        list->uncounted_push = false;
+    }
     if (e->state != ENTRY_READY) {
-        e->last = e->state == ENTRY_GONE ? -1 : e->last;
         e->more = false;
         e->jobs = 0;
         board_jobs_line_up(v, list, e);

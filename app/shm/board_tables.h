@@ -56,6 +56,7 @@ struct board_list {
     board_ref next;       /* in its bucket, or in the free list */
     bool closed;          /* SQL searches for it; it has no partitions */
     bool acked_elsewhere; /* the last answer named partitions that were leased here */
+    bool uncounted_push;  /* one has come since the job partition was last empty */
     uint32_t wanted;      /* see board_want(); the low bits of a time in ms */
 };
 
