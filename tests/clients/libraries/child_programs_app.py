@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from queen_jobs import Jobs
+from queen_jobs._processes.channel import BlockingChannel
 
 FOR_EVER = 600
 GATE = Path(os.environ["GATE"])
@@ -197,6 +198,21 @@ def watch_signal(job):
     job.signal.wait()
     time.sleep(0.1)  # A clean-up that takes time.
     say("cleaned", job.id)
+
+
+def end_before_stop(job):
+    """Ends at once, but its outcome leaves the child only when a stop has been read."""
+    send = BlockingChannel.send
+    has_read_stop = threading.Event()
+
+    def send_late(channel, **message):
+        if "outcome" in message:
+            has_read_stop.wait()
+        send(channel, **message)
+        if "flushed" in message:
+            has_read_stop.set()
+
+    BlockingChannel.send = send_late
 
 
 def wait_at_gate(job):

@@ -154,6 +154,14 @@ class Stops(ChildCase):
         self.gate.touch()
         self.assertEqual(jobs.wait(self.queue, id, PATIENCE_SECONDS).get("result"), child)
 
+    def test_a_stop_that_crosses_the_outcome_does_not_hit_the_next_job(self):
+        worker = self.start()
+        id = self.add_to("-timed", "end_before_stop")
+        jobs.wait(f"{self.queue}-timed", id, PATIENCE_SECONDS)
+        [next_child] = self.results("pid")
+        self.assertNotEqual(worker.event("started", id), [str(next_child)])
+        self.assertEqual(worker.events("raised"), [])
+
 
 class Lives(ChildCase):
     def test_a_failure_is_logged_once_in_the_child(self):
