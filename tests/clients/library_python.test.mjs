@@ -36,7 +36,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it('passes the rules of calls and tasks', (t) => unittest(t, ['test_call_rules', 'test_thread_bridge', 'test_add_in_transaction']));
 
-    it("passes the tests of the worker's rules", (t) => unittest(t, ['test_worker_rules', 'test_blocked_loop']));
+    it("passes the tests of the worker's rules", (t) => unittest(t, ['test_worker_rules', 'test_polls', 'test_blocked_loop']));
 
     it('passes test_eager_tasks.py', async (t) => {
         const recent = await recentPython();

@@ -17,7 +17,7 @@ class BlockedLoop(Case):
         self.started = []
         self.skipped_seconds = 0
         # Only the watch of the loop sees the skipped time, so no real lease can run out.
-        clock = SimpleNamespace(monotonic=lambda: time.monotonic() + self.skipped_seconds)
+        clock = SimpleNamespace(monotonic=lambda: time.monotonic() + self.skipped_seconds, perf_counter=time.perf_counter)
         for module in "_worker.blocked_loop", "_worker.state", "_execution.loops":
             self.replace(f"queen_jobs.{module}.time", clock)
 

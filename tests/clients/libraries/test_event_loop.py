@@ -34,11 +34,11 @@ class BusyLoop(Case):
 
         _, waiting = self.add(1, 2)
         client = self.work(block, lease_seconds=3, timeout_seconds=1, concurrency=2)
-        until(lambda: self.outcomes(waiting)[:1] == ["postponed"])
+        until(lambda: started and jobs.get(self.queue, waiting)["state"] != "running")
         self.assertFalse(client.healthy())
         free.set()
         self.assertEqual(jobs.wait(self.queue, waiting)["state"], "completed")
-        self.assertEqual(started, [1, 2])
+        self.assertEqual((started, self.outcomes(waiting)), ([1, 2], ["completed"]))
 
     def test_needs_no_thread_of_the_default_executor(self):
         free = threading.Event()
