@@ -49,6 +49,12 @@ it('fills the buffer, and no more', () => {
     assert.ok(mostWaiting >= 490 && mostWaiting <= 1000, `${mostWaiting} jobs`);
 });
 
+it('counts the waiting jobs of a queue that has turned slow against the 8 MiB', () => {
+    const large = backlog(1000, { limit: 1, bytes: 1 << 19, slowShare: 0.01 });
+    const { mostWaiting } = new History({ concurrency: 3, latencyMs: 40, sources: [large, large, large] });
+    assert.ok(mostWaiting > 3 && mostWaiting <= 16 + 3 + 2, `${mostWaiting} jobs`);
+});
+
 const NOT_PREFETCHED = {
     'the first 40 jobs': backlog(40),
     'jobs that take longer than six round trips': backlog(200, { jobMs: 150 }),

@@ -1,12 +1,12 @@
 // A job that kills its process takes no other job with it.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { startRelay } from '../../e2e/docs/relay.mjs';
+import { routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { hastenJobs } from '../../lib/jobs.mjs';
 import { jobsOf, startedIds } from '../form.mjs';
 
 export function crashScenarios(form) {
-    const { context } = form, { add, get, ended, outcomes } = jobsOf(context);
+    const { context } = form, { add, get, ended } = jobsOf(context);
 
     /* An expiry counts only for a job that has its lease to itself. */
     async function expire(queue, times, jobs = 1) {
@@ -16,13 +16,33 @@ export function crashScenarios(form) {
         }
     }
 
+    /* A relay that lists the requests, and the jobs that were given back unstarted, which leaves no history. */
+    async function watch(t) {
+        const requests = [];
+        const givenBack = [];
+        const QUEEN_URL = await startRelay(t, context.instance.url, (request, response, forward) => {
+            requests.push(request.url);
+            if (routeOf(request) !== 'ack') return false;
+            const chunks = [];
+            request.on('data', (chunk) => chunks.push(chunk));
+            forward((reply) => {
+                const acks = JSON.parse(Buffer.concat(chunks)).acknowledgments;
+                givenBack.push(...acks.filter((ack) => ack.unstarted).map((ack) => ack.transactionId));
+                reply.pipe(response.writeHead(reply.statusCode, reply.headers));
+            });
+            return true;
+        });
+        return { QUEEN_URL, requests, givenBack };
+    }
+
     for (const maxDeliveries of [3, 2]) it(`lets only the job that kills it die, with maxDeliveries ${maxDeliveries}`, async (t) => {
         const queues = [await form.queue({ maxDeliveries }), await form.queue({ maxDeliveries })];
         const [neighbour, killer] = await add(queues[0], ['hold', 'crash']), [other] = await add(queues[1], [1]);
         await expire(queues[0], maxDeliveries - 1, 2);
         await expire(queues[1], maxDeliveries - 1);
-        const first = form.worker(t, queues);
-        await first.until(async () => first.code === null || (await outcomes(queues[0], killer)).includes('postponed'));
+        const { QUEEN_URL, givenBack } = await watch(t);
+        const first = form.worker(t, queues, {}, { QUEEN_URL });
+        await first.until(() => first.code === null || givenBack.includes(killer));
         form.release(neighbour);
         await first.until(() => first.code === null, 'the crash');
         for (const queue of queues) await hastenJobs(context.queen, queue, 'running');
@@ -37,9 +57,10 @@ export function crashScenarios(form) {
             ids.push(...await add(queue, ['hold']));
             await expire(queue, 2);
         }
-        const worker = form.worker(t, [queues[0]], {}, { SECOND_QUEUE: queues[1] });
+        const { QUEEN_URL, givenBack } = await watch(t);
+        const worker = form.worker(t, [queues[0]], {}, { QUEEN_URL, SECOND_QUEUE: queues[1] });
         const later = 1 - ids.indexOf(await worker.until(() => startedIds(worker)[0]));
-        await worker.until(async () => worker.starts().length > 1 || (await outcomes(queues[later], ids[later])).includes('postponed'));
+        await worker.until(() => worker.starts().length > 1 || givenBack.includes(ids[later]));
         assert.equal(worker.starts().length, 1);
         for (const id of ids) form.release(id);
         assert.equal((await ended(queues[later], ids[later])).state, 'completed');
@@ -76,12 +97,12 @@ export function crashScenarios(form) {
         const [a, b] = [await form.queue(), await form.queue()], [suspect] = await add(a, ['hold']), [expired] = await add(b, [1]);
         await expire(a, 2);
         await expire(b, 1);
-        const requests = [], QUEEN_URL = await startRelay(t, context.instance.url, (request) => void requests.push(request.url));
+        const { QUEEN_URL, requests, givenBack } = await watch(t);
         const worker = form.worker(t, [a, b], {}, { QUEEN_URL });
         await worker.says(suspect);
         const [fresh] = await add(b, [1]);
         await worker.says(fresh);
-        await worker.until(async () => (await outcomes(b, expired)).filter((outcome) => outcome !== 'expired').length >= 2);
+        await worker.until(() => givenBack.filter((id) => id === expired).length >= 2);
         assert.deepEqual(startedIds(worker), [suspect, fresh]);
         assert.ok(!requests.some((url) => url.includes('timeout=30000')), 'a frozen process would get jobs through a long poll');
         form.release(suspect);

@@ -203,8 +203,8 @@ export class Broker {
      * @param {string} token
      */
     async #read(answer, token) {
-        const warnings = answer.headers.get('Queen-Warning')?.split(', ');
-        const warning = warnings?.filter((text) => text !== OLD_HOST_WARNING).join(', ');
+        const warnings = String(answer.headers.get('Queen-Warning') ?? '').split(', ');
+        const warning = warnings.filter((text) => text !== OLD_HOST_WARNING).join(', ');
         if (warning) this.warn(`Queen warns: ${warning}`);
         const text = await answer.text();
         if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));

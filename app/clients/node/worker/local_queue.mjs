@@ -407,10 +407,13 @@ export class Line {
         return this.share - this.slowSlots;
     }
 
-    /** Held jobs that are larger than expected count as several. */
+    /** A queue that is no longer quick may still have jobs in the buffer. */
     get bufferFraction() {
-        if (!this.isQuick) return 0;
-        return Math.max(this.held, this.heldBytes / this.jobBytes) / this.capacity;
+        // Jobs that are larger than expected count as several.
+        const jobs = Math.max(this.held, this.heldBytes / this.jobBytes);
+        if (this.isQuick) return jobs / this.capacity;
+        if (this.waiting.length === 0) return 0;
+        return Math.max(this.held / BUFFER_JOBS, this.heldBytes / BUFFER_BYTES);
     }
 
     get hasOneSlot() {

@@ -338,10 +338,13 @@ class Line(Generic[J]):
 
     @property
     def buffer_fraction(self) -> float:
-        """Held jobs that are larger than expected count as several."""
-        if not self.is_quick:
+        """A queue that is no longer quick may still have jobs in the buffer."""
+        if self.is_quick:
+            # Jobs that are larger than expected count as several.
+            return max(self.held, self.held_bytes / self.job_bytes) / self.capacity
+        if not self.waiting:
             return 0
-        return max(self.held, self.held_bytes / self.job_bytes) / self.capacity
+        return max(self.held / BUFFER_JOBS, self.held_bytes / BUFFER_BYTES)
 
     @property
     def can_start(self) -> bool:
