@@ -21,7 +21,8 @@ export function ack(cursor, lease, marks) {
     recordCoverage(cursor, lease, plan);
 
     cursor.completeBefore(plan.next);
-    if (plan.nack?.unstarted && plan.nack.offset === plan.next) batch.attempt--;
+    const isNoAttempt = plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
+    if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
     const dlq = plan.nack?.offset < batch?.end && cursor.nack(plan.nack.offset, plan.nack.status);
     if (liveLease) {
         const dropped = !dlq && cursor.next > plan.next;
