@@ -1,6 +1,7 @@
 // The local queue, on a simulated clock. local_queue_history.mjs has the invariants.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { LocalQueue } from '../../app/clients/node/worker/local_queue.mjs';
 import { sized } from '../lib/soak.mjs';
 import { History, NEVER, randomSetup } from './local_queue_history.mjs';
 
@@ -50,13 +51,30 @@ it('fills the buffer, and no more', () => {
 });
 
 it('counts the waiting jobs of a queue that has turned slow against the 8 MiB', () => {
-    const large = backlog(1000, { limit: 1, bytes: 1 << 19, slowShare: 0.01 });
-    const { mostWaiting } = new History({ concurrency: 3, latencyMs: 40, sources: [large, large, large] });
-    assert.ok(mostWaiting > 3 && mostWaiting <= 16 + 3 + 2, `${mostWaiting} jobs`);
+    const [quick, slow] = [10, 1].map((limit) => backlog(0, { queue: `${limit} slots`, limit, isReady: true }));
+    const localQueue = new LocalQueue([quick, slow], 10);
+    const arrive = (job) => {
+        localQueue.hold(job);
+        localQueue.enqueue(job, 0);
+    };
+    const nextBatch = () => {
+        const reservation = localQueue.reserve({ prefetch: true }, 0);
+        localQueue.close(reservation, quick.queue);
+        return reservation.entries[0].jobs;
+    };
+    for (let i = 0; i < 100; i++) {
+        arrive({ source: quick, bytes: 1 });
+        const job = localQueue.start();
+        localQueue.finish(job, 0, 0);
+        localQueue.release(job);
+    }
+    assert.ok(nextBatch() > 10);
+    for (let i = 0; i < 8; i++) arrive({ source: slow, bytes: 1 << 20 });
+    assert.equal(nextBatch(), 9, 'only the free slots');
 });
 
 const NOT_PREFETCHED = {
-    'the first 40 jobs': backlog(40),
+    'before 40 jobs have finished': backlog(39),
     'jobs that take longer than six round trips': backlog(200, { jobMs: 150 }),
     'a queue with a limit in the broker': backlog(200, { prefetchRate: NEVER }),
     'jobs of over 4 MiB': backlog(200, { bytes: 5 << 20 }),
@@ -64,7 +82,7 @@ const NOT_PREFETCHED = {
 };
 for (const [name, source] of Object.entries(NOT_PREFETCHED)) {
     it(`does not prefetch ${name}`, () => {
-        assert.equal(withTenSlots(source).mostWaiting, 0);
+        assert.equal(withTenSlots(source).largestBatch, source.limit);
     });
 }
 

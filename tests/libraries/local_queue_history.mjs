@@ -41,6 +41,7 @@ export class History {
     answers = 0;
     /** Of all requests. */
     entries = 0;
+    largestBatch = 0;
     now = 0;
     #localQueue;
     #random;
@@ -138,6 +139,7 @@ export class History {
         this.calls.push(['reserve', [options, this.now], entries ?? null]);
         if (!reservation) return undefined;
         this.entries += entries.length;
+        this.largestBatch = Math.max(this.largestBatch, ...reservation.entries.map(({ jobs }) => jobs));
         reservation.id = this.#reservations++;
         this.#checkRequest(reservation.entries, options);
         return reservation;
@@ -222,7 +224,8 @@ export class History {
         this.givenBack.push(...jobs);
         this.#unacked.push(...jobs);
         this.#checkWaiting();
-        if (this.#events.length > 0) this.#after(CHECK_MS, () => this.#giveBackOverdue());
+        const goesOn = this.#events.length > 0 || this.started.length < this.jobs.length;
+        if (goesOn) this.#after(CHECK_MS, () => this.#giveBackOverdue());
     }
 
     // The invariants
