@@ -38,7 +38,8 @@ describe('the dashboard with many tasks', () => {
     before(async () => {
         instance = await startInstance({ workers: 1 });
         queen = new Queen(instance);
-        for (const queue of [...IDLE, task('scheduled')]) await queen.configure(queue, OPTIONS);
+        await instance.psql(`insert into queen.queues (name, lease_scope) select unnest('{${IDLE}}'::text[]), 'message'`);
+        await queen.configure(task('scheduled'), OPTIONS);
         await debounce(queen, { queue: task('scheduled'), timerKey: 'k', data: 1 });
         await startJobs(task('busy'), 12);
         await startJobs(task('retrying'), 1, 'failed');
