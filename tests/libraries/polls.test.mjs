@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { QueenError } from '../../app/clients/node/errors.mjs';
 import { LocalQueue } from '../../app/clients/node/worker/local_queue.mjs';
 import { Polls } from '../../app/clients/node/worker/polls.mjs';
 import { changes } from '../../app/clients/node/worker/process_state.mjs';
@@ -55,4 +56,18 @@ it('warns and probes once when all polls fail', async (t) => {
     for (const { reject } of rig.open.splice(0)) reject(new Error('the broker is down'));
     await nextTurn();
     assert.deepEqual([rig.warnings.length, openPolls(rig)], [1, ['12 slots, 1 ms']]);
+});
+
+it("keeps to one poll after the tenant's limit, and warns only if that one is refused", async (t) => {
+    const refusal = new QueenError(429, '{"code": "too_many_polls"}');
+    const rig = await pollsAfter(t, 'abcdefabcdef');
+    for (const { reject } of rig.open.splice(1)) reject(refusal);
+    await nextTurn();
+    rig.open.shift().resolve({ messages: [{ queue: 'a' }] });
+    await nextTurn();
+    assert.deepEqual([rig.warnings, openPolls(rig)], [[], ['12 slots, 30000 ms']]);
+
+    rig.open.shift().reject(refusal);
+    await nextTurn();
+    assert.equal(rig.warnings.length, 1);
 });

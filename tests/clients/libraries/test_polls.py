@@ -2,6 +2,7 @@
 import asyncio
 from unittest import mock
 
+from queen_jobs import QueenError
 from queen_jobs._worker.polls import Polls
 from queen_jobs._worker.source import Source
 from queen_jobs._worker.state import State
@@ -53,3 +54,18 @@ class OpenPolls(ScriptedCase):
         with self.assertLogs("queen_jobs") as logs:
             self.wait(1)
         self.assertEqual((len(logs.records), list(self.open.values())), (1, ["12 slots, 1 ms"]))
+
+    def test_one_poll_after_the_tenants_limit_and_a_warning_only_if_that_is_refused(self):
+        refusal = QueenError(429, '{"code": "too_many_polls"}')
+        self.start_polls("abcdefabcdef")
+        first, *others = self.open
+        for answer in others:
+            answer.set_exception(refusal)
+        first.set_result({"messages": [{"queue": "a"}]})
+        with self.assertNoLogs("queen_jobs"):
+            self.wait(0.001)
+        self.assertEqual(list(self.open.values()), ["12 slots, 30000 ms"])
+
+        next(iter(self.open)).set_exception(refusal)
+        with self.assertLogs("queen_jobs"):
+            self.wait(0.001)

@@ -1,6 +1,6 @@
 // Keeps polls open while a worker has free slots. An answer has the jobs of only one queue. So
 // while several queues deliver, as many polls share the slots, and a push usually finds one open.
-import { isQueueMissing, requestFailure } from '../errors.mjs';
+import { hasStatus, isQueueMissing, requestFailure } from '../errors.mjs';
 import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
 import { changes, suspects } from './process_state.mjs';
 
@@ -40,6 +40,11 @@ export function pollBodyOf({ entries }, leaseSeconds) {
     return { queues };
 }
 
+/** @param {unknown} error */
+function isTooManyPolls(error) {
+    return hasStatus(error, 429) && error.answer.code === 'too_many_polls';
+}
+
 export class Polls {
     #parts;
     /** @type {Set<Promise<void>>} each poll, with the pause after it */
@@ -53,6 +58,8 @@ export class Polls {
      * only at its end that it works.
      */
     #probing = true;
+    /** Whether the tenant has ever reached its limit of polls. One poll must then be enough. */
+    #isLimited = false;
 
     /**
      * @param {object} parts
@@ -91,9 +98,10 @@ export class Polls {
         const reservation = localQueue.reserve({ prefetch: false, maxSlots }, now);
         if (!reservation) return false;
 
-        const isPartial = wanted > 1 || reservation.entries.length < queueCount;
+        const isOneOfSeveral = wanted > 1;
+        const isPartial = isOneOfSeveral || reservation.entries.length < queueCount;
         const waitMs = isPartial ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
-        const poll = this.#pollAndPause(reservation, waitMs).then(() => {
+        const poll = this.#pollAndPause(reservation, waitMs, isOneOfSeveral).then(() => {
             this.#polls.delete(poll);
             changes.notify();
         });
@@ -103,7 +111,7 @@ export class Polls {
 
     /** @param {number} now */
     #wantedPolls(now) {
-        if (this.#probing) return 1;
+        if (this.#probing || this.#isLimited) return 1;
         const recent = this.#answers.filter(({ at }) => now - at < DELIVERING_MS);
         return Math.max(new Set(recent.map(({ queue }) => queue)).size, 1);
     }
@@ -111,8 +119,9 @@ export class Polls {
     /**
      * @param {Reservation<Source>} reservation
      * @param {number} waitMs
+     * @param {boolean} isOneOfSeveral
      */
-    async #pollAndPause(reservation, waitMs) {
+    async #pollAndPause(reservation, waitMs, isOneOfSeveral) {
         const { broker } = this.#parts;
         const start = performance.now();
         const isProbe = this.#probing;
@@ -126,6 +135,10 @@ export class Polls {
             const earliestEnd = start + Math.min(waitMs, EMPTY_POLL_MS);
             if (!gotJobs) await broker.pause(earliestEnd - performance.now());
         } catch (error) {
+            if (isTooManyPolls(error)) {
+                this.#isLimited = true;
+                if (isOneOfSeveral) return;
+            }
             const isKnownFailure = this.#probing && !isProbe; // Another poll has failed first.
             if (isKnownFailure) return;
             this.#probing = true;

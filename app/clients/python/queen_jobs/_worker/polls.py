@@ -10,7 +10,7 @@ import time
 from collections import deque
 from collections.abc import Awaitable, Callable
 
-from .._errors import is_queue_missing, log
+from .._errors import QueenError, is_queue_missing, log
 from .._http.broker import POLL_SECONDS, Broker, backoff_seconds
 from .acks import Message
 from .local_queue import Reservation
@@ -44,6 +44,10 @@ def poll_body_of(reservation: Reservation, lease_seconds: int) -> object:
     return {"queues": queues}
 
 
+def _is_too_many_polls(error: Exception) -> bool:
+    return isinstance(error, QueenError) and error.answer.get("code") == "too_many_polls"
+
+
 class Polls:
     def __init__(
         self,
@@ -65,6 +69,8 @@ class Polls:
         # A probe is a short poll. One comes first and after each error, because a long poll shows
         # only at its end that it works.
         self._probing = True
+        # Whether the tenant has ever reached its limit of polls. One poll must then be enough.
+        self._is_limited = False
 
     async def run(self) -> None:
         """Returns when the worker stops. A cancel then ends the open polls."""
@@ -84,9 +90,10 @@ class Polls:
         if not reservation:
             return False
 
-        is_partial = wanted > 1 or len(reservation.entries) < self._queue_count
+        is_one_of_several = wanted > 1
+        is_partial = is_one_of_several or len(reservation.entries) < self._queue_count
         seconds = PARTIAL_POLL_SECONDS if is_partial else POLL_SECONDS
-        poll = state.spawn(self._poll_and_pause(reservation, seconds))
+        poll = state.spawn(self._poll_and_pause(reservation, seconds, is_one_of_several))
         self._polls.add(poll)
         poll.add_done_callback(self._forget)
         return True
@@ -96,18 +103,24 @@ class Polls:
         self._state.notify()
 
     def _wanted_polls(self, now: float) -> int:
-        if self._probing:
+        if self._probing or self._is_limited:
             return 1
         delivering = {queue for queue, at in self._answers if now - at < DELIVERING_MS}
         return max(len(delivering), 1)
 
-    async def _poll_and_pause(self, reservation: Reservation, seconds: float) -> None:
+    async def _poll_and_pause(
+        self, reservation: Reservation, seconds: float, is_one_of_several: bool
+    ) -> None:
         start = time.monotonic()
         is_probe = self._probing
         is_long = not is_probe and not self._state.suspects.current
         try:
             got_jobs = await self._poll(reservation, seconds if is_long else SHORT_POLL_SECONDS)
         except Exception as error:
+            if _is_too_many_polls(error):
+                self._is_limited = True
+                if is_one_of_several:
+                    return
             is_known_failure = self._probing and not is_probe  # Another poll has failed first.
             if is_known_failure:
                 return
