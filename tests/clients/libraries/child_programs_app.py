@@ -17,7 +17,7 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
-from queen_jobs import Jobs
+from queen_jobs import JobCancelled, Jobs
 from queen_jobs._processes.channel import BlockingChannel
 
 FOR_EVER = 600
@@ -67,6 +67,9 @@ def announcing(job):
     try:
         say("started", job.id, os.getpid())
         yield
+    except JobCancelled:
+        say("raised", job.id, "JobCancelled")
+        raise
     except BaseException as error:
         say("raised", job.id, type(error).__name__)
         raise
@@ -161,6 +164,20 @@ def leave_orphan(job):
 
 def sleep(job):
     time.sleep(FOR_EVER)
+
+
+def descend(job, depth=100):
+    return descend(job, depth - 1) if depth else sleep(job)
+
+
+def query(job):
+    import psycopg
+
+    with psycopg.connect(autocommit=True) as connection:
+        try:
+            connection.execute("select pg_sleep(%s)", [FOR_EVER])
+        finally:
+            say("cleaned", job.id, *connection.execute("select 1").fetchone())
 
 
 def read(job):

@@ -9,6 +9,7 @@ import tempfile
 import uuid
 from pathlib import Path
 
+import psycopg
 from case import PATIENCE_SECONDS, Case, jobs, until
 from command import Command
 from queen_jobs._processes.channel import INTERRUPT
@@ -26,6 +27,7 @@ TIMES = {
     "_processes.interrupts.READ_SECONDS": NEVER,
     "_worker.worker.CLEANUP_SECONDS": NEVER,
 }
+SLEEPING = "select from pg_stat_activity where application_name = %s and wait_event = 'PgSleep'"
 UNSHARE = ["unshare", "--map-root-user", "--pid", "--kill-child"]
 
 
@@ -98,6 +100,18 @@ class Stops(ChildCase):
             with self.subTest(name):
                 self.assert_timeout(worker, "-timed", name)
         self.assert_timeout(worker, "-async-timed", "sleep")
+
+    def test_a_deep_stack_does_not_hold_up_the_exception(self):
+        self.assert_timeout(self.start(), "-timed", "descend")
+
+    def test_a_clean_up_can_use_the_connection_of_an_interrupted_query(self):
+        worker = self.start("--grace-seconds=0", PGAPPNAME=self.queue)
+        [id] = self.add("query")
+        with psycopg.connect(autocommit=True) as connection:
+            until(lambda: connection.execute(SLEEPING, [self.queue]).rowcount)
+        worker.process.terminate()
+        self.assertEqual(worker.event("raised", id), ["JobCancelled"])
+        self.assertEqual(worker.event("cleaned", id), ["1"])
 
     def test_a_job_can_end_by_itself_first(self):
         worker = self.start(times={INTERRUPT_SECONDS: NEVER})

@@ -43,6 +43,8 @@ class Child:
         self.is_spent = False  # Whether it has reached its limit of jobs or memory.
         self.stack = ""  # Of its job, at the timeout.
         self._stops = stops
+        self._dump = b""  # The stack as faulthandler writes it.
+        asyncio.get_running_loop().add_reader(stops, self._read_dump)
         self._has_obeyed = False  # Whether its job has ended after a stop.
         self._answer: asyncio.Future[Message | None] | None = None  # For its latest job.
         self._deadlines: list[asyncio.TimerHandle] = []
@@ -97,9 +99,8 @@ class Child:
 
     def close(self) -> None:
         self.kill()
-        if not self.stack:
-            with suppress(OSError):  # faulthandler has written nothing.
-                self.stack = self._stops.recv(MAX_STACK_LENGTH).decode(errors="replace")
+        self.exit.get_loop().remove_reader(self._stops)
+        self.stack = self.stack or self._dump.decode(errors="replace")
         self.end_job(None)
 
     def was_sound(self) -> bool:
@@ -116,6 +117,16 @@ class Child:
         if code < 0:
             return f"was killed by signal {-code} ({signal.strsignal(-code)})"
         return f"exited with status {code}"
+
+    def _read_dump(self) -> None:
+        """A deep stack fills the socket, and the job is interrupted only after its last line."""
+        try:
+            text = self._stops.recv(MAX_STACK_LENGTH)
+        except ConnectionError:  # The child has ended without reading its stop.
+            text = b""
+        self._dump = (self._dump + text)[:MAX_STACK_LENGTH]
+        if not text:
+            self.exit.get_loop().remove_reader(self._stops)
 
     def _after(self, seconds: float, call: Callable[[], None]) -> None:
         self._deadlines.append(asyncio.get_running_loop().call_later(seconds, call))

@@ -20,6 +20,10 @@ from .main_attempt import MainAttempt
 READ_SECONDS = 0.5
 
 
+class JobExit(JobCancelled, SystemExit):
+    """Libraries treat SystemExit as an interrupt. For example, psycopg cancels its query."""
+
+
 class Interrupts:
     """Must be made in the main thread."""
 
@@ -71,7 +75,9 @@ class Interrupts:
         if attempt and attempt.occupies_main_thread() and not _is_cleaning_up():
             self._job_knows.wait(READ_SECONDS)
             if attempt.stop_reason:
-                raise JobCancelled(attempt.stop_reason)
+                # SystemExit would stop the child's event loop before the job has cleaned up.
+                kind = JobCancelled if attempt.is_loop_in_main_thread() else JobExit
+                raise kind(attempt.stop_reason)
 
 
 def _is_cleaning_up() -> bool:

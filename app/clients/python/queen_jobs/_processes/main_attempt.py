@@ -36,9 +36,12 @@ class MainAttempt(Attempt):
         """False while an async function awaits something. Any thread may call it."""
         if self.ended:
             return False
-        if self._main.loop_thread == self._main.ident:
+        if self.is_loop_in_main_thread():
             return asyncio.current_task(self._main.loop) is not None
         return self._main.is_in_plain_call
+
+    def is_loop_in_main_thread(self) -> bool:
+        return self._main.loop_thread == self._main.ident
 
     def stack(self) -> str:
         """Where the job is now. Any thread may call it."""
