@@ -18,12 +18,10 @@ export async function taskJobs({ url }, queue, { limit, names = [queue] } = {}) 
   const tasks = names.map((name) => jobs.define(name));
   const taskOf = (/** @type {Job} */ { n = 0 }) => tasks.at(n % tasks.length);
   const flowOf = (/** @type {Job} */ job) => limit && { flow: { key: `${queue}-${limit.keyOf(job)}`, concurrency: limit.concurrency } };
-  async function addMany(/** @type {Job[]} */ payloads) {
-    for (const task of tasks) {
-      const own = payloads.filter((payload) => taskOf(payload) === task);
-      await task.addMany(own.map((payload) => ({ payload, ...flowOf(payload) })));
-    }
-  }
+  const addMany = (/** @type {Job[]} */ payloads) => Promise.all(tasks.map((task) => {
+    const own = payloads.filter((payload) => taskOf(payload) === task);
+    return task.addMany(own.map((payload) => ({ payload, ...flowOf(payload) })));
+  }));
   return {
     add: (payloads) => (payloads.length === 1 ? taskOf(payloads[0]).add(payloads[0], flowOf(payloads[0])) : addMany(payloads)),
     fanIn: (members, final) => tasks[0].addMany(

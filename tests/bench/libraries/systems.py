@@ -50,8 +50,9 @@ async def with_queen(run: Run, handle: Handler) -> AsyncIterator[System]:
     tasks = [jobs.task(f"{run['name']}-{i}")(handler) for i in range(run["tasks"])]
 
     async def add_many(numbers: range) -> None:
-        for i, task in enumerate(tasks):
-            await task.add_many({"payload": {"n": n}} for n in numbers if n % len(tasks) == i)
+        async with asyncio.TaskGroup() as adds:
+            for i, task in enumerate(tasks):
+                adds.create_task(task.add_many([{"payload": {"n": n}} for n in numbers if n % len(tasks) == i]))
 
     yield System(run["database"], lambda n: tasks[n % len(tasks)].add({"n": n}), add_many,
                  lambda slots, stop: jobs.work(tasks, concurrency=slots, stop=stop))
