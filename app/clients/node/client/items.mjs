@@ -37,8 +37,9 @@ export function itemOf(queue, payload, given) {
         if (uniqueKey != null) throw new TypeError('give flow or uniqueKey, not both');
     }
 
+    checkNames(queue);
+    if (options.id != null) checkNames(options.id);
     const transactionId = options.id ?? randomUUID();
-    checkNames(queue, transactionId);
     return { queue, payload, transactionId, uniqueKey, flow, ...timeOf(options) };
 }
 

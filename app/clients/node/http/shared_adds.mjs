@@ -37,7 +37,9 @@ const lanes = new Map();
  * @returns {Promise<Result[]>} the broker's result for each item
  */
 export async function push(broker, queue, items) {
-    const json = String(toJson(items)).slice(1, -1); // Before the caller can change a payload.
+    // A task has looked for lost values when it copied its payloads.
+    const encode = broker.task ? JSON.stringify : toJson;
+    const json = String(encode(items)).slice(1, -1); // Before the caller can change a payload.
     const kinds = items.map(kindOf);
     const given = broker.token();
     const token = typeof given === 'string' ? given : await given;
