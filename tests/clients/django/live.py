@@ -14,6 +14,7 @@ from django.tasks.signals import task_enqueued
 from django.test import override_settings
 from django.utils import timezone
 from queen_jobs import PermanentError
+from shop.dotted import dotted
 from shop.hidden import hidden
 from shop.indirect import process_id
 from shop.models import Order
@@ -82,6 +83,7 @@ class Live(unittest.TestCase):
     def test_a_task_that_workers_do_not_import(self):
         with self.assertLogs("queen_jobs") as logs:
             process_id.enqueue()
+            dotted.enqueue()
             send.enqueue("a")
             for _ in range(2):
                 result = hidden.enqueue()

@@ -1,6 +1,7 @@
 """Tasks that workers import through the views, and that the tests import before those."""
 import os
 
+import shop.dotted  # noqa: F401
 from django.tasks import task
 
 

@@ -6,6 +6,7 @@ import sys
 import traceback
 from collections.abc import Iterator
 from importlib import import_module
+from importlib.abc import InspectLoader
 from types import FunctionType, ModuleType
 from typing import Any
 
@@ -44,18 +45,43 @@ def worker_imports(module: str) -> bool:
     unread = _entry_modules()
     if _root_urls():
         unread.update(_url_modules(get_resolver()))
+    top_package, _, _ = module.partition(".")
     reached: set[str] = set()
     while unread:
         name = unread.pop()
         reached.add(name)
-        values = list(globals_of(name).values())
-        unread |= {_module_of(value) for value in values} - reached - {"__main__"}
+        unread |= _imports_of(name, top_package) - reached - {"__main__"}
     return module in reached
 
 
 def globals_of(module: str) -> dict[str, Any]:
     """Reads a loaded module without running any of its code."""
     return getattr(sys.modules.get(module), "__dict__", {})
+
+
+def _imports_of(module: str, top_package: str) -> set[str]:
+    """A package has each loaded submodule as a global, whoever has imported it.
+
+    So a submodule within `top_package` counts only if the module's code names it.
+    """
+    members = dict(globals_of(module))
+    is_within = f"{module}.".startswith(f"{top_package}.")
+    has_submodules = is_within and "__path__" in members
+    may_have_dotted_import = top_package in members
+    names = _names_in_code_of(module) if has_submodules or may_have_dotted_import else set()
+    imports = {name for name in names if name.startswith(f"{top_package}.")}
+    for name, value in members.items():
+        is_submodule = has_submodules and value is sys.modules.get(f"{module}.{name}")
+        if name in names or not is_submodule:
+            imports.add(_module_of(value))
+    return imports
+
+
+def _names_in_code_of(module: str) -> set[str]:
+    """Those of its top level, including the modules in its import statements."""
+    loader = globals_of(module).get("__loader__")
+    code = loader.get_code(module) if isinstance(loader, InspectLoader) else None
+    return set(code.co_names) if code else set()
 
 
 def _root_urls() -> str:
