@@ -70,7 +70,8 @@ export async function sendAcks(broker, request, messages, mayRepeat) {
         try {
             // A repeat asks for no jobs. Those in a lost answer wait for the end of their lease.
             const body = failures === 0 ? request : { ...request, next: undefined };
-            const answer = await broker.request('POST', 'ack/batch', body);
+            // The results were checked for losses when their handlers ended.
+            const answer = await broker.request('POST', 'ack/batch', JSON.stringify(body));
             return answer.results ? answer : { results: [...answer] };
         } catch (error) {
             const hasResults = acknowledgments.some(({ result }) => result !== undefined);
