@@ -45,6 +45,20 @@ it('lists no more entries for 400 idle tasks than for 100', () => {
     assert.ok(many.entries < 1.5 * few.entries, `${few.entries} and ${many.entries} entries`);
 });
 
+it('refills a task at its limit with its ack, although it was empty just before', () => {
+    const [limited, other] = [1, 10].map((limit) => backlog(0, { queue: `${limit} slots`, limit, isReady: true }));
+    const localQueue = new LocalQueue([limited, other], 10);
+    const poll = () => localQueue.reserve({ prefetch: false }, 0);
+    const job = { source: limited, bytes: 1 };
+    localQueue.close(poll());
+    localQueue.close(poll(), limited.queue);
+    localQueue.hold(job);
+    assert.deepEqual(poll().entries.map(({ source }) => source), [other]);
+
+    localQueue.release(job);
+    assert.deepEqual(localQueue.reserve({ prefetch: true }, 0)?.entries, [{ source: limited, jobs: 1 }]);
+});
+
 it('fills the buffer, and no more', () => {
     const { mostWaiting } = withTenSlots(backlog(4000));
     assert.ok(mostWaiting >= 490 && mostWaiting <= 1000, `${mostWaiting} jobs`);

@@ -3,6 +3,7 @@ import asyncio
 from unittest import mock
 
 from queen_jobs import QueenError
+from queen_jobs._worker.local_queue import LocalQueue
 from queen_jobs._worker.polls import Polls
 from queen_jobs._worker.source import Source
 from queen_jobs._worker.state import State
@@ -69,3 +70,15 @@ class OpenPolls(ScriptedCase):
         next(iter(self.open)).set_exception(refusal)
         with self.assertLogs("queen_jobs"):
             self.wait(0.001)
+
+    def test_an_ack_lists_the_task_that_polls_leave_out_although_it_was_empty_just_before(self):
+        limited, other = (mock.Mock(priority=0, limit=limit) for limit in (1, 10))
+        local_queue = LocalQueue([limited, other], 10)
+        job = mock.Mock(source=limited, bytes=1)
+        for answer in (None, limited.queue):
+            local_queue.close(local_queue.reserve(0, prefetch=False), answer)
+        local_queue.hold(job)
+        self.assertEqual(list(local_queue.reserve(0, prefetch=False).entries), [other])
+
+        local_queue.release(job)
+        self.assertEqual(local_queue.reserve(0, prefetch=True).entries, {limited: 1})

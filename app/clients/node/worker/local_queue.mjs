@@ -186,6 +186,8 @@ export class LocalQueue {
         const line = this.#lineOf(source);
         line.held++;
         line.heldBytes += bytes;
+        // Polls leave out a queue at its limit, so the next ack must list it.
+        if (line.held >= source.limit) line.emptyAt = -Infinity;
         this.#active.add(line);
     }
 

@@ -161,6 +161,9 @@ class LocalQueue(Generic[J]):
             self._active.append(line)
         line.held += 1
         line.held_bytes += job.bytes
+        # Polls leave out a queue at its limit, so the next ack must list it.
+        if line.held >= job.source.limit:
+            line.empty_at = -math.inf
 
     def enqueue(self, job: J, now: float) -> None:
         """Lets a held job wait for a slot."""
