@@ -32,7 +32,7 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it('passes test_monitoring.py', (t) => unittest(t, 'test_monitoring'));
 
-    it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'steps', 'transaction_objects', 'traces', 'fakes', 'schemas'].map((name) => `test_task_${name}`)));
+    it('passes the tests of tasks', (t) => unittest(t, ['calls', 'handlers', 'transactions', 'steps', 'transaction_objects', 'traces', 'fakes', 'schemas', 'clear'].map((name) => `test_task_${name}`)));
 
     it('passes the rules of calls and tasks', (t) => unittest(t, ['test_call_rules', 'test_thread_bridge', 'test_add_in_transaction']));
 

@@ -34,6 +34,16 @@ describe('the broker', { concurrency: 4 }, () => {
     const define = async (name, options) => open(new Jobs({ url: context.instance.url }), name, options);
     fakeScenarios(define);
     queueCallScenarios(context, define);
+
+    it('warns of the jobs that clear cannot cancel', async (t) => {
+        const warn = t.mock.method(console, 'warn', () => {});
+        const task = await define('ordered', {});
+        await task.add(1);
+        await context.queen.post('/api/v1/push', { items: [{ queue: task.name, partition: 'p', payload: 2 }] });
+        assert.equal(await task.clear(), 1);
+        const warnings = warn.mock.calls.map((call) => call.arguments[0]);
+        assert.match(warnings.join('\n'), /1 ready jobs of the queue ordered cannot be cancelled/);
+    });
 });
 
 describe('the fake', () => {

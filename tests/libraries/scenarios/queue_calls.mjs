@@ -30,6 +30,17 @@ const SCENARIOS = {
         assert.deepEqual((await task.workers()).map(({ host, stuck }) => [host, stuck]), [['a', true], ['b', false]]);
     },
 
+    async 'lists more workers than fit on a page'(task, { queen }) {
+        const ids = Array.from({ length: 1001 }, (_, i) => `${task.name}-${i}`);
+        const heartbeat = { kind: 'test', host: 'h', queues: [{ queue: task.name }] };
+        for (let first = 0; first < ids.length; first += 20) {
+            const batch = ids.slice(first, first + 20);
+            await Promise.all(batch.map((id) => queen.post(`/api/v1/workers/${id}`, heartbeat)));
+        }
+        const listed = await task.workers();
+        assert.deepEqual(new Set(listed.map(({ id }) => id)), new Set(ids));
+    },
+
     async 'uses the oldest of two groups, and lets its running job finish'(task, { queen }) {
         const pauseGroup = (group) => queen.post(`/api/v1/consumer-groups/${group}/queues/${task.name}/pause`, {});
         const takeFirst = (consumerGroup) => queen.take(task.name, ['a'], { consumerGroup, subscriptionMode: 'all', batch: 1 });
