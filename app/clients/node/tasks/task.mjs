@@ -360,13 +360,14 @@ export class Task {
     /**
      * Cancels all scheduled, held, ready and retrying jobs. Running and dead jobs stay, and so do
      * schedules. Workers can start jobs during the call, unless you `pause` the task first.
+     * @param {never[]} none It takes no filter.
      * @returns {Promise<number>} How many jobs were cancelled.
      * @throws `TypeError` if it gets an argument.
      * @throws `QueenError` if the broker refuses a request. Some jobs may then be cancelled.
      */
-    async clear() {
+    async clear(...none) {
         // A filter that was ignored would cancel more than the caller wants.
-        if (arguments.length > 0) throw new TypeError('clear takes no arguments');
+        if (none.length > 0) throw new TypeError('clear takes no arguments');
         return cancelWaitingJobs(this.#client.parts(), this.name);
     }
 
