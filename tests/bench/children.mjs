@@ -37,7 +37,7 @@ const SYSTEMS = [
     name: 'Queen',
     application: 'queen_app',
     command: `queen_jobs work queen_app:jobs --processes ${PROCESSES}`,
-    backlogPerSecond: 3000,
+    backlogPerSecond: 4000,
   },
   {
     name: 'Dramatiq, 1 thread',
@@ -50,7 +50,7 @@ const SYSTEMS = [
     name: 'Dramatiq, 8 threads',
     application: 'dramatiq_app',
     command: `dramatiq dramatiq_app --processes ${PROCESSES} --threads 8`,
-    backlogPerSecond: 2000,
+    backlogPerSecond: 4000,
     env: { dramatiq_queue_prefetch: '100' },
   },
   {
@@ -58,7 +58,7 @@ const SYSTEMS = [
     application: 'celery_app',
     command: `celery --app celery_app worker --concurrency ${PROCESSES} --prefetch-multiplier 100 `
       + '--without-mingle --without-gossip --without-heartbeat',
-    backlogPerSecond: 300,
+    backlogPerSecond: 1000,
   },
 ];
 

@@ -7,8 +7,7 @@ from valkey_server import URL, filling
 app = Celery(broker=URL)
 
 
-# Like the others, it acks a job after its end.
-@app.task(name="mark", acks_late=True, ignore_result=True)
+@app.task(name="mark", ignore_result=True)
 def mark(number: int) -> None:
     ended[number] = 1
 

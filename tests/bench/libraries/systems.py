@@ -103,7 +103,8 @@ async def with_pgqueuer(run: Run, handle: Handler) -> AsyncIterator[System]:
         queries = Queries(AsyncpgDriver(connection) if run.get("callers") == 1 else AsyncpgPoolDriver(pool))
         await queries.install()
         yield System(database, lambda n: queries.enqueue(entrypoint(n), b"%d" % n),
-                     lambda numbers: queries.enqueue(list(map(entrypoint, numbers)), [b"%d" % n for n in numbers], [0] * len(numbers)), work)
+                     lambda numbers: queries.enqueue(list(map(entrypoint, numbers)), [b"%d" % n for n in numbers], [0] * len(numbers)),
+                     work)
         await connection.close()
 
 
