@@ -52,6 +52,7 @@ class Live(unittest.TestCase):
         self.assertRaises(TaskResultMismatch, fail.get_result, result.id)
         for id in "", "mail", "mail:..", "mail:\0", "other:1", "mail:1", "mail:" + "1" * 2000:
             self.assertRaises(TaskResultDoesNotExist, send.get_result, id)
+        self.assertRaises(TaskResultDoesNotExist, backend.cancel, "mail:" + "1" * 20000)
 
     def test_a_commit_and_a_rollback(self):
         for options in {"DATABASE": "default", "URL": "no broker"}, {}:

@@ -3,6 +3,7 @@
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from django.core import checks
@@ -52,6 +53,16 @@ def queues_of(backend: "Backend") -> Queues:
         return known
     queues = Queues(backend.alias, backend.queues, backend.options, fake=is_testing)
     return _clients.setdefault(key, queues)  # Another thread may have been faster.
+
+
+@contextmanager
+def _bad_id_as_unknown(result_id: str) -> Iterator[None]:
+    try:
+        yield
+    except QueenError as error:
+        if error.status in BAD_ID_STATUSES:
+            raise TaskResultDoesNotExist(result_id) from error
+        raise
 
 
 class Backend(BaseTaskBackend):
@@ -125,15 +136,12 @@ class Backend(BaseTaskBackend):
             return uncommitted
         route, job_id = self._locate(result_id)
         try:
-            job = queues.task_of(route).get(job_id)
+            with _bad_id_as_unknown(result_id):
+                job = queues.task_of(route).get(job_id)
             if job:
                 return result_of_job(route, job)
         except (LookupError, PermanentError) as error:
             raise TaskResultDoesNotExist(result_id) from error
-        except QueenError as error:
-            if error.status in BAD_ID_STATUSES:
-                raise TaskResultDoesNotExist(result_id) from error
-            raise
         raise TaskResultDoesNotExist(result_id)
 
     def cancel(self, result_id: str) -> bool:
@@ -148,7 +156,8 @@ class Backend(BaseTaskBackend):
                 "a task cannot be cancelled before the transaction that enqueued it has committed"
             )
         route, job_id = self._locate(result_id)
-        return queues.task_of(route).cancel(job_id)
+        with _bad_id_as_unknown(result_id):
+            return queues.task_of(route).cancel(job_id)
 
     def check(self, **kwargs: Any) -> Iterator[checks.CheckMessage]:
         """For `manage.py check`: reports wrong options, and those that may not do what you mean."""
