@@ -54,7 +54,13 @@ class Calls(SimpleTestCase):
         self.assertRaisesRegex(InvalidTask, "priority", index.using, priority=11)
         for text, options in {
             "unique_key must": {"unique_key": 7},
+            "debounce.key": {"debounce": {"key": "", "seconds": 1}},
             "flow.key must": {"flow": {}},
+            "flow.key.*512 bytes": {"flow": {"key": "é" * 257}},
+            "flow.concurrency must": {"flow": {"key": "a", "concurrency": 0}},
+            "needs flow.concurrency": {"flow": {"key": "a", "cooldown_seconds": 1}},
+            "0 to 86400": {"flow": {"key": "a", "concurrency": 1, "cooldown_seconds": -1}},
+            "concurrency or flow.after": {"flow": {"key": "a", "concurrency": 1, "after": "ended"}},
             "not both": {"flow": {"key": "a"}, "unique_key": "a"},
             "debounce must": {"debounce": {"key": "a"}},
             "debounce.seconds": {"debounce": {"key": "a", "seconds": timedelta(1)}},

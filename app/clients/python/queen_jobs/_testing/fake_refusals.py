@@ -1,11 +1,11 @@
 """The mistakes that a fake refuses as the broker does. The client checks the rest."""
 
+from .._client.limits import check_flow_limits
 from .._errors import QueenError
 from .._http.encoding import to_json
 from .fake_store import Fields
 
 MAX_SECONDS = 315_360_000  # Of a delay or a period.
-MAX_CONCURRENCY = 10_000
 
 
 def bad_request(text: str) -> QueenError:
@@ -18,14 +18,10 @@ def check_delay(time: Fields) -> None:
 
 
 def check_flow(flow: Fields) -> None:
-    if flow.get("concurrency") is None:
-        if flow.get("cooldownSeconds"):
-            raise bad_request("flow.cooldownSeconds needs flow.concurrency")
-        return
-    if flow["concurrency"] not in range(1, MAX_CONCURRENCY + 1):
-        raise bad_request(f"flow.concurrency must be a whole number from 1 to {MAX_CONCURRENCY}")
-    if flow.get("after"):
-        raise bad_request("give flow.concurrency or flow.after, not both")
+    try:
+        check_flow_limits(flow)
+    except ValueError as error:
+        raise bad_request(str(error)) from None
 
 
 def check_schedule(schedule: Fields) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 
 from .._checks import check_names, check_range
 from .._client.input import item_of
+from .._client.limits import check_flow_limits, check_key
 from .._http.encoding import present
 from .._task_types import TaskOptions
 from .._types import MAX_POSTPONE_SECONDS, Flow
@@ -80,7 +81,10 @@ class Task(DjangoTask):
         """The job may be sent after the commit, which is too late for an error."""
         if not isinstance(add_options.get("unique_key", ""), str):
             raise TypeError("unique_key must be a string")
-        item_of(self.queue_name, None, **add_options)
+        item = item_of(self.queue_name, None, **add_options)
+        if "flow" in item:
+            check_key("flow.key", item["flow"]["key"])
+            check_flow_limits(item["flow"])
         if debounce is None:
             return
         if add_options or self.run_after:
@@ -88,6 +92,7 @@ class Task(DjangoTask):
         check_names(debounce, Debounce, "debounce")
         if not isinstance(debounce.get("key"), str) or "seconds" not in debounce:
             raise TypeError('debounce must have the form {"key": "page-7", "seconds": 60}')
+        check_key("debounce.key", debounce["key"])
         check_range("debounce.seconds", debounce["seconds"], 0, MAX_POSTPONE_SECONDS)
 
 
