@@ -34,7 +34,13 @@ select isnt(queen.queue_changes_pending_v1('{abandoned}'), null, 'a wait does no
 select ok(pg_temp.waits('other', '{"spread": 2}'), 'another queue changes');
 select is_empty('select * from queen.queue_changes', 'and its wait confirms what was abandoned');
 
+select queen.log_queue_create_v1('{of-job,of-message}', p_partitions => array[queen.job_partition_name_v1(), 'Default']);
+select ok(not pg_temp.waits('of-message', '{}'), 'a message creates the queue that workers assume');
+select ok(pg_temp.waits('of-job', '{"profile": "jobs"}'), 'a job creates a job queue, which they must learn of');
+
 set local queen.profile = 'jobs';
+select queen.log_queue_create_v1('{assumed}', p_partitions => array[queen.job_partition_name_v1()]);
+select ok(not pg_temp.waits('assumed', '{}'), 'unless every new queue is one');
 select ok(not pg_temp.waits('default', '{"profile": "jobs"}'), 'workers already assume the default profile for a new queue');
 select ok(pg_temp.waits('ordered', '{"profile": "none"}'), 'but not another');
 

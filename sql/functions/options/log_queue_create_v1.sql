@@ -4,7 +4,7 @@
 --             p_adoptable   they get no message yet, so configure may treat them as new (schedule_queue_adopt_v1)
 --             p_partitions  aligned with p_names. A write to the job partition gives its queue the profile jobs.
 -- Returns:    nothing
--- Tables:     queues (insert, update)
+-- Tables:     queues (insert, update), queue_changes (insert)
 -- Locks, in order: the inserted queues rows, ascending by name.
 create or replace function queen.log_queue_create_v1(p_names text[], p_adoptable boolean default false,
                                                      p_partitions text[] default null)
@@ -44,6 +44,8 @@ begin
         execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)) where id = any ($2)',
                        (select string_agg(quote_ident(k), ', ') from jsonb_object_keys(v_defaults) as k))
         using v_defaults, v_ids;
+        perform queen.queue_change_add_v1(q.name) from queen.queues q
+        where q.id = any (v_ids) and queen.spread_in_effect_v1(q.spread, q.lease_scope) <> queen.spread_default_v1();
     end loop;
 end
 $$;
