@@ -37,7 +37,7 @@ try_deb() {
 
 case $1 in
 run) try_run ;;
-test) make test-all ;;
+test) make --keep-going test test-slow ;; # in turn, because each must install what it needs
 deb) try_deb ;;
 arm64) tests/debian/arm64.sh ;;
 *) make "$1" ;;
