@@ -39,6 +39,16 @@ async function assertReported(queue, ...expected) {
 }
 
 describe('no_worker is reported', () => {
+    it('before dead jobs, in the overview that is sorted by trouble', async () => {
+        const withDead = await filled(['a']);
+        await c.queen.ack(ackOf(await take(withDead, 'a'), 'dlq'));
+        const unserved = await filled(['a']);
+        await pass(unserved);
+        await measure();
+        const { queues } = await api('resources/jobs?sort=trouble');
+        assert.deepEqual(queues.map(({ queue, trouble }) => [queue, trouble]), [[unserved, ['no_worker']], [withDead, ['dead']]]);
+    });
+
     it('for a queue that never had a consumer, in the metrics without waiting for a measurement', async () => {
         const queue = await filled(['a', 'b']);
         await measure();
