@@ -37,7 +37,6 @@ run_packages=(
 # For make test.
 quick_packages=(
     chromium-headless-shell
-    faketime
     git
     jq
     libcmocka-dev
@@ -55,6 +54,7 @@ test_packages=(
     "${quick_packages[@]}"
     clang-format
     clang-tidy
+    faketime
     flake8
     multiwatch
     python3-venv

@@ -39,7 +39,7 @@ describe('an installed Queen', () => {
         assert.match(missing('test'), /cmocka.*pgtap/);
         assert.match(missing('test'), /flake8.*shellcheck/);
         assert.match(missing('quick'), /cmocka.*pgtap/);
-        assert.doesNotMatch(missing('quick'), /flake8|shellcheck|codesniffer/);
+        assert.doesNotMatch(missing('quick'), /flake8|faketime|shellcheck|codesniffer/);
         assert.doesNotMatch(missing('run'), /cmocka|pgtap/);
         const declared = fs.readFileSync(`${checkout}/deploy/debian/control`, 'utf8');
         assert.deepEqual(missing('run').match(/\S+-dev/g).filter((name) => name !== 'libc6-dev' && !declared.includes(name)), []);

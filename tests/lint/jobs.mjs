@@ -66,7 +66,7 @@ function linters(exempt) {
         program: 'eslint',
         checks: named(/\.m?js$/),
         options: (files) => ['--config', ESLINT_CONFIG, '--max-warnings', '0', ...files],
-        inputs: (file) => [file, ESLINT_CONFIG, NPM_PACKAGES],
+        inputs: (file) => [file, ESLINT_CONFIG, NPM_LINTERS],
     }, {
         program: 'prettier',
         checks: named(/^app\/clients\/node\/.*\.mjs$/),
