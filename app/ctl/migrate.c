@@ -303,6 +303,8 @@ static bool step_change(PGconn *pg, struct progress *p, struct err *err)
     /* Released migrations of this kind cancel any statement that holds a table they still need. */
     if (with_functions && !locks_take_all(pg, err))
         return false;
+    if (with_functions && !functions_drop_row_defaults(pg, err))
+        return false;
     for (struct migration *m = first; m != NULL; m = migration_next(p, false)) {
         if (!migration_apply(pg, m, err))
             return false;

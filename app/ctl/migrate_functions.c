@@ -185,6 +185,24 @@ bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err)
                         : err_set(err, "this release lacks %s", file_name);
 }
 
+bool functions_drop_row_defaults(PGconn *pg, struct err *err)
+{
+    static const char sql[] =
+        "select distinct f.name from pg_proc p"
+        " join queen.schema_functions f on f.name = p.proname || '.sql'"
+        " join pg_class c on c.reltype = any (p.proargtypes[p.pronargs - p.pronargdefaults:])"
+        " where p.pronamespace = 'queen'::regnamespace and c.relkind = 'r'";
+    PGresult *r = sql_rows(pg, sql, 0, NULL, err);
+    if (r == NULL)
+        return false;
+    struct buf files = {0};
+    buf_putc(&files, '[');
+    for (int row = 0; row < PQntuples(r); row++)
+        change_add(&files, PQgetvalue(r, row, 0), NULL);
+    PQclear(r);
+    return changes_send(pg, &files, err);
+}
+
 bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan, struct err *err)
 {
     struct buf files = {0};
