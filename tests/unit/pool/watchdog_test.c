@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "../shm/robust_list.h"
+
 #include <linux/sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -63,6 +65,7 @@ static void await_state(pid_t pid, char state)
         assert_non_null(file);
         assert_non_null(fgets(text, sizeof text, file));
         (void)fclose(file);
+        assert_int_not_equal(strrchr(text, ')')[2], 'Z');
         (void)usleep(1000);
     } while (strrchr(text, ')')[2] != state);
 }
@@ -137,6 +140,7 @@ static void a_slow_process_is_spared(void **state)
 static void a_process_that_waits_for_a_disk_is_spared(void **state)
 {
     (void)state;
+    skip_without_robust_list(); /* qemu-user also turns vfork into fork, which does not wait */
     pid_t pid = worker_start(WAITS_FOR_A_DISK);
     look(10 * LIMIT_LOOKS);
     assert_int_equal(worker_end(pid), SIGTERM);
@@ -160,6 +164,7 @@ static void a_process_in_a_debugger_is_spared(void **state)
 static void the_lock_of_a_frozen_process_does_not_stop_the_watchdog(void **state)
 {
     (void)state;
+    skip_without_robust_list();
     pid_t pid = worker_start(HOLDS_THE_SLOTS);
     look(LIMIT_LOOKS + 1);
     assert_int_equal(worker_end(pid), SIGKILL);
