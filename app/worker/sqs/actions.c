@@ -5,12 +5,11 @@
 #include "worker/sqs/receive.h"
 #include "worker/sqs/send.h"
 
-#define NAMES(name) #name, "sqs/" #name
-#define ACTION(name, access, work, run, flags)                                                     \
-    {                                                                                              \
-        NAMES(name), access, work, run, flags                                                      \
-    }
+/* Versions of clang-format disagree about braces in a macro. */
+/* clang-format off */
+#define ACTION(name, access, work, run, flags) {#name, "sqs/" #name, access, work, run, flags}
 #define UNSUPPORTED(name) ACTION(name, ACCESS_ANY_ROLE, WORK_WATCH, NULL, 0)
+/* clang-format on */
 
 static const struct sqs_action actions[] = {
     /* Sending. */

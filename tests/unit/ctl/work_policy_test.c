@@ -142,9 +142,7 @@ static void world_play(const struct row *rows, size_t count)
         world_play(rows, sizeof rows / sizeof *rows);                                              \
     } while (0)
 #define ON(time, what, which, ...)                                                                 \
-    {                                                                                              \
-        .at_s = (time), .step = (what), .job = (which), .result = __VA_ARGS__                      \
-    }
+    ((struct row){.at_s = (time), .step = (what), .job = (which), .result = __VA_ARGS__})
 
 /* Before the time 0, each of these jobs shares so many crashes. In between, others succeed. */
 static void share_crashes(const char *jobs, int count)
