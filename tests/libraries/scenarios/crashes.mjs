@@ -100,6 +100,7 @@ export function crashScenarios(form) {
         const { QUEEN_URL, requests, givenBack } = await watch(t);
         const worker = form.worker(t, [a, b], {}, { QUEEN_URL });
         await worker.says(suspect);
+        requests.length = 0; // The suspect itself may have come through a long poll.
         const [fresh] = await add(b, [1]);
         await worker.says(fresh);
         await worker.until(() => givenBack.filter((id) => id === expired).length >= 2);
