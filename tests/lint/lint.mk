@@ -13,6 +13,7 @@ $(PYTHON_LINTERS): tests/clients/requirements/lint.txt
 .PHONY: test-tools lint
 test-tools: tests/node_modules/.package-lock.json
 test-main-routes test-deploy test-e2e test-instances test-chaos bench-smoke: test-tools
+test-deploy: $(NODE_LINTERS)
 
 lint test-slow test-all test-extended: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
 # FILES='a b' checks only these. SHORT=1 spares unchanged C files the static analyzer.
