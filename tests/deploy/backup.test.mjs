@@ -30,6 +30,13 @@ async function expect(code, pattern, args, env) {
     assert.match(child.output, pattern);
 }
 
+/* Newer versions of pg_dump append a second table of contents to their stdout, which pg_restore never reads. */
+function cutInData(dump) {
+    const firstEntry = 'SET client_encoding';
+    const secondTable = dump.indexOf(firstEntry, dump.indexOf(firstEntry) + 1);
+    return dump.subarray(0, (secondTable < 0 ? dump.length : secondTable) - 200);
+}
+
 const sql = (text) => server.psql(text, { database: 'shop' });
 const state = () => sql(`select string_agg(nspname, ' ' order by nspname), (select string_agg(name, ' ' order by name) from queen.queues)
     from pg_namespace where nspname ~ '^queen'`);
@@ -113,7 +120,7 @@ describe('a command that cannot succeed', () => {
         await sql("insert into queen.schema_migrations values (999999, 'future.sql', '')");
         await expect(0, /backed up/, ['backup', 'newer.dump'], own);
         await sql("delete from queen.schema_migrations where number = 999999; update queen.queues set name = 'current' where name = 'spooled'");
-        fs.writeFileSync(`${dir}/cut.dump`, fs.readFileSync(archive).subarray(0, -200));
+        fs.writeFileSync(`${dir}/cut.dump`, cutInData(fs.readFileSync(archive)));
         fs.writeFileSync(`${dir}/text`, 'select 1;');
         await restoreOwn(1, /newer release.*as it was/s, 'newer.dump');
         await restoreOwn(1, /end of file.*as it was/s, 'cut.dump');
