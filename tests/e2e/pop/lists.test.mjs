@@ -65,15 +65,15 @@ for (const [board, env] of [['with the ready board', {}], ['without it', { QUEEN
 
         it('passes a wake-up on, so that each poll gets one of the messages of a push', async () => {
             const queues = await oneOfEach(() => []);
-            const polls = await park(...queues.map((_, i) => () => popList(c.queen, i % 2 ? queues : queues.toReversed(), { ...G, ...LONG })));
+            const polls = await park(...queues.map((_, i) => () => popList(c.queen, i % 2 ? queues : [...queues].reverse(), { ...G, ...LONG })));
             await c.queen.pushItems(queues.map((queue) => ({ queue, payload: 1 })));
-            assert.deepEqual((await Promise.all(polls)).map((answer) => answer.json.queue).sort(), queues.toSorted());
+            assert.deepEqual((await Promise.all(polls)).map((answer) => answer.json.queue).sort(), [...queues].sort());
         });
 
         it('gives a lone poll the first of two queues that one push writes to', async () => {
             const queues = [await jobQueue(c.queen, ['a']), await jobQueue(c.queen, ['b'])];
             for (const id of ['a', 'b']) await (await takeFromList(c.queen, queues, [id], { ...G, ...LONG })).complete();
-            for (const list of [queues, queues.toReversed()]) {
+            for (const list of [queues, [...queues].reverse()]) {
                 const [poll] = await park(() => popList(c.queen, list, { ...G, ...LONG }));
                 await c.queen.pushItems(queues.map((queue) => ({ queue, payload: 1 })));
                 assert.equal((await poll).json.queue, list[0]);

@@ -1,5 +1,6 @@
 // Schedules on one host: the routes, and what a tick is.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { addSchedules, changeSchedules, changeSchedulesSql } from '../../lib/internals/schedules.mjs';
@@ -156,7 +157,7 @@ describe('schedules', { concurrency: true }, () => {
         try {
             await c.instance.psql([
                 changeSchedulesSql(zone, { nextAt: past(0), timezone: 'Mars/Olympus' }),
-                changeSchedulesSql(refused, { nextAt: past(0), partition: Array.from({ length: 200 }, () => crypto.randomUUID()).join('') }),
+                changeSchedulesSql(refused, { nextAt: past(0), partition: Array.from({ length: 200 }, () => randomUUID()).join('') }),
                 changeSchedulesSql(locked, { nextAt: past(0) }),
                 changeSchedulesSql(good, { nextAt: past(1) }),
             ].join(';'));

@@ -51,7 +51,7 @@ describe('redrive', () => {
         const { Attributes } = await c.sqs.ok('GetQueueAttributes', { QueueUrl: source.QueueUrl, AttributeNames: ['All'] });
         assert.deepEqual([Attributes.ApproximateNumberOfMessages, Attributes.ApproximateNumberOfMessagesNotVisible], ['0', '0']);
         assert.equal(await stored(target), messageIds.length);
-        assert.deepEqual(ids(await receive(c.sqs, target)).sort(), messageIds.toSorted());
+        assert.deepEqual(ids(await receive(c.sqs, target)).sort(), [...messageIds].sort());
     }
 
     for (const [kind, fifo] of [['standard', false], ['FIFO', true]]) {
@@ -211,7 +211,7 @@ describe('redrive', () => {
         const { source, send } = await pair(false), sent = [await send(), await send(), await send()];
         assert.deepEqual(ids(await receive(c.sqs, source)), sent);
         const moves = await failMoves(t, "raise 'refused'");
-        assert.deepEqual([ids(await receive(c.sqs, source, { VisibilityTimeout: 600 })).sort(), await moves.tries()], [sent.toSorted(), 1]);
+        assert.deepEqual([ids(await receive(c.sqs, source, { VisibilityTimeout: 600 })).sort(), await moves.tries()], [[...sent].sort(), 1]);
     });
 
     it('delivers no message whose visibility timeout has passed during a move', async (t) => {

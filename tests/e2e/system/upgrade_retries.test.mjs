@@ -189,7 +189,7 @@ const DATA = {
             for (const group of [A, B]) {
                 assert.equal(await pending('named', group.consumerGroup), 2);
                 const { messages } = (await current.pop('named', { ...group, batch: 2, partitions: 2 })).json;
-                assert.deepEqual(messages.map((m) => m.partition).sort(), names.toSorted());
+                assert.deepEqual(messages.map((m) => m.partition).sort(), [...names].sort());
             }
         };
     },
