@@ -198,10 +198,15 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
 
     for (const concurrency of ['1', '5']) {
         it(`runs the good jobs behind many that crash, which then die, ${concurrency} at a time`, async (t) => {
-            const bad = jobIds(15, 'bad'), good = jobIds(5, 'good');
-            const handler = await startHandler(t, ({ id }, response) => response.writeHead(bad.includes(id) ? 502 : 200).end());
+            const bad = jobIds(15, 'bad'), good = jobIds(10, 'good');
+            // Only a good job that starts after a crash shows that the handler is up. So some must be left by then.
+            const haveAllCrashed = () => bad.every((id) => worker.reports().some(({ transactionId }) => transactionId === id));
+            const handler = await startHandler(t, async ({ id }, response) => {
+                if (good.includes(id)) await until(haveAllCrashed, 'each bad job has crashed');
+                response.writeHead(bad.includes(id) ? 502 : 200).end();
+            });
             const worker = work(t, await jobQueue(c.queen, [...bad, ...good], { retryLimit: 1 }), handler, '--concurrency', concurrency);
-            await settles(worker, 20);
+            await settles(worker, 25);
             assert.deepEqual([ended(worker, 'dead'), ended(worker, 'completed')], [bad.sort(), good]);
         });
 
