@@ -56,8 +56,8 @@ describe('changing a running instance', () => {
             await change();
         } finally {
             running = false;
+            assert.deepEqual((await loops).filter((result) => result.reason), []);
         }
-        assert.deepEqual((await loops).filter((result) => result.reason), []);
         return requests;
     }
 
@@ -157,7 +157,10 @@ describe('changing a running instance', () => {
         fs.writeFileSync(file, 'none');
         await assert.rejects(instance.queenctl('reload'), /reloaded in part/);
         fs.writeFileSync(file, pid);
+        const old = instance.pids().nginx.filter((other) => other !== Number(pid));
         assert.match(await instance.queenctl('reload'), /nginx: new configuration/);
+        await until(() => !instance.pids().nginx.some((other) => old.includes(other)), "nginx's old workers have ended");
+        client.close(); // They have closed its idle connections, which it may not have noticed yet.
     });
 
     it('keeps idle client connections if only the comments of the nginx configuration differ', async () => {
