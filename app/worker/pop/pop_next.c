@@ -160,14 +160,17 @@ struct pop_call *pop_next_rider(const struct pop_next *next)
 }
 
 /* A pop of several partitions or jobs could come back short. A partition that the acks release
- * would take its turn after those that are ready, but may go before a later entry of a list. */
+ * would take its turn after those that are ready. But it may go before a later entry of a list,
+ * which a pop reaches whenever another has taken the first entry's work. */
 static bool next_may_overlap(const struct pop_call *call, enum pop_next_acks acks)
 {
     for (size_t i = 0; i < call->count; i++)
         if (call->entries[i].partitions != 1 && call->entries[i].batch != 1)
             return false;
-    return acks == NEXT_AFTER_JOBS || (acks == NEXT_AFTER_MESSAGES && pop_ready_serves(call) &&
-                                       board_has_ready(call->w->shm, call->entries[0].key));
+    if (acks == NEXT_AFTER_JOBS)
+        return true;
+    return acks == NEXT_AFTER_MESSAGES && pop_call_is_single(call) && pop_ready_serves(call) &&
+           board_has_ready(call->w->shm, call->entries[0].key);
 }
 
 void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)
