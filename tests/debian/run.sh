@@ -94,7 +94,8 @@ for suite in "${suites[@]}"; do
         [ "$step" != arm64 ] || root+=-arm64
         [ -d "$root" ] || copy_bare_root "$suite" "$root"
         update_root "$root"
-        logged "$suite-$step" in_root "$root" env -C $CLONE tests/debian/inside.sh "$step" || failed+=("$suite-$step")
+        logged "$suite-$step" in_root "$root" env -C $CLONE QUEEN_TEST_SECOND_RUN="${QUEEN_TEST_SECOND_RUN:-}" \
+            tests/debian/inside.sh "$step" || failed+=("$suite-$step")
     done
 done
 [ ${#failed[@]} -eq 0 ] || die "failed: ${failed[*]}"
