@@ -16,7 +16,7 @@ const many = (count, payload = 0) => Array(count).fill(payload);
 async function watched(t, form, tasks, options, beforeAnswer) {
     const asks = [], QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response, forward) => {
         if (!['pop', 'ack'].includes(routeOf(request))) return false;
-        const chunks = [], ask = { isLong: request.url.includes('timeout=30000') };
+        const chunks = [], ask = { isPoll: routeOf(request) === 'pop', response, isLong: request.url.includes('timeout=30000') };
         request.on('data', (chunk) => chunks.push(chunk)).on('end', () => {
             const body = JSON.parse(Buffer.concat(chunks));
             ask.jobs = Object.fromEntries((body.next ?? body).queues?.map(({ queue, batch }) => [queue, batch]) ?? []);
@@ -86,9 +86,13 @@ function aheadScenarios(form) {
         });
         await worker.says(...await worker.until(() => added));
         assert.ok(startedIds(worker).indexOf(...await added) < 900);
+        const answered = worker.asks.filter(({ response }) => response.writableFinished);
         await stop(worker);
+        // A stop waits only briefly for an open poll, whose jobs then stay leased.
+        const openPolls = worker.asks.filter((ask) => ask.isPoll && !answered.includes(ask));
         const { running, completed } = await counts(flood);
-        assert.deepEqual([running, completed], [0, worker.starts().length - 1]);
+        assert.ok(running <= openPolls.reduce((sum, { jobs }) => sum + (jobs[flood] ?? 0), 0), `${running} jobs stay leased`);
+        assert.equal(completed, worker.starts().length - 1);
     });
 
     it('fetches nothing ahead of long jobs or under a limit of the queue, and at most 8 MiB', async (t) => {
