@@ -61,7 +61,7 @@ async function allowNewFields(tree) {
     fs.writeFileSync(file, JSON.stringify(YAML.parse(fs.readFileSync(file, 'utf8')), open));
 }
 
-async function runRelease(release, names) {
+async function runRelease(release, names, next) {
     const tree = fs.mkdtempSync(path.join(os.tmpdir(), `queen-${release}-`));
     try {
         await extractRelease(release, tree);
@@ -72,7 +72,9 @@ async function runRelease(release, names) {
             fs.symlinkSync(path.join(checkout, folder), path.join(tree, folder));
         }
         const tests = names.map((name) => `tests/e2e/${name}.test.mjs`);
-        const selected = wanted.length > 0 ? tests.filter((test) => wanted.includes(shortName(test))) : selectTests(tests, { checkout, release, tree }, SELECTION);
+        const selected = wanted.length > 0
+            ? tests.filter((test) => wanted.includes(shortName(test)))
+            : selectTests(tests, { checkout, release, tree }, { ...SELECTION, next });
         console.log(`== ${release}: ${selected.length} of its ${tests.length} files run`);
         await judgeFiles(release, selected.map((test) => path.join(tree, test)));
     } finally {
@@ -100,7 +102,9 @@ const unknown = [
 ];
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
-for (const release of releases) if (!interrupted) await runRelease(release, filesOf[release]);
+for (const [i, release] of releases.entries()) {
+    if (!interrupted) await runRelease(release, filesOf[release], releases[i + 1]);
+}
 for (const problem of transient) summarise('passed only in a second run', problem);
 for (const problem of problems) summarise('FAILED', problem);
 console.log(`released tests: ${totals.passed} passed, ${totals.excepted} failed as listed, ${problems.length} problems`);

@@ -34,14 +34,19 @@ function inputsOf(tree, test, files) {
 /**
  * @param {string[]} tests of the release
  * @param {{checkout: string, release: string, tree: string}} source `tree` is the extracted release
- * @param {{all?: boolean, short?: boolean}} options `all` adds the unchanged tests, and `short` leaves out the crash tests and the guards on loads
+ * @param {object} options
+ * @param {boolean} [options.all] adds the tests that are the same today
+ * @param {boolean} [options.short] leaves out the crash tests and the guards on loads
+ * @param {string} [options.next] the next release of this run, which takes over the tests that are the same there
  * @returns {string[]}
  */
-export function selectTests(tests, { checkout, release, tree }, { all, short }) {
+export function selectTests(tests, { checkout, release, tree }, { all, short, next }) {
     const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
-    const unchanged = unchangedSince(checkout, release);
+    const sameToday = all ? new Set() : unchangedSince(checkout, release);
+    const sameInNext = next ? unchangedSince(checkout, release, next) : new Set();
     return tests.filter((test) => {
         if (short && (isCrashTest(test) || GUARDS_A_LOAD.test(test))) return false;
-        return all || !inputsOf(tree, test, files).every((file) => unchanged.has(file));
+        const inputs = inputsOf(tree, test, files);
+        return ![sameToday, sameInNext].some((same) => inputs.every((file) => same.has(file)));
     });
 }

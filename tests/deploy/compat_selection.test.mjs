@@ -32,6 +32,7 @@ for (const [what, change, expected, options = {}] of [
     ['a deleted page of the manual', 'rm docs/recipes/mail.md', ['recipes']],
     ['files that no test takes from the release', 'echo | tee -a deploy/queen.sh tests/lib/internals/rows.mjs docs/api.md', []],
     ['ALL=1', ':', ['push', 'ctl/work', 'recipes', 'system/standby', 'push/paced_cost'], { all: true }],
+    ['ALL=1 before a later release', `echo >>tests/lib/wait.mjs; ${COMMIT}; rm -r docs`, ['push', 'system/standby'], { all: true, next: 'HEAD' }],
     ['SHORT=1', 'rm -r tests', ['push', 'ctl/work', 'recipes'], { short: true }],
 ]) {
     it(`${what} selects ${expected.join(', ') || 'nothing'}`, (t) => {
