@@ -75,7 +75,7 @@ install-docs:
 	$(Q)$(call install_pages,$(READMES) sql/schema.sql,LINKS_OF_READMES)
 	$(Q)install -m 644 -t "$(TO_DOC)" docs/openapi.yaml $(wildcard docs/*.png docs/*.svg)
 	$(Q)install -D -m 644 -t "$(TO_DOC)/examples" docs/examples/*.mjs docs/examples/*.php docs/examples/*.py
-	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/queen_jobs.*
+	$(Q)sed -i 's|\.\./\.\./app/|../app/|' "$(TO_DOC)"/examples/*
 	$(Q)$(call install_pages,docs/package.*,LINKS_OF_PACKAGE)
 	$(Q)set -e; for file in $(filter-out %.md,$(NODE_SOURCES) $(PYTHON_SOURCES)); do install -D -m 644 $$file "$(TO_DOC)/$$file"; done
 
