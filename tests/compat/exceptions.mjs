@@ -310,14 +310,14 @@ const ADDITIONS = [
         corrects: 'A handler did not get the ids for progress and traces. The test compares the whole set of Queen-Job headers.',
     },
     ...[
-        ['the names', "[ 'completedRetentionSeconds', […] - 'profile', […] - 'retryMode', - 'retryScope', - 'spread', 'task', 'ttl', 'windowBuffer' ]"],
+        ['the names', "[ 'completedRetentionSeconds', […] - 'leaseScope', […] - 'profile', […] - 'retryMode', […]"],
         ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
     ].map(([test, error]) => ({
         releases: THIRD, file: 'docs/queue_options', test, error,
         corrects: "There were no options leaseScope, profile, retryMode and spread. The test compares the list with its release's manual.",
     })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', - 'leaseScope', […] - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
+        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', - 'leaseScope', […] - 'postponeByPush', […]"],
         ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
     ].map(([test, error]) => ({
         releases: FOURTH, file: 'docs/queue_options', test, error,
