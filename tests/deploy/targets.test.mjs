@@ -31,6 +31,7 @@ const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).
 
 describe('the selection of tests', () => {
     delete process.env.QUEEN_TEST_DATABASE_URL;
+    delete process.env.QUEEN_TEST_SHORT;
     Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
     const [quick, slow, all, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'lint', 'test-extended', 'bench-guards', 'test-plans']
         .map((suite) => SUITES[suite](suite).map(({ name }) => name));
@@ -45,6 +46,13 @@ describe('the selection of tests', () => {
     it('adds the real clients, the failover and the package to test-slow in test-extended, each once', () => {
         const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh'];
         assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
+    });
+
+    it('leaves only the Rust library, the generated clients and schemathesis out of the short test-extended', (t) => {
+        process.env.QUEEN_TEST_SHORT = '1';
+        t.after(() => delete process.env.QUEEN_TEST_SHORT);
+        const short = SUITES['test-extended']('').map(({ name }) => name);
+        assert.deepEqual(missing(extended, short), ['generated', 'openapi', 'rust'].map((name) => `tests/clients/${name}.test.mjs`));
     });
 
     it('gives the other versions of PostgreSQL only SQL tests of plans and row counts', () => {

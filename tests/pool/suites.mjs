@@ -11,6 +11,8 @@ import { testFileJob } from './test_files.mjs';
 
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
+/** SHORT=1 leaves these out, to keep CI under an hour. */
+const SLOWEST_CLIENTS = /\/(generated|openapi|rust)\.test\.mjs$/;
 const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
@@ -81,7 +83,11 @@ export function fileJobs(file) {
 }
 
 /** @type {() => Job[]} */
-const clientJobs = () => nodeJobs(testsIn('tests/clients'), 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES }));
+function clientJobs() {
+    const files = testsIn('tests/clients').filter((file) => !process.env.QUEEN_TEST_SHORT || !SLOWEST_CLIENTS.test(file));
+    return nodeJobs(files, 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES }));
+}
+
 /** @type {(job: Job) => boolean} */
 const testsOurPackages = (job) => job.name.startsWith('tests/clients/library_');
 
