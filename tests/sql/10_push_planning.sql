@@ -13,7 +13,7 @@ select pg_temp.push('jobs', queen.job_partition_name_v1(), '{b}'), pg_temp.push(
 select pg_temp.pid('ordered') as id \gset
 select count(*) from queen.log_partition_v1(:'id') as p,
     queen.log_allocate_v1(array[p.id], '{1}', pg_temp.hashes('{c}'), '{c}', null, '{0}', array[p.last_offset], array[p.last_created_at], '{-infinity}', 10) \g /dev/null
-select count(*) from queen.queues_limited_v2(0), queen.queues_need_key_v1(1), queen.queues_spread_v1(1) \g /dev/null
+select count(*) from queen.queues_limited_v2(0), queen.queues_need_key_v1(1), queen.queues_spread_v1(1), queen.queues_capped_v1(1) \g /dev/null
 select ok(pg_stat_get_xact_function_calls('queen.log_allocate_v1'::regproc) > 0, 'calls are counted');
 -- The planner calls a constant once, and keeps its value.
 select is_empty($$select p.proname from pg_proc p join pg_language l on l.oid = p.prolang

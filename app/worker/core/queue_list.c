@@ -25,7 +25,7 @@ struct queue_list {
     int64_t fallback; /* the value of every other queue */
 };
 
-enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LISTS };
+enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LIST_CAPPED, LISTS };
 
 /* One statement brings all lists. */
 struct list_poll {
@@ -47,12 +47,13 @@ struct queue_lists {
 #define POLL_SQL(encrypted)                                                                        \
     "select 0, digest, name, max_size from queen.queues_limited_v2($1)"                            \
     " union all select 1, digest, name, 0 from queen." encrypted "($2)"                            \
-    " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"
+    " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"                    \
+    " union all select 3, digest, name, 0 from queen.queues_capped_v1($4)"
 
 PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8,
-             PG_INT8);
-PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
              PG_INT8, PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8, PG_INT8, PG_INT8);
 
 enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 
@@ -147,6 +148,7 @@ void queue_lists_start(struct worker *w)
     w->limited_queues = &all->lists[LIST_LIMITED];
     w->encrypted_queues = &all->lists[LIST_ENCRYPTED];
     w->spread_queues = &all->lists[LIST_SPREAD];
+    w->capped_queues = &all->lists[LIST_CAPPED];
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
     pg_periodic_start(&all->urgent.periodic, w->loop, w->push_lane);

@@ -11,7 +11,8 @@
 
 enum { QUEUE_LIST_TRUST_MS = 1000 };
 
-/* Sets w->limited_queues, w->spread_queues and w->encrypted_queues. */
+/* Sets w->limited_queues, w->spread_queues, w->encrypted_queues and w->capped_queues. No call
+ * waits for the last of these, so a change reaches it only with the next poll. */
 void queue_lists_start(struct worker *w);
 
 /* Polls now, instead of at the usual time. */

@@ -63,6 +63,7 @@ struct worker {
     struct cipher *cipher;
     struct queue_lists *queue_lists;     /* owns the next three */
     struct queue_list *limited_queues;   /* maxSize is in effect */
+    struct queue_list *capped_queues;    /* have a maxConcurrency */
     struct queue_list *spread_queues;    /* spread differs from that of a new queue */
     struct queue_list *encrypted_queues; /* without a key: those that other hosts encrypt */
     struct buf sealing;                  /* scratch: the payload being sealed */

@@ -5,6 +5,7 @@
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
 #include "worker/core/observe.h"
+#include "worker/core/queue_list.h"
 #include "worker/pop/pop_answer.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_render.h"
@@ -159,18 +160,28 @@ struct pop_call *pop_next_rider(const struct pop_next *next)
     return next->idle;
 }
 
+/* Whether the acks may free work in a list's entry that an early pop would pass for a later one.
+ * The end of a job frees only a place under maxConcurrency. */
+static bool next_may_overtake(const struct pop_call *call, enum pop_next_acks acks)
+{
+    for (size_t i = 0; i + 1 < call->count; i++)
+        if (acks != NEXT_AFTER_JOBS ||
+            queue_list_may_have(call->w->capped_queues, call->entries[i].queue))
+            return true;
+    return false;
+}
+
 /* A pop of several partitions or jobs could come back short. A partition that the acks release
- * would take its turn after those that are ready. But it may go before a later entry of a list,
- * which a pop reaches whenever another has taken the first entry's work. */
+ * would take its turn after those that are ready. */
 static bool next_may_overlap(const struct pop_call *call, enum pop_next_acks acks)
 {
     for (size_t i = 0; i < call->count; i++)
         if (call->entries[i].partitions != 1 && call->entries[i].batch != 1)
             return false;
-    if (acks == NEXT_AFTER_JOBS)
-        return true;
-    return acks == NEXT_AFTER_MESSAGES && pop_call_is_single(call) && pop_ready_serves(call) &&
-           board_has_ready(call->w->shm, call->entries[0].key);
+    if (next_may_overtake(call, acks))
+        return false;
+    return acks == NEXT_AFTER_JOBS || (acks == NEXT_AFTER_MESSAGES && pop_ready_serves(call) &&
+                                       board_has_ready(call->w->shm, call->entries[0].key));
 }
 
 void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)
