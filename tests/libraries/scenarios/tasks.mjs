@@ -14,9 +14,15 @@ const many = (count, payload = 0) => Array(count).fill(payload);
 
 /* Starts a worker whose requests for jobs are listed in its `asks`. Each answer waits for beforeAnswer(ask). */
 async function watched(t, form, tasks, options, beforeAnswer) {
+    const polls = [];
+    let holdsPolls = false;
     const asks = [], QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response, forward) => {
         if (!['pop', 'ack'].includes(routeOf(request))) return false;
-        const chunks = [], ask = { isPoll: routeOf(request) === 'pop', response, isLong: request.url.includes('timeout=30000') };
+        if (routeOf(request) === 'pop') {
+            if (holdsPolls) return true;
+            polls.push(response);
+        }
+        const chunks = [], ask = { isLong: request.url.includes('timeout=30000') };
         request.on('data', (chunk) => chunks.push(chunk)).on('end', () => {
             const body = JSON.parse(Buffer.concat(chunks));
             ask.jobs = Object.fromEntries((body.next ?? body).queues?.map(({ queue, batch }) => [queue, batch]) ?? []);
@@ -28,7 +34,12 @@ async function watched(t, form, tasks, options, beforeAnswer) {
         });
         return true;
     });
-    return Object.assign(form.worker(t, tasks, options, { QUEEN_URL }), { asks, most: (queue) => Math.max(...asks.map(({ jobs }) => jobs[queue] ?? 0)) });
+    const most = (queue) => Math.max(...asks.map(({ jobs }) => jobs[queue] ?? 0));
+    const holdPolls = () => {
+        holdsPolls = true;
+        return until(() => polls.every((response) => response.writableFinished), 'the open polls are answered');
+    };
+    return Object.assign(form.worker(t, tasks, options, { QUEEN_URL }), { asks, most, holdPolls });
 }
 
 function turnScenarios(form) {
@@ -86,13 +97,10 @@ function aheadScenarios(form) {
         });
         await worker.says(...await worker.until(() => added));
         assert.ok(startedIds(worker).indexOf(...await added) < 900);
-        const answered = worker.asks.filter(({ response }) => response.writableFinished);
+        await worker.holdPolls(); // A stop waits only briefly for a poll's jobs.
         await stop(worker);
-        // A stop waits only briefly for an open poll, whose jobs then stay leased.
-        const openPolls = worker.asks.filter((ask) => ask.isPoll && !answered.includes(ask));
         const { running, completed } = await counts(flood);
-        assert.ok(running <= openPolls.reduce((sum, { jobs }) => sum + (jobs[flood] ?? 0), 0), `${running} jobs stay leased`);
-        assert.equal(completed, worker.starts().length - 1);
+        assert.deepEqual([running, completed], [0, worker.starts().length - 1]);
     });
 
     it('fetches nothing ahead of long jobs or under a limit of the queue, and at most 8 MiB', async (t) => {
