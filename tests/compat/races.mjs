@@ -29,11 +29,6 @@ export const RACES = [
         race: 'It adds 250 to a count that may still include the abandoned poll of the test before.',
     },
     {
-        releases: ['f596b3d'], file: 'standby', test: 'a failover while commits wait for the standby',
-        error: 'did not happen within 20000 ms: whole-batch-ack wait for the standby, beside: […]',
-        race: "After a slow restart, the worker takes over the flusher's ack, and the test's other calls hold both of its ack connections.",
-    },
-    {
         releases: ['6ce9280', '3588317c'], file: 'system/standby', test: 'a failover while commits wait for the standby',
         error: 'did not happen within 30000 ms: […] wait for the standby, beside: […]',
         race: "If the keeper's sweep comes first, it waits for the stopped standby with locks that the test's calls need.",
