@@ -2562,7 +2562,7 @@ paths:
 
         The timers come first, and `counting` is true until they are searched. The search then covers all messages that have reached the log so far.
         So a timer that fires or is cancelled meanwhile is not missed, but it can be found again with the same `id`.
-        A host before 0.10.0 ignores the parameter, and refuses a cursor that is still among the timers.
+        A host before 1.0.0 ignores the parameter, and refuses a cursor that is still among the timers.
 
         ## Hits
 

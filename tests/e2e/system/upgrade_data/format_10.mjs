@@ -1,4 +1,4 @@
-// What 0.10.0 was the first to store.
+// What 1.0.0 was the first to store.
 import { jobRoutes } from '../../../lib/jobs.mjs';
 import { Sqs } from '../../../lib/sqs.mjs';
 import { assertKept, get, post, queen, succeeded, take } from './client.mjs';
