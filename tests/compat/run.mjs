@@ -1,5 +1,5 @@
 // node tests/compat/run.mjs [FILE...]: runs the end-to-end tests of each release, unedited, against the current build.
-// Only their library's choice of ports is replaced (lib/release.mjs).
+// Only their library's choice of ports is replaced (lib/release.mjs), and the files in settings.mjs get further settings.
 // Every failure must be listed in exceptions.mjs, and every listed failure must occur unless it is marked `sometimes`.
 // A file runs once more for a failure that races.mjs lists, or as pool/second_run.mjs says. That run counts, and the last lines show both.
 import fs from 'node:fs';
@@ -13,6 +13,7 @@ import { testFileJob } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { RACES } from './races.mjs';
 import { CURRENT_FOLDERS, selectTests } from './selection.mjs';
+import { SETTINGS } from './settings.mjs';
 import { judge, shortName } from './verdict.mjs';
 
 const REPORTER = path.join(checkout, 'tests/compat/reporter.mjs');
@@ -30,8 +31,11 @@ async function listFiles(release) {
 }
 
 async function judgeFiles(release, files) {
-    const jobs = files.map((file) => testFileJob(file, ['--test', `--test-reporter=${REPORTER}`], 'files'));
     const verdicts = new Map(), applies = ({ releases }) => releases.includes(release);
+    const jobs = files.map((file) => ({
+        ...testFileJob(file, ['--test', `--test-reporter=${REPORTER}`], 'files'),
+        env: SETTINGS.find((entry) => applies(entry) && entry.file === shortName(file))?.env,
+    }));
     const problemsOf = (job) => (verdicts.get(job)?.problems ?? ['it did not run']).map((problem) => `${release} ${shortName(job.name)}: ${problem}`);
     interrupted = !await runJobs(jobs, (result) => {
         const { job, seconds, isSecondRun } = result;

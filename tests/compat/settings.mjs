@@ -1,0 +1,9 @@
+// Settings that a released test file needs to build its scene on the current server. All of its assertions still apply.
+// `releases` and `file` are as in exceptions.mjs.
+
+/** @type {{releases: string[], file: string, env: Record<string, string>}[]} */
+export const SETTINGS = [
+    // It blocks all of its calls at once, so each needs a connection. Three of them use the ack lane: an ack by hash,
+    // the release of a lock, and an ack that the worker takes over from the blocked flusher. The poll of the queue lists runs there too.
+    { releases: ['f596b3d'], file: 'standby', env: { QUEEN_ACK_CONNECTIONS: '4' } },
+];
