@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { HOUR, jobIds, jobQueue, wide } from '../../lib/jobs.mjs';
+import { entries } from '../../lib/lists.mjs';
 import { ackNext, idsOf, orderedQueue } from '../../lib/next.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
 import { Batch, Queen, until, useQueen } from '../../lib/queen.mjs';
@@ -94,6 +95,16 @@ describe('an ack with next', () => {
         const early = await counter('ack_items') === earlier.ack_items;
         signal(flusher, 'SIGCONT');
         assert.deepEqual(idsOf((await answer).json.next), ['j3']);
+        return early;
+    }, 'the claim comes first'));
+
+    it('claims from a list of job queues without limits while its ack is being committed', (t) => until(async () => {
+        const queues = [await jobQueue(c.queen, ['first']), await jobQueue(c.queen, ['second'])];
+        const { flusher, answer, earlier } = await ackIntoStoppedFlusher(t, jobQueue, {}, { queue: undefined, queues: entries(queues) });
+        await until(async () => await counter('pop_messages') > earlier.pop_messages, 'the job is claimed');
+        const early = await counter('ack_items') === earlier.ack_items;
+        signal(flusher, 'SIGCONT');
+        assert.deepEqual(idsOf((await answer).json.next), ['first']);
         return early;
     }, 'the claim comes first'));
 
