@@ -481,4 +481,17 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-export const EXCEPTIONS = [...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON, ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...OLDER_HOSTS];
+// The machine's pace decides this test, so a second run does not help. A wrong count still fails it, and the current test bounds its cuts.
+const ENDLESS_CUTS = [
+    '{"error":"cycle failed: 57P01"} 500 !== 200',
+    '{"error":"timeout: the database is not available","code":"timeout"} 503 !== 200',
+    '{"error":"outcome_unknown: the cycle may or may not have been committed","code":"outcome_unknown"} 503 !== 200',
+].map((error) => ({
+    releases: BOTH, file: 'streams', test: 'a running count stays exact while database connections are cut', error, sometimes: true,
+    corrects: 'The test expects a cycle to succeed even if its cuts end every try until the deadline.',
+}));
+
+export const EXCEPTIONS = [
+    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
+    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
+];

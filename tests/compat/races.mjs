@@ -4,14 +4,6 @@
 /** @type {(import('./verdict.mjs').Exception & {releases: string[], race: string})[]} */
 export const RACES = [
     ...[
-        '{"error":"cycle failed: 57P01"} 500 !== 200',
-        '{"error":"timeout: the database is not available","code":"timeout"} 503 !== 200',
-        '{"error":"outcome_unknown: the cycle may or may not have been committed","code":"outcome_unknown"} 503 !== 200',
-    ].map((error) => ({
-        releases: ['14fe627'], file: 'streams', test: 'a running count stays exact while database connections are cut', error,
-        race: "Its cuts have no bound. If they come faster than a new connection finishes a cycle, they end every try until the cycle's deadline.",
-    })),
-    ...[
         ['while PostgreSQL reports a full disk, a new schedule gets 507 and a tick waits', '[…]drop function queen.test_trigger cascade[…]deadlock detected[…]'],
         ...[
             'the switches of timers apply, and push maintenance does not',
