@@ -481,7 +481,8 @@ const OLDER_HOSTS = [
     },
 ].map((exception) => ({ ...exception, corrects: 'The schema kept tables and functions that only hosts of f596b3d used.' }));
 
-// The machine's pace decides this test, so a second run does not help. A wrong count still fails it, and the current test bounds its cuts.
+// The machine's pace decides this test, so a second run does not help.
+// A run that ends with one of these errors never checks the count. The current test bounds its cuts, and always checks it.
 const ENDLESS_CUTS = [
     '{"error":"cycle failed: 57P01"} 500 !== 200',
     '{"error":"timeout: the database is not available","code":"timeout"} 503 !== 200',

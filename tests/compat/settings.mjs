@@ -1,4 +1,4 @@
-// Settings that a released test file needs to build its scene on the current server. All of its assertions still apply.
+// Settings that a released test file needs for its set-up on the current server. All of its assertions still apply.
 // `releases` and `file` are as in exceptions.mjs.
 
 /** @type {{releases: string[], file: string, env: Record<string, string>}[]} */
