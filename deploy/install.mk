@@ -38,7 +38,7 @@ install-programs: all
 	$(Q)ln -sf ../lib/queen/queen.sh "$(DESTDIR)$(PREFIX)/bin/queen"
 
 install-nginx:
-	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template nginx/examples/*.conf; do \
+	$(call show,installing,$(TO_SHARE))set -e; for file in nginx/*.conf nginx/*.template $(wildcard nginx/location/*.conf) nginx/examples/*.conf; do \
 	    $(call install_text,$$file,$(TO_SHARE)/$$file); done
 
 # It runs users' commands, so it gets neither the broker's user nor the rest of common.conf.
