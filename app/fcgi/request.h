@@ -24,7 +24,7 @@ struct request_head {
 const struct request_head *request_head(const struct request *r);
 
 /* The value of a request header, by its name in any letter case: "Content-Type". Empty if absent.
- * nginx passes only the headers that nginx/queen-server.conf lists. */
+ * nginx passes only the headers that nginx/source/parts list. */
 struct slice request_header(const struct request *r, const char *name);
 
 /* Adds a header to the answer, whichever code gives it later. The name is a literal. The value is

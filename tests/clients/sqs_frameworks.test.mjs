@@ -49,9 +49,10 @@ describe('SQS clients', { timeout: 900000, concurrency: true }, () => {
 
     /* Resolves to the URL of an operator's nginx, which serves Queen below /mq. */
     async function startSite(t) {
-        const shipped = `${c.instance.runDir}/nginx`;
+        const shipped = `${c.instance.runDir}/bin/nginx`;
         const lines = blocksOf('docs/sqs.md').find(({ language }) => language === 'nginx').text.replaceAll('/usr/share/queen/nginx', shipped);
-        const nginx = await startOwnNginx((address) => `include ${shipped}/queen-http.conf; server { listen ${address}; ${lines} }`);
+        const nginx = await startOwnNginx((address) => `include ${c.instance.runDir}/nginx/queen-http.conf;
+            server { listen ${address}; set $queen_prefix /mq; ${lines} }`);
         t.after(nginx.stop);
         return nginx.url;
     }

@@ -96,11 +96,10 @@ runs_installed_programs() {
 }
 
 use_own_nginx() {
-    block operations.md 'Your own nginx' >/etc/nginx/snippets/queen.conf
-    sed -i 's|^\tserver_name _;|& include snippets/queen.conf;|' $SITE
-    # nginx reloads in the background, so the last line may come too early.
-    bash -exc "$(block operations.md 'Your own nginx' 2 | grep -v ^curl)"
-    api=http://127.0.0.1/mq/api/v1
+    block nginx.md 'Add a location' >/etc/nginx/conf.d/shop.conf
+    manual nginx.md 'Add a location' 2
+    bash -exc "$(block nginx.md 'Start Queen' | sed 's/^queen up$/systemctl restart queen.target/')"
+    api=http://127.0.0.1:8080/mq/api/v1
     await healthy
 }
 
@@ -241,13 +240,13 @@ case_work() {
 
 case_own_nginx() {
     use_own_nginx
-    manual operations.md 'Your own nginx' 2
+    manual nginx.md 'Add a location' 2
     round_trip own-nginx
     queen alive
     says $'^nginx +not running\nworker +[0-9].*\nhealthy' queen status
     fails 'Job for' start_worker
     logged queen-work@mail 'QUEEN_NGINX.*QUEENCTL_URL'
-    start_worker QUEENCTL_URL=http://127.0.0.1/mq
+    start_worker QUEENCTL_URL=http://127.0.0.1:8080/mq
     works_a_job
     systemctl stop queen-work@mail queen.target queen-workers
     fails 'no worker answers' queen alive
@@ -317,9 +316,11 @@ case_upgrade() {
 
 case_spawn_fcgi() {
     use_own_nginx
+    systemctl disable --now queen.target
     for _ in 1 2; do
-        manual scaling.md 'With spawn-fcgi' 1
-        await has_workers 4
+        manual nginx.md 'Start Queen'
+        manual nginx.md Scaling
+        await has_workers 2
         round_trip spawned
     done
     queen alive
@@ -327,11 +328,11 @@ case_spawn_fcgi() {
     says 'Queen is up' dpkg -i /next.deb
     runs_installed_programs
     round_trip upgraded
-    for _ in 1 2; do manual scaling.md 'With spawn-fcgi' 2; done
+    for _ in 1 2; do queen down; done
     fails '' pgrep -u queen
 }
 
-# The commands in the table of scaling.md, with transient units as the supervisor.
+# The manual's commands, with transient units as the supervisor.
 case_own_supervisor() {
     local command number=0
     use_own_nginx
@@ -339,13 +340,10 @@ case_own_supervisor() {
     queen down
     create_own_database
     echo QUEEN_DATABASE_URL=postgresql:///queen >>$SETTINGS
-    # shellcheck disable=SC2016
-    bash -exc "$(sed -n 's/^They need .*: `\(install .*\)`\.$/\1/p' /docs/scaling.md)"
-    queenctl migrate
-    # shellcheck disable=SC2016
+    manual nginx.md 'With spawn-fcgi' 1
     while read -ra command; do
-        systemd-run --unit "own-$((number += 1))" --collect --uid queen -p Restart=always "${command[@]}"
-    done < <(sed -n 's/^| The [a-z]* | `\(.*\)` |$/\1/p' /docs/scaling.md)
+        systemd-run --unit "own-$((number += 1))" --collect -p Restart=always "${command[@]}"
+    done < <(block nginx.md 'With spawn-fcgi' 2)
     [ $number -eq 3 ]
     round_trip supervised
     queenctl scale 2
@@ -451,13 +449,19 @@ case_from_release_restricted() {
 
 case_from_release_spawn_fcgi() {
     install_release
-    use_own_nginx
+    block /release/docs/operations.md 'Your own nginx' >/etc/nginx/snippets/queen.conf
+    sed -i 's|^\tserver_name _;|& include snippets/queen.conf;|' $SITE
+    # nginx reloads in the background, so the last line may come too early.
+    bash -exc "$(block /release/docs/operations.md 'Your own nginx' 2 | grep -v ^curl)"
+    api=http://127.0.0.1/mq/api/v1
     manual /release/docs/scaling.md 'With spawn-fcgi' 1
     await healthy
     push old
     says 'reloaded|Queen is up' dpkg -i /first.deb
     await serves_version_of /first.deb
     consume old
+    manual nginx.md Upgrades
+    round_trip reloaded
 }
 
 # Undoes what a case has changed. It keeps the data.

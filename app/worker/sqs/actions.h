@@ -17,7 +17,7 @@ struct sqs_action {
     const char *name;
     const char *route; /* its label in the metrics and logs */
     enum access access;
-    enum work work;                     /* nginx/queen-sqs.conf gives it the class of this work */
+    enum work work;                     /* nginx gives it the class of this work */
     void (*run)(struct sqs_call *call); /* NULL: it is not supported */
     unsigned flags;                     /* enum sqs_action_flag */
 };

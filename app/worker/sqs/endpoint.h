@@ -5,7 +5,7 @@
 #include "worker/admission/work.h"
 #include "worker/core/route_call.h"
 
-/* Whether the request has come through nginx/queen-sqs.conf. */
+/* Whether the request has come through nginx's SQS location. */
 bool sqs_takes(const struct request_head *head);
 
 /* Labels the request, and tells from its head how to admit it. False: it was refused. */
