@@ -23,6 +23,7 @@
 #
 # Settings come from the environment and the file that QUEEN_CONFIG names (docs/configuration.md).
 set -euo pipefail
+trap '' USR1 USR2
 here=$(realpath "$0") && here=${here%/*}
 checkout=${here%/*}
 # shellcheck source=deploy/place.sh

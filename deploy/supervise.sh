@@ -69,6 +69,7 @@ over() {
 }
 
 trap 'stop=1; [ -n "$child" ] && kill -s "$signal" "$child" 2>/dev/null' TERM
+trap 'note "a signal is ignored: use queenctl reload"' HUP USR1 USR2
 echo $$ >"$run/pid/$name.supervisor"
 
 while ! over; do

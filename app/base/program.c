@@ -1,18 +1,46 @@
 /* Options, location and readiness of a program. */
 #include "base/program.h"
 
+#include "base/signals.h"
 #include "base/version.h"
 
+#include <errno.h>
 #include <libgen.h>
+#include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-void program_options(int argc, char **argv, const char *name, const char *purpose)
+/* Any other directory is taken to be the operator's choice. */
+static bool home_is_foreign(const char *home)
 {
+    struct stat directory;
+    if (access(home, X_OK) != 0)
+        return errno == EACCES;
+    if (stat(home, &directory) != 0 || directory.st_uid == geteuid())
+        return false;
+    const struct passwd *owner = getpwuid(directory.st_uid);
+    return owner != NULL && strcmp(owner->pw_dir, home) == 0;
+}
+
+void program_use_own_home(void)
+{
+    const char *home = getenv("HOME");
+    /* The scripts give root the home of the instance's user on purpose. */
+    if (home == NULL || geteuid() == 0 || !home_is_foreign(home))
+        return;
+    const struct passwd *self = getpwuid(geteuid());
+    (void)setenv("HOME", self != NULL ? self->pw_dir : "/nonexistent", 1);
+}
+
+void program_start(int argc, char **argv, const char *name, const char *purpose)
+{
+    signals_ignore_routine();
+    program_use_own_home();
     if (argc < 2)
         return;
     if (strcmp(argv[1], "--version") == 0) {

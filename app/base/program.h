@@ -4,9 +4,13 @@
 
 #include <limits.h>
 
-/* For a program that takes no arguments. Returns only when there are none; otherwise answers
- * --help or --version, or refuses the arguments with exit code 2. */
-void program_options(int argc, char **argv, const char *name, const char *purpose);
+/* The first call of a service: ignores the routine signals and corrects HOME. It returns only
+ * without arguments; otherwise it answers --help or --version, or exits with code 2. */
+void program_start(int argc, char **argv, const char *name, const char *purpose);
+
+/* Replaces a HOME that is left from another user, as after spawn-fcgi -u. libpq looks there for
+ * certificates and passwords, and falls back to plain text if it may not. */
+void program_use_own_home(void);
 
 /* The path of a file in the directory of the running executable. */
 void program_sibling(const char *file, char out[PATH_MAX]);

@@ -49,11 +49,20 @@ int64_t sizing_workers(const struct settings *s)
     return workers > 0 ? workers : sizing_default_workers(s);
 }
 
+int64_t sizing_planned_per_worker(const struct settings *s)
+{
+    return settings_worker_connections(s) + sizing_worker_lanes(s);
+}
+
+int64_t sizing_planned_per_host(const struct settings *s)
+{
+    return sizing_most_connections(s, 0) + SIZING_SPARE_CONNECTIONS;
+}
+
 int64_t sizing_workers_within(const struct settings *s, int64_t room)
 {
     int64_t wanted = sizing_default_workers(s);
-    int64_t fit = (room - sizing_most_connections(s, 0) - SIZING_SPARE_CONNECTIONS) /
-                  (settings_worker_connections(s) + sizing_worker_lanes(s));
+    int64_t fit = (room - sizing_planned_per_host(s)) / sizing_planned_per_worker(s);
     return fit >= wanted ? wanted : fit > 1 ? fit : 1;
 }
 

@@ -14,6 +14,10 @@ int64_t sizing_default_workers(const struct settings *s);
 /* QUEEN_WORKERS, or the default. */
 int64_t sizing_workers(const struct settings *s);
 
+/* The database connections of a reload under full load: for each worker, and for the rest. */
+int64_t sizing_planned_per_worker(const struct settings *s);
+int64_t sizing_planned_per_host(const struct settings *s);
+
 /* The default, or fewer, so that `room` database connections suffice for a reload under full load.
  * At least one. */
 int64_t sizing_workers_within(const struct settings *s, int64_t room);

@@ -1,6 +1,7 @@
 /* queenctl: the operator's tool. The table of commands, and the help text made from it. */
 #include "base/cgroup.h"
 #include "base/logger.h"
+#include "base/program.h"
 #include "base/sizing.h"
 #include "base/version.h"
 #include "ctl/ctl.h"
@@ -436,6 +437,8 @@ static int command_run(const struct command *command, int argc, char **argv)
     bool remote = command_is_remote(command);
     if ((argc == 2 && is_help(argv[1])) || (remote && command_ends_with_help(command, argc, argv)))
         return command_show_help(command);
+    if (!remote)
+        program_use_own_home();
     if (command->run != exec_command && command->run != resources_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
          !logger_set_level(settings.log_level, &err))) {

@@ -2,6 +2,7 @@
  * instance. Starts the parts, says every ten seconds what it did, stops in order. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/signals.h"
 #include "flusher/committer.h"
 #include "flusher/intake.h"
 #include "flusher/verdict.h"
@@ -134,7 +135,8 @@ static void flusher_signal(struct loop_io *io, uint32_t events)
     (void)events;
     struct flusher *f = TABLE_OWNER(io, struct flusher, signals);
     struct signalfd_siginfo info;
-    if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || f->stopping)
+    if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || f->stopping ||
+        !signal_asks_stop("flusher", info.ssi_signo))
         return;
     logger_info("flusher", "stopping on signal %u", info.ssi_signo);
     flusher_read_on(f);
@@ -143,18 +145,6 @@ static void flusher_signal(struct loop_io *io, uint32_t events)
     loop_timer_set(f->loop, &f->drain_limit, loop_now_ms(f->loop) + DRAIN_MS);
     committer_flush(&f->committer);
     flusher_stop_when_drained(f);
-}
-
-/* SIGTERM and SIGINT arrive through the loop; a dead reader of a FIFO is an error code. */
-static int flusher_block_signals(void)
-{
-    sigset_t set;
-    (void)sigemptyset(&set);
-    (void)sigaddset(&set, SIGTERM);
-    (void)sigaddset(&set, SIGINT);
-    (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
-    (void)signal(SIGPIPE, SIG_IGN);
-    return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 }
 
 /* One FIFO per worker is kept open. */
@@ -229,10 +219,10 @@ int main(int argc, char **argv)
 {
     static struct flusher f;
     struct err err;
-    program_options(argc, argv, "queen-flusher",
-                    "Commits the acks of all workers of an instance in batches.");
+    program_start(argc, argv, "queen-flusher",
+                  "Commits the acks of all workers of an instance in batches.");
     logger_init("queen-flusher", LOGGER_INFO);
-    int signals = flusher_block_signals();
+    int signals = signals_open(0);
     flusher_raise_open_files();
     if (!logger_load_settings(&f.settings, &err) || !flusher_start(&f, &err) ||
         !loop_watch(f.loop, &f.signals, signals, EPOLLIN, flusher_signal, &err)) {

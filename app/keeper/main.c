@@ -3,6 +3,7 @@
  * reclaiming slots of dead processes. One per instance. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/signals.h"
 #include "base/table.h"
 #include "keeper/dedup.h"
 #include "keeper/deletions.h"
@@ -58,7 +59,8 @@ static void keeper_signal(struct loop_io *io, uint32_t events)
     (void)events;
     struct keeper *k = TABLE_OWNER(io, struct keeper, signals);
     struct signalfd_siginfo info;
-    if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info)
+    if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info ||
+        !signal_asks_stop("keeper", info.ssi_signo))
         return;
     logger_info("keeper", "stopping on signal %u", info.ssi_signo);
     k->stopping = true;
@@ -67,13 +69,7 @@ static void keeper_signal(struct loop_io *io, uint32_t events)
 
 static bool keeper_watch_signals(struct keeper *k, struct err *err)
 {
-    sigset_t set;
-    (void)sigemptyset(&set);
-    (void)sigaddset(&set, SIGTERM);
-    (void)sigaddset(&set, SIGINT);
-    (void)sigprocmask(SIG_BLOCK, &set, NULL);
-    (void)signal(SIGPIPE, SIG_IGN); /* a worker that died is an error code of write(2) */
-    int fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+    int fd = signals_open(0);
     if (fd < 0)
         return err_set(err, "signalfd: %s", strerror(errno));
     return loop_watch(k->loop, &k->signals, fd, EPOLLIN, keeper_signal, err);
@@ -118,9 +114,8 @@ int main(int argc, char **argv)
 {
     static struct keeper k;
     struct err err;
-    program_options(
-        argc, argv, "queen-keeper",
-        "Runs the background work of an instance: timers, retention, spool and metrics.");
+    program_start(argc, argv, "queen-keeper",
+                  "Runs the background work of an instance: timers, retention, spool and metrics.");
     logger_init("queen-keeper", LOGGER_INFO);
     if (!keeper_start(&k, &err)) {
         logger_error("keeper", "cannot start: %s", err.text);

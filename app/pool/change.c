@@ -89,6 +89,24 @@ bool change_start(struct pool *pool, struct generation *next, struct err *err)
     return next->provisional ? start_fitted(pool, next, err) : pool_replace(pool, next, err);
 }
 
+/* Workers that fit now may still take what other clients of the database need. */
+static void warn_of_connections(const struct generation *g, struct vacancy vacancy, int client)
+{
+    const struct settings *s = &g->settings;
+    int64_t each = sizing_planned_per_worker(s), rest = sizing_planned_per_host(s);
+    int64_t sum = (int64_t)g->size * each + rest, standing = sizing_least_connections(s, 0);
+    if (sum - standing <= vacancy.instead)
+        return;
+    struct err warning;
+    (void)err_set(&warning,
+                  "this host can need %zu x %ld + %ld = %ld database connections, and PostgreSQL "
+                  "has room for %ld: raise max_connections or the role's or database's limit, or "
+                  "run fewer workers",
+                  g->size, (long)each, (long)rest, (long)sum, (long)(vacancy.instead + standing));
+    logger_warn("pool", "%s", warning.text);
+    (void)dprintf(client, "warning: %s\n", warning.text);
+}
+
 /* Old workers give way if the new ones do not fit beside them: first those that are left from an
  * earlier change, then the current ones. They answer their parked polls early. */
 static bool replace_workers(struct pool *pool, struct generation *next, int client, struct err *err)
@@ -122,6 +140,7 @@ static bool replace_workers(struct pool *pool, struct generation *next, int clie
     generation_record_size(&pool->current);
     (void)dprintf(client, "workers: %zu (the old ones exit when their requests are answered)\n",
                   pool->current.size);
+    warn_of_connections(&pool->current, vacancy, client);
     return true;
 }
 
@@ -203,6 +222,18 @@ static bool change_run(struct pool *pool, const char *request, struct generation
     return (generation_resize(next, request + strlen("scale "), err) &&
             replace_workers(pool, next, client, err)) ||
            err_prefix(err, "not scaled");
+}
+
+void change_reload(struct pool *pool)
+{
+    struct generation next = {0};
+    struct err err;
+    pool->reload_asked = false;
+    if (reload(pool, &next, STDERR_FILENO, &err))
+        logger_info("pool", "reloaded on SIGUSR2");
+    else
+        logger_error("pool", "%s", err.text);
+    generation_free(&next);
 }
 
 void change_fit(struct pool *pool)

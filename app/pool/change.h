@@ -10,6 +10,9 @@ MUST_CHECK bool change_start(struct pool *pool, struct generation *next, struct 
 /* Accepts one client, carries out its command and answers it. */
 void change_serve(struct pool *pool);
 
+/* The reload that a signal has asked for. What queenctl would print goes to stderr. */
+void change_reload(struct pool *pool);
+
 /* Replaces a provisional generation, if the database answers now. */
 void change_fit(struct pool *pool);
 

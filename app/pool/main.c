@@ -27,9 +27,9 @@ int main(int argc, char **argv)
     static struct pool pool;
     static struct generation first;
     struct err err;
-    program_options(argc, argv, "queen-pool",
-                    "Keeps QUEEN_WORKERS workers running on a socket from spawn-fcgi or systemd,\n"
-                    "and carries out `queenctl scale` and `queenctl reload`.");
+    program_start(argc, argv, "queen-pool",
+                  "Keeps QUEEN_WORKERS workers running on a socket from spawn-fcgi or systemd,\n"
+                  "and carries out `queenctl scale` and `queenctl reload`.");
     logger_init("queen-pool", LOGGER_INFO);
     bool loaded = take_socket(&err) && generation_load(&first, &err);
     if (!logger_configure(&first.settings, &err) || !loaded ||
@@ -47,6 +47,8 @@ int main(int argc, char **argv)
             change_serve(&pool);
         else if (provisional && !pool.stopping)
             change_fit(&pool);
+        if (pool.reload_asked && !pool.stopping)
+            change_reload(&pool);
     }
     pool_stop(&pool);
     return EXIT_SUCCESS;

@@ -5,6 +5,7 @@
 #include "base/control.h"
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,17 +50,11 @@ static bool pool_lock(const char *run_dir, struct err *err)
 
 bool pool_open(struct pool *pool, const char *run_dir, struct err *err)
 {
-    static const int handled[] = {SIGCHLD, SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGPIPE};
     struct sockaddr_un control;
-    sigset_t set;
     if (!pool_lock(run_dir, err) || !control_address(run_dir, CONTROL_SOCKET, &control, err) ||
         !control_address(run_dir, "ready.sock", &pool->notify_address, err))
         return false;
-    (void)sigemptyset(&set);
-    for (size_t i = 0; i < sizeof handled / sizeof *handled; i++)
-        (void)sigaddset(&set, handled[i]);
-    (void)sigprocmask(SIG_BLOCK, &set, NULL);
-    pool->signals = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+    pool->signals = signals_open(SIGCHLD);
     pool->notifications = socket_bind(SOCK_DGRAM, &pool->notify_address);
     pool->control = socket_bind(SOCK_SEQPACKET, &control);
     if (pool->signals < 0 || pool->notifications < 0 || pool->control < 0 ||
@@ -108,6 +103,7 @@ static pid_t pool_spawn(const struct pool *pool, const struct generation *g,
     sigset_t none;
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
         _exit(EXIT_FAILURE);
+    (void)signal(SIGPIPE, SIG_DFL);
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     if (output >= 0) {
@@ -165,9 +161,9 @@ static void pool_read_signals(struct pool *pool)
 {
     struct signalfd_siginfo info;
     while (read(pool->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        if (info.ssi_signo == SIGHUP)
-            logger_warn("pool", "SIGHUP is ignored: use queenctl reload");
-        else if (info.ssi_signo != SIGCHLD && info.ssi_signo != SIGPIPE)
+        if (info.ssi_signo == SIGUSR2)
+            pool->reload_asked = true;
+        else if (info.ssi_signo != SIGCHLD && signal_asks_stop("pool", info.ssi_signo))
             pool->stopping = true;
     }
 }

@@ -35,6 +35,7 @@ struct pool {
     struct nginx_watch nginx_watch;
     struct watchdog watchdog;
     uint64_t look_at_ms; /* of the watchdog */
+    bool reload_asked;   /* by SIGUSR2 */
     bool stopping;
 };
 

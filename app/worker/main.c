@@ -2,20 +2,19 @@
 #include "base/logger.h"
 #include "base/program.h"
 #include "base/settings_names.h"
+#include "base/signals.h"
 #include "base/sizing.h"
 #include "log/cipher.h"
 #include "pg/progress.h"
 #include "pg/session.h"
 #include "pg/supply.h"
-#include "worker/ack/ack.h"
-#include "worker/admission/admission.h"
 #include "worker/access/audit.h"
 #include "worker/access/gate.h"
+#include "worker/ack/ack.h"
+#include "worker/admission/admission.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
-#include "worker/wait/waiters.h"
-#include "worker/wait/wake.h"
 #include "worker/pop/pop_engine.h"
 #include "worker/pop/pop_served.h"
 #include "worker/push/push_dispatch.h"
@@ -24,6 +23,8 @@
 #include "worker/routes.h"
 #include "worker/status/parked.h"
 #include "worker/transaction/transaction.h"
+#include "worker/wait/waiters.h"
+#include "worker/wait/wake.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -95,10 +96,13 @@ static void worker_signal(struct loop_io *io, uint32_t events)
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || p->w.stopping)
         return;
-    if (info.ssi_signo == SIGUSR2) {
+    /* Only the pool has started a replacement by then. */
+    if (info.ssi_signo == SIGUSR2 && (pid_t)info.ssi_pid == getppid()) {
         worker_retire(p);
         return;
     }
+    if (!signal_asks_stop("worker", info.ssi_signo))
+        return;
     logger_info("worker", "stopping on signal %u", info.ssi_signo);
     p->w.stopping = true;
     loop_timer_set(p->w.loop, &p->drain_limit, loop_now_ms(p->w.loop) + DRAIN_MS);
@@ -248,22 +252,6 @@ static bool worker_start(struct worker_process *p, struct err *err)
     return true;
 }
 
-/* SIGUSR2, SIGTERM, SIGINT and SIGQUIT arrive through the loop; the last one because Debian 12's
- * multiwatch sends it when it is told to send TERM. They are blocked before any thread exists, so
- * that none of them takes one. */
-static int worker_block_signals(void)
-{
-    sigset_t set;
-    (void)sigemptyset(&set);
-    (void)sigaddset(&set, SIGTERM);
-    (void)sigaddset(&set, SIGINT);
-    (void)sigaddset(&set, SIGQUIT);
-    (void)sigaddset(&set, SIGUSR2);
-    (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
-    (void)signal(SIGPIPE, SIG_IGN);
-    return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-}
-
 static void worker_stop(struct worker *w)
 {
     pg_lane_free(w->push_lane);
@@ -290,12 +278,12 @@ int main(int argc, char **argv)
     /* A connection's memory is taken by one thread and given back by another: with an arena for
      * each thread, parked polls would hold on to twice of what they use. */
     (void)mallopt(M_ARENA_MAX, 1);
-    program_options(
+    program_start(
         argc, argv, "queen-worker",
         "Serves the HTTP API over FastCGI, on a listening socket that is its descriptor 0.");
     (void)prctl(PR_SET_NAME, "queen-worker"); /* the pool may have started it by a descriptor */
     logger_init("queen-worker", LOGGER_INFO);
-    int signals = worker_block_signals();
+    int signals = signals_open(0);
     if (!logger_load_settings(&p.w.settings, &err) || !worker_start(&p, &err) ||
         !loop_watch(p.w.loop, &p.signals, signals, EPOLLIN, worker_signal, &err)) {
         logger_error("worker", "cannot start: %s", err.text);
