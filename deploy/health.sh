@@ -1,37 +1,34 @@
 # shellcheck shell=bash
 # Whether an instance works: queen alive, ready and status, and the checks of a start.
 # Sourced by queen.sh, whose functions it uses.
-# shellcheck disable=SC2154 # here, place and serving
+# shellcheck disable=SC2154 # here, place, programs and serving
 
-# http_get PATH [OPTION...]. The certificate is for a name, not this address.
-http_get() {
-    curl -gsk --noproxy '*' -m 5 "${@:2}" "$(url)$1"
+# ask_worker PATH: prints the answer, and its status on the last line.
+ask_worker() {
+    if bundled_nginx_wanted; then
+        # The certificate is for a name, not this address.
+        curl -gsk --noproxy '*' -m 5 -w '\n%{http_code}' "$(url)$1"
+    else
+        "$programs/queenctl" probe "$(fastcgi_address)" "$1" 2>/dev/null
+    fi
 }
 
 # Whether a worker answers, if only to ask for a token. This needs no database.
 answering() {
-    if bundled_nginx_wanted; then
-        [[ $(http_get /status -o /dev/null -w '%{http_code}') == [24]* ]]
-    else
-        [[ $(instance_queenctl status 2>/dev/null) =~ worker\ +pid\ +[0-9]+\ +alive ]]
-    fi
+    [[ $(ask_worker /status) == *$'\n'[24]?? ]]
 }
 
+health= # the latest answer of /health
+
 healthy() {
-    local shown
-    if bundled_nginx_wanted; then
-        http_get /health -f -o /dev/null
-    else
-        shown=$(instance_queenctl status 2>/dev/null) && [[ $shown =~ worker\ +pid ]]
-    fi
+    health=$(ask_worker /health) && [[ $health == *$'\n'200 ]]
 }
 
 # The instance lacks its token keys, but not its database. It keeps asking for them.
 AWAITS_TOKEN_KEYS='"schema":"ready".*"tokenKeys":"missing"'
-health= # the answer of /health by which the instance counted as started
 
 explain_token_keys() {
-    bundled_nginx_wanted && [[ ${health:-$(http_get /health)} =~ $AWAITS_TOKEN_KEYS ]] || return 0
+    [[ ${health:-$(ask_worker /health)} =~ $AWAITS_TOKEN_KEYS ]] || return 0
     echo "warning: not healthy until the token keys arrive; Queen asks for them every 5 s" >&2
     log_end worker 1000 | grep -E 'cannot load JWT_JWKS_URL|JWT_JWKS_URL lists' | tail -n 1 >&2 || true
 }
@@ -45,10 +42,8 @@ started() {
     [[ -e $RUN/scale && -p $RUN/timers.fifo ]] || return 1
     if [ -n "$serving" ]; then
         answering
-    elif bundled_nginx_wanted; then
-        health=$(http_get /health -w '\n%{http_code}') && [[ $health == *$'\n'200 || $health =~ $AWAITS_TOKEN_KEYS|$SHORT_OF_CONNECTIONS ]]
     else
-        healthy
+        healthy || [[ $health =~ $AWAITS_TOKEN_KEYS|$SHORT_OF_CONNECTIONS ]]
     fi
 }
 
@@ -74,7 +69,7 @@ alive() {
 ready() {
     place_find "$place" || die "no instance in $place"
     find_address
-    healthy || die "not healthy: $(url)"
+    healthy || die "not healthy: $(url)$([[ $health != *'"draining"'* ]] || echo ' is draining')"
     echo healthy
 }
 
@@ -86,21 +81,46 @@ upgrade_is_unfinished() {
     [ -n "$said" ] && echo "$said"
 }
 
+# programs_of NAME: the processes of a component that this script has started, without their supervisors.
+programs_of() {
+    local pid
+    for pid in $(processes_of "$RUN/log/$1.log"); do
+        ! grep -qsxE "(queen-)?$1" "/proc/$pid/comm" || echo "$pid"
+    done
+}
+
+# describe NAME STATUS: a component's line. STATUS is the output of queenctl status.
+describe() {
+    local pids='' database
+    [[ -n $started_otherwise || $1 == postgres ]] || pids=$(programs_of "$1")
+    [ -n "$pids" ] || pids=$(processes_by_record "$@") || true
+    if [ -n "$pids" ]; then
+        tr '\n' ' ' <<<"$pids"
+    elif [ "$1" = nginx ] && ! bundled_nginx_wanted; then
+        echo "your own (QUEEN_NGINX is off)"
+    elif [ "$1" = postgres ] && { ! private_cluster_wanted || { [ -z "$started_otherwise" ] && used_other_database; }; }; then
+        database=$(sed -n 's/^database: //p' <<<"$2")
+        echo "your own${database:+, $database}"
+    else
+        echo "not running"
+    fi
+}
+
 status() {
     if ! place_find "$place"; then
         echo "no instance in $place"
         return 3
     fi
     find_address
-    local name pids slots=''
+    local name shown=''
     # queenctl would make a shared memory segment for an instance that has stopped.
-    if [ -n "$started_otherwise" ] && grep -qsxE 'queen-(worker|flusher|keeper)' /proc/[0-9]*/comm; then
-        slots=$(instance_queenctl status 2>/dev/null) || true
+    if [ -n "$(programs_of worker)" ] || { [ -n "$started_otherwise" ] && grep -qsxE 'queen-(worker|flusher|keeper)' /proc/[0-9]*/comm; }; then
+        shown=$(instance_queenctl status 2>/dev/null) || true
     fi
     for name in $COMPONENTS; do
-        pids=$({ processes_of "$RUN/log/$name.log" || processes_by_record "$name" "$slots"; } | tr '\n' ' ') || true
-        printf '%-9s %s\n' "$name" "${pids:-not running}"
+        printf '%-9s %s\n' "$name" "$(describe "$name" "$shown")"
     done
+    grep -E '^(draining|nginx includes|slow requests): ' <<<"$shown" || true
     if healthy; then
         echo "healthy: $(url) (run directory $RUN)"
         ! upgrade_is_unfinished || return 4

@@ -29,7 +29,7 @@ install: $(INSTALL_PARTS)
 install-programs: all
 	$(call show,installing,$(TO_LIB))install -D -t "$(TO_LIB)" $(BINS) \
 	    $(patsubst %,deploy/%.sh,queen private-postgres service supervise)
-	$(Q)install -m 644 -t "$(TO_LIB)" $(patsubst %,deploy/%.sh,place settings starter health upgrade backup restore import)
+	$(Q)install -m 644 -t "$(TO_LIB)" $(patsubst %,deploy/%.sh,place settings starter health drain upgrade backup restore import)
 	$(Q)$(call install_text,deploy/front-end.sh,$(TO_LIB)/front-end.sh,755)
 	$(Q)$(call install_text,deploy/installed.env,$(TO_LIB)/defaults.env)
 	$(Q)ln -sfn ../../share/queen/nginx "$(TO_LIB)/nginx"

@@ -58,7 +58,7 @@ find_programs() {
     fi
     local advice="put postgres, initdb, psql and pg_isready on PATH where user $PRODUCT_USER can run them"
     [ -z "$wanted" ] || die "the cluster in $pg/data was made by PostgreSQL $wanted, which is not installed: install postgresql-$wanted, or $advice"
-    die "no PostgreSQL 14 or later found: run deploy/install-dependencies.sh, set QUEEN_DATABASE_URL, or $advice"
+    die "no PostgreSQL 14 or later found: install the package postgresql, set QUEEN_DATABASE_URL, or $advice"
 }
 
 # app/ctl/pg_tools.c reads this file too. On a full disk, the earlier one stays.

@@ -15,6 +15,8 @@
 #   platform [COMMAND...]
 #                  serves on PORT and DATABASE_URL, without the spool and within ten database
 #                  connections; or runs that command with the same settings
+#   drain [--undo] [--timeout SECONDS]
+#                  takes it out of its balancer, and waits until it is idle and its spool is empty
 #   backup FILE    writes its data to that file, while it runs or not
 #   restore FILE [--no-key-check]
 #                  replaces its data by a backup, once it is stopped on every host;
@@ -34,6 +36,8 @@ checkout=${here%/*}
 . "$here/starter.sh"
 # shellcheck source=deploy/health.sh
 . "$here/health.sh"
+# shellcheck source=deploy/drain.sh
+. "$here/drain.sh"
 
 standalone() {
     [ -e "$here/standalone.sh" ]
@@ -60,9 +64,12 @@ usage() {
 }
 
 find_programs
+command=make # the word before up and down in advice
+! installed || command=queen
 serving=
 case ${1:-} in
 up | run | reload | down | status | ready | alive | purge) ;;
+drain) drain_options=("${@:2}") ;;
 upgrade)
     # shellcheck source=deploy/upgrade.sh
     . "$here/upgrade.sh"
@@ -123,12 +130,12 @@ MIN_OPEN_FILES=2048
 check_settings() {
     local program
     for program in "${PROGRAMS[@]}"; do
-        [ -x "$programs/$program" ] || die "$programs/$program is missing: run make first"
+        [ -x "$programs/$program" ] || die "$programs/$program is missing: $(installed && echo install Queen again || echo run make first)"
     done
     settings_refuse_wrong "$programs/queenctl" "$place"
     for program in nginx spawn-fcgi setpriv flock curl; do
         [ $program != nginx ] || bundled_nginx_wanted || continue
-        command -v $program >/dev/null || die "$program is missing: run deploy/install-dependencies.sh"
+        command -v $program >/dev/null || die "$program is missing: $(installed && echo install its package || echo run deploy/install-dependencies.sh)"
     done
     local nofile
     nofile=$(ulimit -Hn)
@@ -200,13 +207,19 @@ make_socket_directory() {
         die "QUEEN_SOCKET_GROUP=$group: $directory must have that group and mode 2750"
 }
 
+# Whether this script last started the instance on another database than the private cluster.
+used_other_database() {
+    local last
+    [ -r "$RUN/environment" ] || return 1
+    # shellcheck disable=SC2016
+    last=$(as_user bash -c '. "$0" && echo "$QUEEN_DATABASE_URL$withheld_QUEEN_DATABASE_URL$QUEEN_DATABASE_URL_FILE$withheld_QUEEN_DATABASE_URL_FILE"' "$RUN/environment") ||
+        die "cannot read $RUN/environment"
+    [[ -n $last && $last != host=/*/postgres\ user=queen\ dbname=queen ]]
+}
+
 # An instance that was started without the variables of last time would begin with an empty database.
 check_database() {
-    local last
-    [ -z "${QUEEN_DATABASE_URL:-}${QUEEN_DATABASE_URL_FILE:-}" ] && [ -r "$RUN/environment" ] || return 0
-    # shellcheck disable=SC2016
-    last=$(as_user bash -c '. "$0" && echo "$QUEEN_DATABASE_URL$withheld_QUEEN_DATABASE_URL$QUEEN_DATABASE_URL_FILE$withheld_QUEEN_DATABASE_URL_FILE"' "$RUN/environment")
-    [[ -z $last || $last == host=/*/postgres\ user=queen\ dbname=queen ]] ||
+    [ -n "${QUEEN_DATABASE_URL:-}${QUEEN_DATABASE_URL_FILE:-}" ] || ! used_other_database ||
         die "this instance used another PostgreSQL last time: set QUEEN_DATABASE_URL again, or remove $RUN/environment for a private one"
 }
 
@@ -343,10 +356,10 @@ start() {
             adopt_address
             started_here=no
             if healthy; then
-                echo "already up: $(url) (run directory $RUN); other settings take effect after make down"
+                echo "already up: $(url) (run directory $RUN); other settings take effect after $command down"
                 return 0
             fi
-            echo "already running, but not healthy: $(url) (see $RUN/log; is its database reachable? make down stops it)" >&2
+            echo "already running, but not healthy: $(url) (see $RUN/log; is its database reachable? $command down stops it)" >&2
             explain_token_keys
             return 3
         fi
@@ -386,7 +399,8 @@ start() {
     wait $!
     [ -z "$serving" ] || await_database
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
-    remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo"
+    remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo" "$RUN/listening"
+    forget_drain
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" |
         sed -un '/the migration waits/p' >&2; then
         cat "$RUN/log/migrate.log" >&2
@@ -427,6 +441,7 @@ start() {
 # nginx first, which takes no new request but finishes those it has; the workers, which answer
 # parked polls and finish; then what the workers need.
 stop() {
+    leave_balancer || true
     stop_begin nginx QUIT
     local tenths=20
     while [ $tenths -gt 0 ] && port_is_used && processes_of "$RUN/log/nginx.log" >/dev/null; do
@@ -446,6 +461,7 @@ stop() {
         instance_queenctl shm-remove --force || true
     fi
     remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid" "$RUN/pid/foreground"
+    forget_drain
 }
 
 up() {
@@ -455,7 +471,7 @@ up() {
 reload() {
     place_find "$place" || die "no instance in $place"
     lock
-    [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: make down, then make up"
+    [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: $command down, then $command up"
     local name
     settings_withhold
     for name in $(compgen -e QUEEN_); do
@@ -465,6 +481,18 @@ reload() {
     done
     copy_programs
     instance_queenctl reload
+    installed || advise_nginx_reload
+}
+
+advise_nginx_reload() {
+    find_address
+    bundled_nginx_wanted || echo "Reload your nginx, so that it uses this version's include files: nginx -t && systemctl reload nginx"
+}
+
+drain() {
+    place_find "$place" || die "no instance in $place"
+    find_address
+    instance_queenctl drain "${drain_options[@]}"
 }
 
 down() {
@@ -489,7 +517,7 @@ down() {
 
 run() {
     start
-    [ "$started_here" = yes ] || die "stop that instance first (make down), or set QUEEN_RUN_DIR and QUEEN_PORT"
+    [ "$started_here" = yes ] || die "stop that instance first ($command down), or set QUEEN_RUN_DIR and QUEEN_PORT"
     [ -n "$serving" ] || echo "Ctrl-C stops it"
     as_user tee "$RUN/pid/foreground" <<<$$ >/dev/null
     exec 9>&-
@@ -517,7 +545,7 @@ purge() {
         [ ! -e "$place/where" ] || rm -r -- "$place" # what it names is gone
         return 0
     fi
-    [ -z "$(processes_of "$RUN/log/")" ] || die "still running: make down first"
+    [ -z "$(processes_of "$RUN/log/")" ] || die "still running: $command down first"
     refuse_foreign_pool
     if [ -e "$RUN/lost+found" ] || mountpoint -q "$RUN" || [ ! -w "${RUN%/*}/" ]; then
         find "$RUN" -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf -- {} + # a volume itself stays

@@ -1,12 +1,14 @@
 #!/bin/bash
 # service.sh STEP: the steps of the systemd units that depend on the settings. systemd does all the
-# supervising; a step either ends or becomes the server that it starts. reload and work-url run as root.
+# supervising; a step either ends or becomes the server that it starts. reload, leave and work-url run as root.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 # shellcheck source=deploy/place.sh
 . "$here/place.sh"
 # shellcheck source=deploy/settings.sh
 . "$here/settings.sh"
+# shellcheck source=deploy/drain.sh
+. "$here/drain.sh"
 
 # systemctl reload queen.target waits for this reload, but takes no notice of its result. Only a cancelled job makes it fail.
 reload() {
@@ -46,11 +48,20 @@ migrate() {
     if flock -n "$RUN/pool.lock" true; then
         "$here/queenctl" shm-remove --force
         rm -f "$RUN/scale"
+        forget_drain
     fi
     if private_cluster_wanted; then
         "$here/private-postgres.sh" wait "$RUN" >/dev/null
     fi
     "$here/queenctl" migrate --allow-newer
+}
+
+# Before nginx and the workers stop, if the whole instance does. systemd closes the socket only after
+# the workers have ended, and a request that arrived meanwhile would have an unknown outcome.
+leave() {
+    if [[ $(systemctl list-jobs --no-legend queen.socket) =~ \ (stop|restart)\  ]] && leave_balancer; then
+        rm -f "$QUEEN_SOCKET"
+    fi
 }
 
 # write_work_url FILE: for queen-work@. An nginx of the user's own may have taken the place of the bundled one.
@@ -66,6 +77,7 @@ write_work_url() {
 case ${1:-} in
 work-url) write_work_url "$2" ;;
 migrate) migrate ;;
+leave) leave ;;
 wants-postgres) private_cluster_wanted ;;
 postgres)
     await_scripts

@@ -86,10 +86,15 @@ port_is_used() {
         /proc/net/tcp /proc/net/tcp6 2>/dev/null
 }
 
+# Where the workers listen. Those of 1.0.0 and earlier do not record it.
+fastcgi_address() {
+    as_user cat "$RUN/listening" 2>/dev/null || echo "${QUEEN_SOCKET:-$RUN/worker.sock}"
+}
+
 url() {
     local scheme=http${QUEEN_TLS_CERTIFICATE:+s} address=${QUEEN_BIND%%,*}
     if ! bundled_nginx_wanted; then
-        echo "FastCGI at ${QUEEN_SOCKET:-$RUN/worker.sock}"
+        echo "FastCGI at $(fastcgi_address)"
         return 0
     fi
     case $address in

@@ -52,6 +52,7 @@ upgrade() {
     place_find "$place" || return 0
     lock
     find_starter
+    (advise_nginx_reload) # however the upgrade ends, the files are installed
     if restart_is_unfinished; then
         refuse_other_environment
         restart_by_script

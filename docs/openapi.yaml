@@ -4749,6 +4749,7 @@ paths:
         | `tokenKeys` | Only with `JWT_ENABLED`: `ready`, or `missing` while the worker has no key to verify tokens. `missing` gives 503 until the key set arrives. |
         | `connections` | Only while a pool cannot connect: `exhausted` if PostgreSQL has none left, otherwise `failing`. Pools keep trying, so the host recovers without traffic. |
         | `workers`, `flusher`, `keeper` | `running`, `stalled` (no heartbeat for 3 s) or `stopped`. `workers` is `stalled` if one of them is. They do not affect the status code. |
+        | `draining` | Only after `queen drain`: `true`, which gives 503. |
         | `memory` | Only for a minute after a request has found no memory in a worker: `short`. It does not affect the status code. |
         | `storage` | `ok`, `full`, `unknown` or `unwatched`. It does not affect the status code. |
 

@@ -12,9 +12,15 @@
 int migrate_run(const struct settings *settings, bool allow_newer);
 
 int doctor_command(const struct settings *settings, int argc, char **argv);
+int drain_command(const struct settings *settings, int argc, char **argv);
 int forget_key_command(const struct settings *settings, int argc, char **argv);
 int grant_command(const struct settings *settings, int argc, char **argv);
 int pg_client_command(const struct settings *settings, int argc, char **argv);
+/* Does not use settings. */
+int probe_command(const struct settings *settings, int argc, char **argv);
+
+/* NULL when there is none. shm_attach() alone would create the segment. */
+struct shm *ctl_find_segment(const struct settings *s, struct err *err);
 
 int status_run(const struct settings *settings, bool json);
 int status_upgrade_run(const struct settings *settings);

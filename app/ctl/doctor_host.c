@@ -1,7 +1,10 @@
 /* The checks of this host: upgrade, processes, file limits, the socket, disk space, the port. */
 #include "ctl/doctor_host.h"
 
+#include "base/run_file.h"
 #include "base/settings_file.h"
+#include "ctl/ctl.h"
+#include "ctl/notices.h"
 #include "ctl/security.h"
 #include "ctl/upgrade_check.h"
 #include "shm/liveness.h"
@@ -18,20 +21,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-
-/* NULL when there is none. shm_attach() alone would create the segment. */
-static struct shm *segment_find(const struct settings *s, struct err *err)
-{
-    char name[SHM_NAME_SIZE], path[PATH_MAX];
-    struct shm *shm = NULL;
-    if (!shm_name(s, name, err))
-        return NULL;
-    (void)snprintf(path, sizeof path, "/dev/shm%s", name);
-    bool found = access(path, F_OK) == 0
-                     ? shm_attach(s, &shm, err)
-                     : err_set(err, "this user has no instance in %s", s->run_dir);
-    return found ? shm : NULL;
-}
 
 static void service_check(struct findings *f, enum liveness state, const char *program,
                           const char *consequence)
@@ -60,6 +49,16 @@ static void lanes_check(struct findings *f, struct shm *shm)
         finding(f, SEVERITY_OK, "none lacks a database connection");
 }
 
+static void notices_check(struct findings *f, const struct settings *s, struct shm *shm)
+{
+    struct notice notices[NOTICES_MOST];
+    size_t count = notices_find(s, shm, notices);
+    for (size_t i = 0; i < count; i++) {
+        f->check = notices[i].topic;
+        finding(f, notices[i].is_past ? SEVERITY_OK : SEVERITY_WARNING, "%s", notices[i].text);
+    }
+}
+
 /* Returns the number of running workers, and one of them in `worker`. */
 static int processes_check(struct findings *f, const struct settings *s, pid_t *worker)
 {
@@ -67,7 +66,7 @@ static int processes_check(struct findings *f, const struct settings *s, pid_t *
     struct slot_info slot;
     int workers = 0;
     f->check = "processes";
-    struct shm *shm = segment_find(s, &err);
+    struct shm *shm = ctl_find_segment(s, &err);
     if (shm == NULL) {
         finding(f, SEVERITY_ERROR,
                 "%s. Start the instance, or run queenctl as its user and with its settings.",
@@ -94,6 +93,7 @@ static int processes_check(struct findings *f, const struct settings *s, pid_t *
     service_check(f, liveness_of(shm, SLOT_KEEPER), "queen-keeper",
                   "timers, retention and the spool wait");
     lanes_check(f, shm);
+    notices_check(f, s, shm);
     shm_detach(shm);
     return workers;
 }
@@ -134,6 +134,10 @@ static void socket_check(struct findings *f, const struct settings *s)
     char path[PATH_MAX], scratch[PATH_MAX];
     struct stat st;
     f->check = "socket";
+    if (run_file_read(s, RUN_FILE_LISTENING, path, sizeof path) && *path != '/') {
+        finding(f, SEVERITY_OK, "TCP at %s, which only nginx should be able to reach", path);
+        return;
+    }
     if (*s->socket != '\0')
         (void)snprintf(path, sizeof path, "%s", s->socket);
     else
@@ -204,7 +208,7 @@ static void reserve_check(struct findings *f, const struct space *space)
 static void storage_check(struct findings *f, const struct settings *s)
 {
     struct err err;
-    struct shm *shm = segment_find(s, &err);
+    struct shm *shm = ctl_find_segment(s, &err);
     if (shm == NULL)
         return;
     struct space space = space_read(shm, s);

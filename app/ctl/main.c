@@ -245,6 +245,10 @@ static const struct command commands[] = {
      "Check this host and the database, and say what to change.\n"
      "Errors give exit code 1. Open transactions are reported from an age of SECONDS (60).",
      doctor_command},
+    {TASK_CHECK, "probe", "SOCKET /health|/status",
+     "Ask a worker over FastCGI, without nginx.\n"
+     "SOCKET is a path or ADDRESS:PORT. It prints the answer, and then its HTTP status.",
+     probe_command},
     {TASK_CHECK, "check", "[--new-cluster] [--values-only]",
      "Check the settings before a start.\n"
      "It refuses those that a start would refuse, warns about others and names the database.\n"
@@ -264,6 +268,11 @@ static const struct command commands[] = {
      scale_command},
     {TASK_OPERATE, "reload", "", "Apply new settings and programs without failing a request.",
      reload_command},
+    {TASK_OPERATE, "drain", "[--undo] [--timeout SECONDS]",
+     "Take this host out of its balancer, and wait until it is idle.\n"
+     "It also waits for an empty spool, and fails after SECONDS (60).\n"
+     "The host drains until a restart or --undo.",
+     drain_command},
     {TASK_OPERATE, "migrate", "[--allow-newer]",
      "Bring the database schema to this release.\n"
      "Safe to repeat, on several hosts at once.\n"
@@ -439,7 +448,8 @@ static int command_run(const struct command *command, int argc, char **argv)
         return command_show_help(command);
     if (!remote)
         program_use_own_home();
-    if (command->run != exec_command && command->run != resources_command && !remote &&
+    if (command->run != exec_command && command->run != resources_command &&
+        command->run != probe_command && !remote &&
         (!settings_load(&settings, &err) || !instance_become_owner(&settings, &err) ||
          !logger_set_level(settings.log_level, &err))) {
         logger_error("settings", "%s", err.text);

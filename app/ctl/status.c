@@ -2,6 +2,7 @@
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
+#include "ctl/notices.h"
 #include "ctl/upgrade_check.h"
 #include "shm/board.h"
 #include "shm/registry.h"
@@ -9,6 +10,7 @@
 #include "shm/slots.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -128,7 +130,16 @@ static void status_json(struct buf *out, const struct settings *settings,
     buf_putc(out, '\n');
 }
 
-static void status_text(struct buf *out, const struct database_state *db, struct shm *shm)
+static void notices_put(struct buf *out, const struct settings *settings, struct shm *shm)
+{
+    struct notice notices[NOTICES_MOST];
+    size_t count = notices_find(settings, shm, notices);
+    for (size_t i = 0; i < count; i++)
+        buf_printf(out, "%s: %s\n", notices[i].topic, notices[i].text);
+}
+
+static void status_text(struct buf *out, const struct settings *settings,
+                        const struct database_state *db, struct shm *shm)
 {
     if (db->reachable)
         buf_printf(out, "database: reachable, PostgreSQL %d.%d\n", db->version / 10000,
@@ -143,6 +154,7 @@ static void status_text(struct buf *out, const struct database_state *db, struct
     registry_put_stats(out, shm);
     BUF_PUT_LITERAL(out, "ready board:\n");
     board_put_stats(out, shm);
+    notices_put(out, settings, shm);
 }
 
 static int print_all(struct buf *out, int code)
@@ -150,6 +162,19 @@ static int print_all(struct buf *out, int code)
     bool done = fwrite(out->p, 1, out->n, stdout) == out->n && fflush(stdout) == 0;
     buf_free(out);
     return done ? code : CTL_FAILED;
+}
+
+struct shm *ctl_find_segment(const struct settings *s, struct err *err)
+{
+    char name[SHM_NAME_SIZE], path[PATH_MAX];
+    struct shm *shm = NULL;
+    if (!shm_name(s, name, err))
+        return NULL;
+    (void)snprintf(path, sizeof path, "/dev/shm%s", name);
+    bool found = access(path, F_OK) == 0
+                     ? shm_attach(s, &shm, err)
+                     : err_set(err, "this user has no instance in %s", s->run_dir);
+    return found ? shm : NULL;
 }
 
 static struct shm *shm_of(const struct settings *settings)
@@ -173,7 +198,7 @@ int status_run(const struct settings *settings, bool json)
         if (json)
             status_json(&out, settings, &db, shm);
         else
-            status_text(&out, &db, shm);
+            status_text(&out, settings, &db, shm);
         shm_detach(shm);
         code = db.reachable ? CTL_OK : CTL_DEGRADED;
     }

@@ -54,6 +54,8 @@ static void acceptor_failed(struct acceptor *a, int error, uint64_t *reported_ms
     /* Another worker took it, the peer left, or we were interrupted. */
     if (error == EAGAIN || error == EWOULDBLOCK || error == EINTR || error == ECONNABORTED)
         return;
+    if (atomic_load(&a->stopping)) /* the socket may have been closed */
+        return;
     uint64_t now = clock_mono_ms();
     if (*reported_ms == 0 || now - *reported_ms >= ACCEPTOR_REPORT_MS) {
         *reported_ms = now;

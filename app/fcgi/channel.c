@@ -272,6 +272,8 @@ static void channel_head_read(struct channel *c)
     struct fcgi_server *s = c->server;
     const char *wrong = head_parse(c->fcgi.envp, &r->head);
     r->head.received_us = clock_mono_us();
+    c->includes_version = r->head.includes_version;
+    request_set_waiting(r, false);
     r->head.id = head_request_id(c->fcgi.envp, &r->arena);
     request_add_header(r, "X-Request-Id", r->head.id);
     if (wrong != NULL) {

@@ -46,6 +46,8 @@ enum io_result {
 struct request {
     struct request_head head;
     struct request_route route;
+    uint64_t running_since_ms; /* 0 while it waits for messages */
+    bool slow;
     struct buf body;
     size_t body_reserved; /* bytes of the body memory budget held */
     size_t charged;       /* bytes that it counts in the gauge of request_charge() */
@@ -81,6 +83,7 @@ struct channel {
     bool whole;       /* the whole request was seen in the socket: reading it cannot block */
     uint32_t watched; /* EPOLL* bits, 0 = not in the loop */
     struct loop_io io;
+    long includes_version;           /* of its latest request */
     struct loop_timer patience;      /* while it waits for body memory */
     TAILQ_ENTRY(channel) link;       /* engine: all connections of the server */
     TAILQ_ENTRY(channel) queue_link; /* handover, I/O pool or body memory: one at a time */

@@ -5,6 +5,7 @@
 #include "fcgi/body.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 enum { HEAD_MAX_ID_BYTES = 128 };
 
@@ -21,7 +22,7 @@ static bool head_take(const char *param, const char *name, size_t name_n, struct
 
 const char *head_parse(char *const *params, struct request_head *head)
 {
-    struct slice length = {0};
+    struct slice length = {0}, includes = {0}, balancer = {0};
     *head = (struct request_head){0};
     for (; *params != NULL; params++)
         if (HEAD_TAKE(*params, "REQUEST_METHOD", &head->method) ||
@@ -29,8 +30,12 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "REMOTE_ADDR", &head->address) ||
             HEAD_TAKE(*params, "CONTENT_LENGTH", &length) ||
             HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization) ||
-            HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task))
+            HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task) ||
+            HEAD_TAKE(*params, "HTTP_QUEEN_INCLUDES", &includes) ||
+            HEAD_TAKE(*params, "HTTP_QUEEN_BALANCER", &balancer))
             continue;
+    head->includes_version = includes.p != NULL ? strtol(includes.p, NULL, 10) : 0;
+    head->from_balancer = balancer.n > 0;
     if (!body_length_parse(length, &head->content_length))
         return "Content-Length is not a number";
     if (head->method.n == 0 || head->target.n == 0)

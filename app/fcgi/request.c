@@ -154,6 +154,27 @@ void request_unpark(struct request *r)
     channel_of(r)->stage = CHANNEL_OPEN;
 }
 
+void request_set_waiting(struct request *r, bool waiting)
+{
+    if (waiting)
+        r->running_since_ms = 0;
+    else if (r->running_since_ms == 0)
+        r->running_since_ms = loop_now_ms(channel_of(r)->server->loop);
+}
+
+uint64_t request_running_ms(const struct request *r)
+{
+    uint64_t since = r->running_since_ms;
+    return since != 0 ? loop_now_ms(channel_of(r)->server->loop) - since : 0;
+}
+
+bool request_mark_slow(struct request *r)
+{
+    bool is_first = !r->slow;
+    r->slow = true;
+    return is_first;
+}
+
 void request_on_leave(struct request *r, void (*left)(struct request *r))
 {
     struct channel *c = channel_of(r);

@@ -17,6 +17,8 @@ struct request_head {
     struct slice task;          /* value of the header Queen-Task, or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     struct slice address;       /* of the client, as nginx reports it; may be empty */
+    long includes_version;      /* of nginx's include files; 0 if they send none */
+    bool from_balancer;         /* its sender can try another host */
     uint64_t content_length;
     uint64_t received_us; /* clock_mono_us() when the head was read */
 };
@@ -108,6 +110,13 @@ void request_park_with_body(struct request *r, void (*gone)(struct request *r));
 /* After this a client that leaves is no longer reported (a claim is on its way: the outcome must
  * be awaited); the request stays open until it is answered. */
 void request_unpark(struct request *r);
+
+/* Says whether the request is a poll that waits for messages, which is not running. */
+void request_set_waiting(struct request *r, bool waiting);
+/* The time since it arrived, or since that wait ended; 0 during the wait. */
+uint64_t request_running_ms(const struct request *r);
+/* True the first time that it is called for a request. */
+bool request_mark_slow(struct request *r);
 
 /* left() is called from the loop if the client leaves while the request is not parked. The request
  * stays open until it is answered, or until left() calls request_drop(). */

@@ -180,3 +180,19 @@ size_t fcgi_server_connections(const struct fcgi_server *s)
 {
     return atomic_load(&s->acceptor.connections);
 }
+
+void fcgi_server_visit(struct fcgi_server *s,
+                       void (*visit)(const struct fcgi_connection *connection, void *context),
+                       void *context)
+{
+    for (struct channel *c = TAILQ_FIRST(&s->connections); c != NULL; c = TAILQ_NEXT(c, link)) {
+        bool is_transferring = c->stage == CHANNEL_POOLED || c->stage == CHANNEL_SENDING;
+        const struct fcgi_connection connection = {
+            .request = is_transferring || c->stage == CHANNEL_IDLE ? NULL : &c->request,
+            .is_transferring = is_transferring,
+            .waits_for_memory = c->stage == CHANNEL_WAITING,
+            .includes_version = c->includes_version,
+        };
+        visit(&connection, context);
+    }
+}

@@ -43,6 +43,18 @@ void fcgi_server_free(struct fcgi_server *server);
 
 size_t fcgi_server_connections(const struct fcgi_server *server);
 
+struct fcgi_connection {
+    struct request *request; /* NULL if it is idle or transferring */
+    bool is_transferring;    /* a large body or answer is on its way */
+    bool waits_for_memory;
+    long includes_version; /* of its latest request */
+};
+
+/* Calls visit() for each connection. It must not answer a request. */
+void fcgi_server_visit(struct fcgi_server *server,
+                       void (*visit)(const struct fcgi_connection *connection, void *context),
+                       void *context);
+
 /* Bytes of the answers that wait for nginx to take them. */
 size_t fcgi_server_answer_bytes(const struct fcgi_server *server);
 

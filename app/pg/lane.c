@@ -25,6 +25,7 @@ enum {
     BACKLOG_MAX_JOBS = 32,
     MEAN_OF_JOBS = 8,
     OUTAGE_AFTER_MS = 500,
+    LOCK_MEMORY_MS = 3000, /* above the time between two tries of a blocked job */
     CANCEL_GRACE_MS = 100, /* a cancel costs the connection, so a quick statement may finish */
 };
 
@@ -60,6 +61,7 @@ struct pg_lane {
     bool paused; /* it opens no extra connection */
     uint64_t paused_until_ms;
     uint64_t lost, lost_ms;
+    uint64_t locks_until_ms;
     double mean_ms; /* of the last jobs, each counted as at most twice BACKLOG_MS */
     bool closing;
     unsigned sharers; /* owners beside the first */
@@ -426,6 +428,8 @@ void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_out
     if (!warmup_is(job))
         lane->mean_ms += (took_ms - lane->mean_ms) / (double)MEAN_OF_JOBS;
     job_leave(lane, job);
+    if (pg_outcome_is_blocked(outcome))
+        lane->locks_until_ms = loop_now_ms(lane->loop) + LOCK_MEMORY_MS;
     if (job->blocked && pg_outcome_is_blocked(outcome) && lane_ready(lane) > 0) {
         uint64_t now = loop_now_ms(lane->loop);
         loop_timer_set(lane->loop, &lane->retries[job->line].timer,
@@ -520,6 +524,11 @@ bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more
 void pg_lane_expect(struct pg_lane *lane, size_t jobs)
 {
     lane->expected = jobs;
+}
+
+bool pg_lane_meets_locks(const struct pg_lane *lane)
+{
+    return loop_now_ms(lane->loop) < lane->locks_until_ms;
 }
 
 bool pg_lane_in_outage(const struct pg_lane *lane)

@@ -151,6 +151,8 @@ bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more
 void pg_lane_expect(struct pg_lane *lane, size_t jobs);
 /* No connection is up, and opening one has failed or takes long. */
 bool pg_lane_in_outage(const struct pg_lane *lane);
+/* A statement has lately given up waiting for a lock. */
+bool pg_lane_meets_locks(const struct pg_lane *lane);
 /* pg_lane_free() is ending its jobs. */
 bool pg_lane_closing(const struct pg_lane *lane);
 /* At least one connection is up. */

@@ -2,7 +2,9 @@
  * there instead of failing while workers come and go. It serves no request itself. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/run_file.h"
 #include "base/settings_file.h"
+#include "fcgi/listener.h"
 #include "pool/change.h"
 
 #include <stdlib.h>
@@ -50,6 +52,9 @@ int main(int argc, char **argv)
         if (pool.reload_asked && !pool.stopping)
             change_reload(&pool);
     }
+    listener_close();
     pool_stop(&pool);
+    run_file_remove(&pool.current.settings, RUN_FILE_DRAINING);
+    run_file_remove(&pool.current.settings, RUN_FILE_BALANCED);
     return EXIT_SUCCESS;
 }

@@ -4,6 +4,7 @@
 #include "base/settings_names.h"
 #include "base/signals.h"
 #include "base/sizing.h"
+#include "fcgi/listener.h"
 #include "log/cipher.h"
 #include "pg/progress.h"
 #include "pg/session.h"
@@ -15,6 +16,8 @@
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
+#include "worker/lifecycle/drain.h"
+#include "worker/lifecycle/inspection.h"
 #include "worker/pop/pop_engine.h"
 #include "worker/pop/pop_served.h"
 #include "worker/push/push_dispatch.h"
@@ -49,7 +52,8 @@ struct worker_process {
 
 static void worker_screen(struct request *r, void *owner)
 {
-    routes_screen(owner, r);
+    if (!drain_declines(owner, r))
+        routes_screen(owner, r);
 }
 
 static void worker_request(struct request *r, void *owner)
@@ -60,6 +64,8 @@ static void worker_request(struct request *r, void *owner)
 
 static void worker_answered(struct request *r, int status, struct slice body, void *worker)
 {
+    if (status == STATUS_DECLINED) /* no failure: another host answers it */
+        return;
     status = admission_answered(r, status, body);
     audit_answered(r, status);
     observe_answer(worker, r, status, body);
@@ -107,6 +113,7 @@ static void worker_signal(struct loop_io *io, uint32_t events)
     p->w.stopping = true;
     loop_timer_set(p->w.loop, &p->drain_limit, loop_now_ms(p->w.loop) + DRAIN_MS);
     fcgi_server_stop(p->w.server);
+    listener_close();
     waiters_wake(&p->w, 0, 0, 0);
     pop_answer_parked(&p->w);
 }
@@ -143,6 +150,7 @@ static void worker_heartbeat(struct loop_timer *timer)
     pop_watch_keeper(w);
     storage_look(w);
     memory_trim(w);
+    drain_tend(w, inspection_run(w));
     loop_timer_set(w->loop, timer, loop_now_ms(w->loop) + SLOT_HEARTBEAT_MS);
 }
 
@@ -246,6 +254,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     };
     if (!fcgi_server_start(w->loop, &config, &w->server, err))
         return false;
+    listener_record(s);
     p->heartbeat.fire = worker_heartbeat;
     p->drain_limit.fire = worker_drain_limit;
     worker_heartbeat(&p->heartbeat);

@@ -10,7 +10,7 @@ declare namespace Api {
         pending: number; processing: number; deadLetters: number; waitingPolls: number;
         minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number; pending: number | null; processing: number | null }[];
     }
-    interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string }
+    interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string; draining?: boolean }
     interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null; flowKey?: string }
     interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string }
     interface Leases { leases: Lease[]; total: number }

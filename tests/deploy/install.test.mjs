@@ -201,7 +201,7 @@ describe('an installed Queen', () => {
             assert.deepEqual([refused.status, refused.type, JSON.parse(refused.text).code], [503, 'application/json', 'unavailable']);
 
             assert.match(await queen('up'), /^Queen is up: FastCGI at .*\ndatabase: host=\S+\/var\/lib\/queen\/postgres .*private cluster/);
-            assert.match(await queen('status'), /^nginx +not running/);
+            assert.match(await queen('status'), /^nginx +your own/);
             for (const queue of ['a/b', 'a%2Fb', '..', 'index.php']) await assertRoundTrip(`${url}/mq`, queue, ...trust);
             const large = await pushLarge();
             assert.deepEqual([large.status, large.version], [201, '2']);

@@ -243,7 +243,7 @@ case_own_nginx() {
     manual nginx.md 'Add a location' 2
     round_trip own-nginx
     queen alive
-    says $'^nginx +not running\nworker +[0-9].*\nhealthy' queen status
+    says $'^nginx +your own.*\nworker +[0-9].*\nhealthy' queen status
     fails 'Job for' start_worker
     logged queen-work@mail 'QUEEN_NGINX.*QUEENCTL_URL'
     start_worker QUEENCTL_URL=http://127.0.0.1:8080/mq

@@ -243,6 +243,7 @@ void admission_enter(struct worker *w, struct request *r, enum work work, const 
     struct slice id = {(const char *)tenant->bytes, sizeof tenant->bytes};
     *t = (struct ticket){.w = w, .r = r, .tenant = table_hash(id, (struct slice){0})};
     t->bytes = request_head(r)->content_length;
+    w->drain.has_served |= work != WORK_WATCH;
     request_set_ticket(r, t);
     request_set_tenant(r, t->tenant);
     ticket_enter(t, work, request_admit);
@@ -383,6 +384,16 @@ bool admission_keep(struct request *r, size_t bytes)
 uint64_t admission_tenant(const struct request *r)
 {
     return ticket_of(r)->tenant;
+}
+
+enum work admission_work(const struct request *r)
+{
+    return ticket_of(r)->work;
+}
+
+bool admission_is_waiting(const struct request *r)
+{
+    return ticket_of(r)->waiting;
 }
 
 void admission_rest(struct request *r)

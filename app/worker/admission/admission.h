@@ -59,6 +59,10 @@ MUST_CHECK bool admission_keep(struct request *r, size_t bytes);
 /* The hash by which kept_memory.h knows the request's tenant. */
 uint64_t admission_tenant(const struct request *r);
 
+enum work admission_work(const struct request *r);
+/* Whether it is in a line. */
+bool admission_is_waiting(const struct request *r);
+
 /* The request now waits for something other than the database, and leaves its room to others. */
 void admission_rest(struct request *r);
 

@@ -77,10 +77,10 @@ static struct slice queue_in_target(struct request *r, const char *route)
                                                                           : (struct slice){0};
 }
 
-/* The queue of the body itself, or of its first operation or item. Payloads are never entered. */
-static struct slice queue_in_body(struct request *r)
+/* A field of the body itself, or of the first entry of its list. Payloads are never entered. */
+static struct slice field_in_body(struct request *r, const char *name)
 {
-    static const char *const lists[] = {"operations", "items"};
+    static const char *const lists[] = {"operations", "items", "acknowledgments"};
     struct json_value object = json_or_absent(request_body(r)), first;
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
         struct json_value list = member_of(object, lists[i]);
@@ -88,7 +88,13 @@ static struct slice queue_in_body(struct request *r)
         if (list.type == JSON_ARRAY && json_next(&elements, &first))
             object = first;
     }
-    return member_text(r, object, "queue");
+    return member_text(r, object, name);
+}
+
+static struct slice queue_of(struct request *r, const char *route)
+{
+    struct slice queue = queue_in_target(r, route);
+    return queue.n > 0 ? queue : field_in_body(r, "queue");
 }
 
 /* The reason is taken from the answer's body if there is one. */
@@ -104,13 +110,12 @@ static void failure_log(struct request *r, int status, struct slice reason, stru
     (void)snprintf(kind, sizeof kind, "%s%s", code, key.route);
     if (!logger_admit(&ticket, kind))
         return;
-    struct slice queue = queue_in_target(r, key.route);
     const struct logger_field fields[] = {
         {"request_id", request_head(r)->id},
         {"method", request_head(r)->method},
         {"route", slice_of(key.route)},
         {"status", slice_of(code)},
-        {"queue", queue.n > 0 ? queue : queue_in_body(r)},
+        {"queue", queue_of(r, key.route)},
         {"reason", answer.n > 0 ? member_text(r, json_or_absent(answer), "error") : reason},
     };
     logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);
@@ -177,12 +182,9 @@ static void message_line_write(struct pg_job *job, const struct pg_outcome *outc
     free(line);
 }
 
-void observe_message(struct worker *w, struct request *r, const char *what,
-                     struct observed_message message)
+static void message_line_start(struct worker *w, struct request *r, struct logger_ticket ticket,
+                               struct observed_message message)
 {
-    struct logger_ticket ticket = {.level = LOGGER_WARN, .target = "ack", .message = what};
-    if (!logger_admit(&ticket, what))
-        return;
     struct message_line *line = mem_zalloc(sizeof *line);
     line->ticket = ticket;
     line->partition_id = *message.partition_id;
@@ -202,4 +204,37 @@ void observe_message(struct worker *w, struct request *r, const char *what,
         message_line_write(&line->job, &(struct pg_outcome){.status = PG_NOT_SENT});
     else
         pg_lane_submit(w->admin_lane, &line->job);
+}
+
+void observe_message(struct worker *w, struct request *r, const char *what,
+                     struct observed_message message)
+{
+    struct logger_ticket ticket = {.level = LOGGER_WARN, .target = "ack", .message = what};
+    if (logger_admit(&ticket, what))
+        message_line_start(w, r, ticket, message);
+}
+
+void observe_slow(struct worker *w, struct request *r, uint64_t running_ms, const char *waits_for)
+{
+    struct route_stats_key key = route_key(r);
+    struct logger_ticket ticket = {
+        .level = LOGGER_WARN, .target = "http", .message = "slow request"};
+    if (!logger_admit(&ticket, key.route))
+        return;
+    char reason[128];
+    (void)snprintf(reason, sizeof reason, "has run for %llu ms, and waits for %s",
+                   (unsigned long long)running_ms, waits_for);
+    struct slice queue = queue_of(r, key.route);
+    struct uuid partition_id; /* an ack names only that */
+    if (queue.n == 0 && uuid_read(field_in_body(r, "partitionId"), &partition_id)) {
+        message_line_start(w, r, ticket,
+                           (struct observed_message){&partition_id, .reason = slice_of(reason)});
+        return;
+    }
+    const struct logger_field fields[] = {
+        {"request_id", request_head(r)->id}, {"method", request_head(r)->method},
+        {"route", slice_of(key.route)},      {"queue", queue},
+        {"reason", slice_of(reason)},
+    };
+    logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);
 }

@@ -11,6 +11,9 @@ void observe_answer(struct worker *w, struct request *r, int status, struct slic
 /* Logs a failure that the answer's status does not show. Call it before answering. */
 void observe_failure(struct request *r, int status, struct slice reason);
 
+/* Logs a request that is still running. */
+void observe_slow(struct worker *w, struct request *r, uint64_t running_ms, const char *waits_for);
+
 /* Something that happened to one message. */
 struct observed_message {
     const struct uuid *partition_id;

@@ -35,12 +35,21 @@ struct storage {
     uint64_t taken;   /* bytes that this worker has accepted since */
 };
 
+/* See lifecycle/drain.h. */
+struct drain {
+    bool is_on;
+    bool knows_balancer;
+    bool has_served;         /* since the last heartbeat, apart from health checks and scrapes */
+    uint64_t polls_ended_ms; /* polls that arrived earlier wait no longer */
+};
+
 struct worker {
     struct settings settings;
     struct loop *loop;
     struct shm *shm;
     struct slot slot;
     struct fcgi_server *server;
+    struct drain drain;
     struct gate *gate; /* NULL with authentication off */
     struct admission *admission;
     /* Separate lanes, so that one kind of work cannot starve another; see work.c. */

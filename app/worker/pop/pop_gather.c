@@ -63,6 +63,8 @@ void pop_call_move(struct pop_call *call, enum pop_state state, struct fair_list
     else if (call->state == POP_PARKED || call->state == POP_AWAITING)
         fair_remove(&call->entry);
     call->state = state;
+    if (call->r != NULL && state != POP_IDLE)
+        request_set_waiting(call->r, state == POP_PARKED);
     if (state == POP_PARKED)
         pop_call_return_turn(call);
     if (list != NULL && first)

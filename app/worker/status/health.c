@@ -24,7 +24,7 @@ struct health_check {
     struct request *r;
     struct shm *shm;
     const char *storage;
-    bool spools;
+    bool spools, draining;
     const struct gate *gate;
 };
 
@@ -63,7 +63,7 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     const char *schema = schema_state(outcome);
     bool healthy = schema != NULL && strcmp(schema, "ready") == 0;
     struct json_object *answer = json_tree_new();
-    healthy = healthy && !gate_lacks_keys(check->gate);
+    healthy = healthy && !gate_lacks_keys(check->gate) && !check->draining;
     healthy &= lanes_are_connected(check->shm, answer);
     json_tree_add_text(answer, "status", healthy ? "healthy" : "unhealthy");
     json_tree_add_text(answer, "database", schema != NULL ? "connected" : "disconnected");
@@ -76,6 +76,8 @@ static void health_done(struct pg_job *job, const struct pg_outcome *outcome)
     json_tree_add_text(answer, "flusher", liveness_name(liveness_of(check->shm, SLOT_FLUSHER)));
     json_tree_add_text(answer, "keeper", liveness_name(liveness_of(check->shm, SLOT_KEEPER)));
     json_tree_add_text(answer, "storage", check->storage);
+    if (check->draining)
+        json_tree_add_bool(answer, "draining", true);
     if (!check->spools)
         json_tree_add_text(answer, "spool", "off");
     if (slot_shortage(check->shm).memory > 0)
@@ -102,6 +104,7 @@ void health_handle(const struct route_call *c)
     check->shm = c->w->shm;
     check->gate = c->w->gate;
     check->spools = c->w->settings.spool;
+    check->draining = c->w->drain.is_on;
     storage_look(c->w);
     check->storage = space_name(&c->w->storage.space);
     check->job.statement = &ping_statement;

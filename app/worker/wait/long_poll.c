@@ -92,6 +92,7 @@ static void poll_park(struct long_poll *poll, uint64_t until_ms)
 {
     poll->running = false;
     poll_schedule(poll, until_ms);
+    request_set_waiting(poll->call.r, true);
     admission_rest(poll->call.r);
     request_park(poll->call.r, poll_gone);
 }
@@ -123,7 +124,8 @@ static void poll_submit(struct long_poll *poll)
     struct worker *w = poll->call.w;
     poll->running = true;
     poll->woken = false;
-    poll->last = w->stopping || loop_now_ms(w->loop) >= poll->until_ms;
+    bool is_drained = request_head(poll->call.r)->received_us / 1000 < w->drain.polls_ended_ms;
+    poll->last = w->stopping || is_drained || loop_now_ms(w->loop) >= poll->until_ms;
     poll->call.pg.job.deadline_ms = worker_deadline_ms(w);
     admin_call_start(&poll->call);
 }
@@ -139,6 +141,7 @@ static void poll_due(struct loop_timer *timer)
 {
     struct long_poll *poll = TABLE_OWNER(timer, struct long_poll, timer);
     poll->running = true;
+    request_set_waiting(poll->call.r, false);
     admission_resume(poll->call.r, poll_resumed);
 }
 

@@ -10,7 +10,7 @@ export const FLOW_REMEDY = 'Replay its dead jobs, or run or cancel the held job.
 const restart = (kind, state) => `The ${kind} ${state === 'stalled' ? 'is frozen' : 'does not run'}. Read its log and restart it; queenctl status lists the processes.`;
 
 /** The faults of the host that serves the page. @param {Api.Health} health @returns {Advice[]} */
-export function hostAdvice({ database, schema, connections, workers, keeper, flusher, storage }) {
+export function hostAdvice({ database, schema, connections, workers, keeper, flusher, storage, draining }) {
     /** @type {[boolean, Advice['tone'], string, string, string][]} */
     const checks = [
         [database !== 'connected', 'bad', 'database down', 'PostgreSQL does not answer, so nothing is delivered.', `Start PostgreSQL, or correct QUEEN_DATABASE_URL. ${DOCTOR}`],
@@ -19,6 +19,7 @@ export function hostAdvice({ database, schema, connections, workers, keeper, flu
         [storage === 'full', 'bad', 'disk full', 'Pushes are refused.', 'Delete or clear queues, purge dead letters, turn on retention, or add space.'],
         [keeper !== 'running', 'bad', `keeper ${keeper}`, 'This host fires no timers or schedules, runs no retention and does not drain its spool.', restart('keeper', keeper)],
         [workers === 'stalled', 'bad', 'worker stalled', 'A worker of this host does not answer its requests.', restart('worker', workers)],
+        [draining === true, 'warn', 'draining', 'This host fails its health check, and its balancer uses the others.', 'Restart it, or run queen drain --undo.'],
         [flusher !== 'running', 'warn', `flusher ${flusher}`, 'This host cannot combine acks, so they may be slower.', restart('flusher', flusher)],
     ];
     return checks.filter(([applies]) => applies).map(([, tone, title, text, remedy]) => ({ tone, title, text, remedy, page: 'system' }));

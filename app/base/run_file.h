@@ -1,0 +1,26 @@
+/* Small files in the run directory, by which the programs and the scripts tell each other a state.
+ */
+#ifndef BASE_RUN_FILE_H
+#define BASE_RUN_FILE_H
+
+#include "base/settings.h"
+
+/* Exists while the host drains. */
+#define RUN_FILE_DRAINING "draining"
+/* Exists once a balancer has sent a request. The scripts then drain before they stop the host. */
+#define RUN_FILE_BALANCED "balanced"
+/* Where the workers listen: a path, or ADDRESS:PORT. */
+#define RUN_FILE_LISTENING "listening"
+
+bool run_file_exists(const struct settings *s, const char *name);
+
+/* Replaces the file in one step. */
+MUST_CHECK bool run_file_write(const struct settings *s, const char *name, const char *text,
+                               struct err *err);
+
+/* Copies its text, cut to fit. False if it is missing or empty. */
+MUST_CHECK bool run_file_read(const struct settings *s, const char *name, char *out, size_t size);
+
+void run_file_remove(const struct settings *s, const char *name);
+
+#endif

@@ -1,0 +1,41 @@
+/* Follows the host's drain, and reports when this worker is idle. */
+#include "worker/lifecycle/drain.h"
+
+#include "base/logger.h"
+#include "base/run_file.h"
+#include "worker/pop/pop_engine.h"
+#include "worker/wait/waiters.h"
+
+bool drain_declines(struct worker *w, struct request *r)
+{
+    if (!request_head(r)->from_balancer)
+        return false;
+    struct err err;
+    if (!w->drain.knows_balancer && !run_file_write(&w->settings, RUN_FILE_BALANCED, "", &err))
+        logger_warn("worker", "%s", err.text);
+    w->drain.knows_balancer = true;
+    if (!w->drain.is_on && !w->stopping)
+        return false;
+    WORKER_COUNT(w, requests_declined, 1);
+    request_add_header(r, "Queen-Declined", slice_of("1"));
+    request_refuse(r, STATUS_DECLINED, "this host is draining");
+    return true;
+}
+
+void drain_tend(struct worker *w, bool is_busy)
+{
+    struct drain *drain = &w->drain;
+    bool was_on = drain->is_on;
+    drain->is_on = run_file_exists(&w->settings, RUN_FILE_DRAINING);
+    if (drain->is_on != was_on)
+        logger_info("worker", drain->is_on ? "draining" : "no longer draining");
+    atomic_store(&w->slot.counters->draining, drain->is_on);
+    atomic_store(&w->slot.counters->drained, drain->is_on && !is_busy && !drain->has_served);
+    drain->has_served = false;
+    if (!drain->is_on)
+        return;
+    /* Answering a new poll at once would make its consumer spin. */
+    drain->polls_ended_ms = loop_now_ms(w->loop);
+    waiters_wake(w, 0, 0, 0);
+    pop_answer_parked(w);
+}
