@@ -75,7 +75,7 @@ describe('the page on nginx', { skip: !isRoot }, () => {
     it('leads to a running consumer, twice', async () => {
         fs.writeFileSync(`${site}/conf.d/shop.conf`, block(/^server/));
         for (let i = 0; i < 2; i++) {
-            await shell(block(/queen up/));
+            assert.doesNotMatch(await shell(block(/queen up/)), /\bmake\b/);
             await reload(/^ln/);
             const consumer = start(block(/consumer\.mjs/));
             await until(() => /completed/.test(consumer.output), () => consumer.output);
@@ -84,6 +84,10 @@ describe('the page on nginx', { skip: !isRoot }, () => {
         }
         for (const queue of ['a/b', 'a%2Fb', 'https://a/?b#c', 'index.php']) await assertRoundTrip(url, queue);
         assert.match((await curl(url, '-L')).text, /<title>Queen/);
+    });
+
+    it('is told to reload nginx by an upgrade', async () => {
+        assert.match(await shell('queen upgrade'), /^Reload your nginx/m);
     });
 
     it('gives Prometheus the right address', async () => {
@@ -107,6 +111,7 @@ describe('the page on nginx', { skip: !isRoot }, () => {
         await healthy();
         assert.match(await shell(block(/scale/)), /^healthy/m);
         await assertRoundTrip(url, 'tcp');
+        assert.match(await shell('queenctl doctor'), /^ok: +socket: +TCP at 127/m);
     });
 
     it('has no other block', () => {

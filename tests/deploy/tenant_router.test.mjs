@@ -22,7 +22,8 @@ describe('the tenant router', () => {
         for (let i = 0; i < 2; i++) deployments.push(await startInstance({ workers: 1, env }));
         // Both hosts of a deployment are the same instance here, so nginx could send a request twice.
         nginx = await startOwnNginx((address) => shipped('queen-http.conf') + example
-            .replace(/server 10\.0\.(\d)\.\d+:6632/g, (_, number) => `server 127.0.0.1:${deployments[number - 1].port} fail_timeout=1s`)
+            .replace(/10\.0\.(\d)\.\d+:6632/g, (_, number) => `127.0.0.1:${deployments[number - 1].port}`)
+            .replace(/include \S+queen-balancer.conf;/, () => shipped('queen-balancer.conf'))
             .replace('add_header Retry-After', 'add_header X-Tried $upstream_addr always; $&')
             .replace('listen 6632', `listen ${address}`));
         router = new Queen(nginx);

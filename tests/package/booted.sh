@@ -6,7 +6,7 @@ set -uo pipefail
 # shellcheck source=tests/package/api.sh
 . /tests/api.sh
 export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
-CASES=(settings restart frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor
+CASES=(settings restart balanced frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor
     from_release from_release_failing back_to_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
 SITE=/etc/nginx/sites-available/default
@@ -236,6 +236,20 @@ case_work() {
     api=http://127.0.0.1:7000/api/v1
     start_worker
     works_a_job
+}
+
+# A stop declines a balancer's requests first, and a restart ends a drain.
+case_balanced() {
+    for _ in 1 2; do
+        manual scaling.md 'Restarting a host'
+        await queen ready
+    done
+    curl -fsS -H 'Queen-Balancer: 1' "$api/whoami"
+    systemctl restart queen-nginx
+    await healthy
+    systemctl restart --no-block queen.target
+    await says 'Queen-Declined.*draining' curl -si -H 'Queen-Balancer: 1' "$api/whoami"
+    round_trip balanced
 }
 
 case_own_nginx() {
