@@ -359,6 +359,10 @@ start() {
                 echo "already up: $(url) (run directory $RUN); other settings take effect after $command down"
                 return 0
             fi
+            if [ -e "$RUN/draining" ]; then
+                echo "already running, but draining: $(url) (queenctl drain --undo ends that)" >&2
+                return 3
+            fi
             echo "already running, but not healthy: $(url) (see $RUN/log; is its database reachable? $command down stops it)" >&2
             explain_token_keys
             return 3

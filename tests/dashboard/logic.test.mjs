@@ -8,6 +8,7 @@ import { flowMeter } from '../../nginx/dashboard/core/flow.js';
 describe('advice', () => {
     const healthy = { database: 'connected', schema: 'ready', workers: 'running', keeper: 'running', flusher: 'running', storage: 'unwatched' };
     const titles = (faults) => hostAdvice({ ...healthy, ...faults }).map(({ title }) => title);
+    assert.deepEqual(titles({ draining: true }), ['draining']);
 
     it("names each of the host's faults, and a lost database only once", () => {
         assert.deepEqual(titles({}), []);

@@ -39,6 +39,7 @@ describe('queen drain', () => {
         await assert.rejects(queen('ready'), /is draining/);
         await assert.rejects(queen('status'), /^draining: .*--undo/m);
         assert.match(await c.instance.queenctl('doctor').catch(String), /warning: +draining/);
+        await assert.rejects(queen('up'), /but draining/);
         await queen('alive');
         await c.queen.push('direct', ['served']);
         await c.queen.nothing('idle', { wait: true, timeout: 300000 });

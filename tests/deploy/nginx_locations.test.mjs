@@ -164,7 +164,7 @@ it("nginx's errors are those of the API and of SQS, and repeat no request", asyn
         ['/mq/health', {}, 503, 'unavailable'],
         ['/mq/status?closed=1', {}, 503, 'unavailable'],
         ['/mq/other.html', {}, 404, 'no_such_route'],
-        ['/mq/api/v1/pop/queue/die', {}, 503, 'timeout'],
+        ['/mq/api/v1/pop/queue/die', { headers: { 'Queen-Balancer': 1 } }, 503, 'timeout'],
         ['/mq/api/v1/kv/a/die', { body: '{}' }, 503, 'outcome_unknown'],
         ['/mq/api/v1/push', { body: large }, 413, 'body_too_large'],
         ['/sqs', SEND, 503, 'ServiceUnavailable'],
