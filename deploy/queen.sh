@@ -64,7 +64,7 @@ usage() {
 }
 
 find_programs
-command=make # the word before up and down in advice
+command='make' # the word before up and down in advice
 ! installed || command=queen
 serving=
 case ${1:-} in

@@ -8,10 +8,10 @@ import { flowMeter } from '../../nginx/dashboard/core/flow.js';
 describe('advice', () => {
     const healthy = { database: 'connected', schema: 'ready', workers: 'running', keeper: 'running', flusher: 'running', storage: 'unwatched' };
     const titles = (faults) => hostAdvice({ ...healthy, ...faults }).map(({ title }) => title);
-    assert.deepEqual(titles({ draining: true }), ['draining']);
 
     it("names each of the host's faults, and a lost database only once", () => {
         assert.deepEqual(titles({}), []);
+        assert.deepEqual(titles({ draining: true }), ['draining']);
         assert.deepEqual(titles({ database: 'disconnected', schema: 'unknown', connections: 'failing' }), ['database down']);
         assert.deepEqual(titles({ schema: 'outdated', connections: 'exhausted', storage: 'full', keeper: 'stalled', workers: 'stalled', flusher: 'stopped' }),
             ['schema outdated', 'connections exhausted', 'disk full', 'keeper stalled', 'worker stalled', 'flusher stopped']);
