@@ -9,6 +9,7 @@ export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
 CASES=(settings restart balanced frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor
     from_release from_release_failing back_to_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
+NEED_MIGRATION="update queen.schema_functions set checksum = 'other' where name = 'push.sql'"
 SITE=/etc/nginx/sites-available/default
 
 # block PAGE HEADING [NUMBER]: prints a fenced block of the section. PAGE is in /docs, unless it is an absolute path.
@@ -96,6 +97,7 @@ runs_installed_programs() {
 }
 
 use_own_nginx() {
+    rm -f /etc/nginx/conf.d/jobs.conf # it has the same port
     block nginx.md 'Add a location' >/etc/nginx/conf.d/shop.conf
     manual nginx.md 'Add a location' 2
     bash -exc "$(block nginx.md 'Start Queen' | sed 's/^queen up$/systemctl restart queen.target/')"
@@ -381,8 +383,8 @@ case_from_release() {
 
 case_from_release_failing() {
     install_release
+    queenctl pg psql -c "$NEED_MIGRATION"
     queenctl pg psql <<'END'
-update queen.schema_functions set checksum = 'other' where name = 'push.sql';
 create function public.refuse() returns event_trigger language plpgsql as $$ begin raise 'no room'; end $$;
 create event trigger refuse on ddl_command_start when tag in ('create function') execute function public.refuse();
 END
@@ -391,9 +393,12 @@ END
     round_trip not-migrated
     fails $'\nhealthy.*upgrade: NOT finished.*Run queen upgrade' queen status
     fails 'error: +upgrade: NOT finished' queenctl doctor
+    # If both releases have the same functions, the older one would also apply that file.
+    queenctl pg psql -c 'alter event trigger refuse disable'
     install_release_again
     says $'\nhealthy' queen status
     round_trip back
+    queenctl pg psql -c "$NEED_MIGRATION" -c 'alter event trigger refuse enable'
     fails 'no room' dpkg -i /first.deb
     queenctl pg psql -c 'drop event trigger refuse'
     dpkg --configure queen
@@ -447,6 +452,7 @@ case_from_release_restricted() {
     echo QUEEN_DATABASE_URL=postgresql://queen_app:APP_PASSWORD@127.0.0.1/queen >>$SETTINGS
     systemctl restart queen.target
     round_trip restricted
+    runuser -u postgres -- psql -d queen -c "$NEED_MIGRATION"
     pool=$(main_pid queen-workers)
     says 'the upgrade is not finished' dpkg -i /first.deb
     round_trip not-migrated
