@@ -7,8 +7,3 @@
 leave_balancer() {
     [ -e "$RUN/balanced" ] && as_user touch "$RUN/draining" && sleep 3
 }
-
-# A start takes requests, however the last run has ended.
-forget_drain() {
-    remove "$RUN"/{draining,balanced}
-}

@@ -8,8 +8,10 @@ ask_worker() {
     if bundled_nginx_wanted; then
         # The certificate is for a name, not this address.
         curl -gsk --noproxy '*' -m 5 -w '\n%{http_code}' "$(url)$1"
-    else
+    elif [ -x "$programs/queenctl" ]; then
         "$programs/queenctl" probe "$(fastcgi_address)" "$1" 2>/dev/null
+    else # after make clean. The instance's own copy may be too old for this command.
+        instance_queenctl probe "$(fastcgi_address)" "$1" 2>/dev/null
     fi
 }
 

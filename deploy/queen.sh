@@ -404,7 +404,6 @@ start() {
     [ -z "$serving" ] || await_database
     # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
     remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo" "$RUN/listening"
-    forget_drain
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" |
         sed -un '/the migration waits/p' >&2; then
         cat "$RUN/log/migrate.log" >&2
@@ -464,8 +463,7 @@ stop() {
     if [ -e "$RUN/bin/queenctl" ] && [ -r "$RUN/environment" ]; then
         instance_queenctl shm-remove --force || true
     fi
-    remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid" "$RUN/pid/foreground"
-    forget_drain
+    remove "$RUN"/*.sock "$RUN"/*.fifo "$RUN/nginx.pid" "$RUN/pid/foreground" "$RUN"/{draining,balanced}
 }
 
 up() {

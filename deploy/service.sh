@@ -48,7 +48,6 @@ migrate() {
     if flock -n "$RUN/pool.lock" true; then
         "$here/queenctl" shm-remove --force
         rm -f "$RUN/scale"
-        forget_drain
     fi
     if private_cluster_wanted; then
         "$here/private-postgres.sh" wait "$RUN" >/dev/null
@@ -60,7 +59,7 @@ migrate() {
 # the workers have ended, and a request that arrived meanwhile would have an unknown outcome.
 leave() {
     if [[ $(systemctl list-jobs --no-legend queen.socket) =~ \ (stop|restart)\  ]] && leave_balancer; then
-        rm -f "$QUEEN_SOCKET"
+        rm -f "$(systemctl show --value -p Listen queen.socket | sed -n '1s|^\(/.*\) (Stream)$|\1|p')"
     fi
 }
 

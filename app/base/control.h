@@ -13,6 +13,8 @@
 #include <sys/un.h>
 
 #define CONTROL_SOCKET "pool.sock"
+/* Beside it, the NOTIFY_SOCKET that the pool gives to its workers. */
+#define READY_SOCKET "ready.sock"
 enum { CONTROL_DONE = 0, CONTROL_FAILED = 1 };
 
 MUST_CHECK static inline bool control_address(const char *run_dir, const char *file,

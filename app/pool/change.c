@@ -6,6 +6,7 @@
 #include "base/control.h"
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/run_file.h"
 #include "base/settings_file.h"
 #include "base/sizing.h"
 #include "pg/blocking.h"
@@ -86,6 +87,8 @@ static bool start_fitted(struct pool *pool, struct generation *next, struct err 
 
 bool change_start(struct pool *pool, struct generation *next, struct err *err)
 {
+    run_file_remove(&next->settings, RUN_FILE_DRAINING);
+    run_file_remove(&next->settings, RUN_FILE_BALANCED);
     return next->provisional ? start_fitted(pool, next, err) : pool_replace(pool, next, err);
 }
 

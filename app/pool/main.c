@@ -2,7 +2,6 @@
  * there instead of failing while workers come and go. It serves no request itself. */
 #include "base/logger.h"
 #include "base/program.h"
-#include "base/run_file.h"
 #include "base/settings_file.h"
 #include "fcgi/listener.h"
 #include "pool/change.h"
@@ -54,7 +53,5 @@ int main(int argc, char **argv)
     }
     listener_close();
     pool_stop(&pool);
-    run_file_remove(&pool.current.settings, RUN_FILE_DRAINING);
-    run_file_remove(&pool.current.settings, RUN_FILE_BALANCED);
     return EXIT_SUCCESS;
 }

@@ -52,7 +52,7 @@ bool pool_open(struct pool *pool, const char *run_dir, struct err *err)
 {
     struct sockaddr_un control;
     if (!pool_lock(run_dir, err) || !control_address(run_dir, CONTROL_SOCKET, &control, err) ||
-        !control_address(run_dir, "ready.sock", &pool->notify_address, err))
+        !control_address(run_dir, READY_SOCKET, &pool->notify_address, err))
         return false;
     pool->signals = signals_open(SIGCHLD);
     pool->notifications = socket_bind(SOCK_DGRAM, &pool->notify_address);

@@ -1,4 +1,5 @@
 /* queen-worker: one FastCGI worker process. Starts the parts, runs the engine, stops in order. */
+#include "base/control.h"
 #include "base/logger.h"
 #include "base/program.h"
 #include "base/settings_names.h"
@@ -95,6 +96,13 @@ static void worker_retire(struct worker_process *p)
     fcgi_server_retire(w->server);
 }
 
+/* Another supervisor may be the parent too, but gives its children no socket of this name. */
+static bool is_own_pool(pid_t sender)
+{
+    const char *socket = getenv("NOTIFY_SOCKET");
+    return sender == getppid() && socket != NULL && strstr(socket, "/" READY_SOCKET) != NULL;
+}
+
 static void worker_signal(struct loop_io *io, uint32_t events)
 {
     (void)events;
@@ -103,7 +111,7 @@ static void worker_signal(struct loop_io *io, uint32_t events)
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || p->w.stopping)
         return;
     /* Only the pool has started a replacement by then. */
-    if (info.ssi_signo == SIGUSR2 && (pid_t)info.ssi_pid == getppid()) {
+    if (info.ssi_signo == SIGUSR2 && is_own_pool((pid_t)info.ssi_pid)) {
         worker_retire(p);
         return;
     }

@@ -12,7 +12,9 @@ import { send, useIncludes } from './lib/site.mjs';
 
 const dir = useIncludes();
 const REQUESTS = [{ path: '/api/v1/pop/queue/..%2Fq?autoAck=true', method: 'GET', body: '' }, { path: '/api/v1/push', method: 'POST', body: 'x'.repeat(500000) }];
+const DECLINES = { drains: 'draining', stopped: '1' };
 const ANSWERS = {
+    stopped: (response) => response.writeHead(503).end('{}'),
     serves: (response) => response.end('{}'),
     drains: (response) => response.end('{}'),
     dies: (response) => response.destroy(),
@@ -29,7 +31,7 @@ async function start(t, kinds, otherPorts = []) {
         const server = http.createServer(async (request, response) => {
             const body = await readText(request);
             if (request.url === '/') return response.end();
-            if (kind === 'drains' && request.headers['queen-balancer']) return response.writeHead(504, { 'Queen-Declined': 1 }).end();
+            if (DECLINES[kind] && request.headers['queen-balancer']) return response.writeHead(504, { 'Queen-Declined': DECLINES[kind] }).end();
             taken.push({ kind, path: request.url, method: request.method, body });
             return ANSWERS[kind](response);
         });
@@ -48,6 +50,7 @@ for (const [kinds, taker, status, codes] of [
     [['serves', 'drains', 'down'], 'serves', 200],
     [['drains', 'down', 'drains', 'serves'], 'serves', 200],
     [['drains', 'down'], 'drains', 200],
+    [['stopped', 'drains', 'stopped'], 'drains', 200],
     [['drains', 'drains'], 'drains', 200],
     [['refuses', 'refuses'], 'refuses', 413, ['name_too_long', 'name_too_long']],
     [['dies', 'dies'], 'dies', 503, ['timeout', 'outcome_unknown']],

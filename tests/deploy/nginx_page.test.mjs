@@ -104,6 +104,7 @@ describe('the page on nginx', { skip: !isRoot }, () => {
         await healthy();
         await assertRoundTrip(url, 'socket');
 
+        await shell('queen drain');
         await pool.stop();
         start(block(/-p 9632/));
         fs.writeFileSync(`${site}/conf.d/shop.conf`, block(/^upstream/) + block(/^server/).replace('queen_workers', 'queen_tcp'));

@@ -17,7 +17,7 @@ bool drain_declines(struct worker *w, struct request *r)
     if (!w->drain.is_on && !w->stopping)
         return false;
     WORKER_COUNT(w, requests_declined, 1);
-    request_add_header(r, "Queen-Declined", slice_of("1"));
+    request_add_header(r, "Queen-Declined", slice_of("draining"));
     request_refuse(r, STATUS_DECLINED, "this host is draining");
     return true;
 }

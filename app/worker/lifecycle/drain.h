@@ -2,7 +2,8 @@
  * so it also declines the requests of a balancer (nginx/queen-balancer.conf), which then uses
  * another host. It still serves every other client.
  *
- * The state is a file in the run directory, so it outlasts a reload and any crash. */
+ * The state is a file in the run directory, so it outlasts a reload and a worker's crash.
+ * The pool removes it when it starts. */
 #ifndef WORKER_DRAIN_H
 #define WORKER_DRAIN_H
 
