@@ -66,7 +66,7 @@ describe("the manual's example", () => {
         ['/admin/', [302, 302, 302, 200]],
         ['/admin/dashboard/main.js', [302, 302, 302, 200]],
         ['/admin/dashboard/libraries/chart.js', [302, 302, 302, 200]],
-        ['/admin/dashboard/package.json', [302, 302, 302, 404]],
+        ['/admin/dashboard/package.json', [404, 404, 404, 404]],
         ['/admin/api/v1/resources/queues', [401, 401, 401, 200]],
         ['/admin/metrics/prometheus', [403, 403, 403, 403]],
     ]) it(`admits the right callers to ${path}`, async () => {
@@ -105,16 +105,44 @@ it('no spelling of a path leads into a laxer location', async (t) => {
         `kv/secret/${up.repeat(4)}health`, `kv/secret/${up}public/key`, `pop/queue/secret/partition/${up.repeat(2)}public`,
         `kv/secret/${up.repeat(2)}jobs/public/id`, `kv/secret/${up.repeat(5)}sqs`,
     ]);
-    for (const path of [...climbs, 'kv/public%2Fsecret/key', 'kv/./public/key', 'kv//public/key', 'pop/queue/%2fpublic', 'pop/queue/public#x', 'jobs/public%2Fx/id']) {
+    for (const path of [...climbs, 'kv/public%2Fsecret/key', 'kv/./public/key', 'kv//public/key', 'pop/queue/%2fpublic', 'pop/queue/public#x', 'pop/queue/%70ublic', 'jobs/public%2Fx/id']) {
         const { status } = await ask(`/mq/api/v1/${path}`);
         assert.deepEqual(first.targets.filter(Boolean), [], path); // a worker refuses an empty target
         if (!path.includes('jobs')) assert.equal(status, path.endsWith('sqs') ? 404 : 400, path);
     }
-    for (const target of ['/health', '/api/v1/kv/public/a..b%20%C3%BC%3F%23%0A?c=/../%2F//', '/api/v1/pop/queue/%70ublic', '/api/v1/jobs/public/...']) {
+    for (const target of ['/health', '/api/v1/kv/public/a..b%20%C3%BC%3F%23%0A?c=/../%2F//', '/api/v1/jobs/public/...']) {
         assert.equal((await ask(`/mq${target}`)).status, 200, target);
         assert.equal(first.targets.pop(), target);
     }
     assert.match((await ask('/mq/api/v1/kv/public/a%2Fb')).text, /queen_slashes/);
+});
+
+it('no subrequest reaches SQS, whatever the path or limit_except', async (t) => {
+    for (const rules of ['', 'limit_except POST { allow all; }']) {
+        const ask = await startServer(t, `location / { deny all; ${rules} ${SQS} } location /pub { auth_request /other; }`);
+        first.targets.splice(0); // limit_except has admitted the GET that waits for nginx's start
+        for (const path of ['/pub', '/%70ub', '//pub', '//pub/000000000000/q', '/000000000000/%2e%2e/pub']) await ask(path, SEND);
+        assert.deepEqual(first.targets.filter(Boolean), []);
+    }
+});
+
+it("the dashboard works beside an if, and its refusals stay out of the site's locations", async (t) => {
+    const ask = await startServer(t, `location / { return 200 site; } location /mq/ { deny 127.0.0.2; ${API}
+        location /mq/dashboard/ { if ($host) { expires off; } ${include('location/dashboard')} } }`);
+    for (const path of ['/mq/dashboard/main.js', '/mq/dashboard/libraries/chart.js']) {
+        assert.equal((await ask(path)).status, 200);
+        assert.deepEqual(errorOf(await ask(path, { localAddress: '127.0.0.2' })), [403, 'forbidden']);
+    }
+});
+
+it("the includes for a server block leave the site the groups of its server_name", async (t) => {
+    const ask = await startServer(t, `server_name ~^(\\w+)\\.test$; ${include('queen-server')} ${include('queen-dashboard')} location / { return 200 $1; }`);
+    assert.equal((await ask('/page', { headers: { Host: 'shop.test' } })).text, 'shop');
+});
+
+it('the includes send the version that the workers expect', () => {
+    const [, version] = /QUEEN_INCLUDES_VERSION (\d+)/.exec(fs.readFileSync(`${checkout}/app/base/version.h`, 'utf8'));
+    assert.ok(fs.readFileSync(`${dir}/nginx/location/api.conf`, 'utf8').includes(`HTTP_QUEEN_INCLUDES ${version};`));
 });
 
 it('two instances fit into one server, in either form', async (t) => {

@@ -57,7 +57,10 @@ export async function startRecorder(path) {
             while (input.length >= 8 && input.length >= 8 + input.readUInt16BE(4) + input[6]) {
                 const type = input[1], content = input.subarray(8, 8 + input.readUInt16BE(4));
                 input = input.subarray(8 + content.length + input[6]);
-                if (type === PARAMS && content.length > 0) targets.push(parseParameters(content).REQUEST_URI);
+                if (type === PARAMS && content.length > 0) {
+                    const { REQUEST_METHOD, REQUEST_URI } = parseParameters(content);
+                    targets.push(REQUEST_METHOD && REQUEST_URI); // empty if a worker would refuse it
+                }
                 if (type !== STDIN || content.length > 0) continue;
                 if (targets.at(-1).endsWith('die')) {
                     socket.destroy();
