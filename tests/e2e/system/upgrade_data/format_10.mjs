@@ -3,6 +3,8 @@ import { jobRoutes } from '../../../lib/jobs.mjs';
 import { Sqs } from '../../../lib/sqs.mjs';
 import { assertKept, get, post, queen, succeeded, take } from './client.mjs';
 
+export const OPEN_REPLAYS = "the open replays of a flow's member in two groups";
+
 export const FORMAT_10 = {
     async 'the worker of a definition'() {
         const define = (id, uptimeMs, retryLimit) =>
@@ -22,7 +24,7 @@ export const FORMAT_10 = {
         };
     },
 
-    async "the open replays of a flow's member in two groups"() {
+    async [OPEN_REPLAYS]() {
         const queue = 'replayed-twice';
         const groups = ['g', 'h'].map((consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' }));
         const item = (id, after) => ({ queue, transactionId: id, payload: id, flow: { key: queue, after } });
