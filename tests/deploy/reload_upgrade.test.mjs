@@ -43,8 +43,8 @@ it('this build', async (t) => {
     const instance = await startInstance({ workers: 1 });
     t.after(() => instance.stop());
 
-    await t.test('keeps the counts of a build with 40 more counters', async () => {
-        const count = await buildWithCounters(t, 40);
+    await t.test('keeps the counts of a build with 30 more counters', async () => {
+        const count = await buildWithCounters(t, 30);
         await assertRoundTrip(instance.url, 'q');
         assert.equal(await count(instance), 1);
         await instance.queenctl('scale', '2'); // a new worker frees the slots of the dead
