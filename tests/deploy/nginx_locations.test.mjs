@@ -53,7 +53,7 @@ describe("the manual's example", () => {
             .replace('10.0.0.0/8', '127.10.0.0/16').replace('10.0.0.5', '127.10.0.5').replace('127.0.0.1:4180', signOn);
         fs.writeFileSync(`${dir}/index.html`, 'the site');
         nginx = await startOwnNginx((address) => `${include('queen-http')}
-            ${example.replace('listen 8080', `listen ${address}`)}
+            ${example.replace('listen 8090', `listen ${address}`)}
             server { listen ${signOn}; if ($cookie_signed = in) { return 204; } return 401; }`);
     });
     after(() => nginx?.stop());

@@ -26,7 +26,7 @@ describe('the page on nginx', { skip: !isRoot }, () => {
     function block(pattern) {
         const found = blocks.find(({ text }) => pattern.test(text));
         unused.delete(found);
-        return found.text.replaceAll('127.0.0.1:8080', address).replaceAll(/(?<=-p |1:)9632/g, fastcgiPort)
+        return found.text.replaceAll('127.0.0.1:8090', address).replaceAll(/(?<=-p |1:)9632/g, fastcgiPort)
             .replaceAll(/\/usr\b|(?=\/etc\/|\/run\/queen)/g, prefix)
             .replace('nginx -t && systemctl reload nginx', `${nginxCommand} -t 2>&1 && ${nginxCommand} -s reload`);
     }

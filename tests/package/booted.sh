@@ -97,11 +97,10 @@ runs_installed_programs() {
 }
 
 use_own_nginx() {
-    rm -f /etc/nginx/conf.d/jobs.conf # it has the same port
     block nginx.md 'Add a location' >/etc/nginx/conf.d/shop.conf
     manual nginx.md 'Add a location' 2
     bash -exc "$(block nginx.md 'Start Queen' | sed 's/^queen up$/systemctl restart queen.target/')"
-    api=http://127.0.0.1:8080/mq/api/v1
+    api=http://127.0.0.1:8090/mq/api/v1
     await healthy
 }
 
@@ -262,7 +261,7 @@ case_own_nginx() {
     says $'^nginx +your own.*\nworker +[0-9].*\nhealthy' queen status
     fails 'Job for' start_worker
     logged queen-work@mail 'QUEEN_NGINX.*QUEENCTL_URL'
-    start_worker QUEENCTL_URL=http://127.0.0.1:8080/mq
+    start_worker QUEENCTL_URL=http://127.0.0.1:8090/mq
     works_a_job
     systemctl stop queen-work@mail queen.target queen-workers
     fails 'no worker answers' queen alive
