@@ -4069,6 +4069,7 @@ paths:
       summary: Read messages from given offsets
       description: |
         A message that is damaged or cannot be decrypted gives 500.
+        Offsets start again at 0 if a partition is cleaned up or deleted, and then created again. So store the `partitionId` with your offset, and send both.
         The offsets of `Default` continue across a queue's first change of `leaseScope`. After a further change, reads by offset see the messages of the current setting.
       tags: [Reads without a lease]
       x-access: read
@@ -4089,6 +4090,7 @@ paths:
                     properties:
                       queue: {$ref: '#/components/schemas/Name'}
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
+                      partitionId: {type: [string, 'null'], description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
                       offset: {type: integer, format: int64, minimum: 0}
                       maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
@@ -4128,7 +4130,8 @@ paths:
                               producerSub: {type: string}
                         highWatermark: {type: integer, description: The next offset to be written.}
                         logStartOffset: {type: integer}
-                        error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE]}
+                        partitionId: {type: [string, 'null'], format: uuid, description: null while the partition does not exist.}
+                        error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE, PARTITION_REPLACED]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch/offsets:
     post:
@@ -4175,6 +4178,7 @@ paths:
                         ts: {type: [string, 'null'], format: date-time}
                         highWatermark: {type: integer, description: The next offset to be written.}
                         logStartOffset: {type: integer}
+                        partitionId: {type: [string, 'null'], format: uuid, description: null while the partition does not exist.}
                         error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/partitions/changed:

@@ -13,7 +13,7 @@ enum { DEFAULT_LINES = 10, POLL_US = 500000, OUTAGE_PAUSE_S = 2 };
 enum { TIME_SIZE = 32 };
 
 struct partition {
-    const char *name, *written_at;
+    const char *name, *id, *written_at;
     long long next, end; /* the offsets still to read; end is exclusive */
 };
 
@@ -27,7 +27,8 @@ struct tail {
     struct client *client;
     const struct options *options;
     struct json_object *positions; /* partition name -> next offset to show */
-    char since[TIME_SIZE];         /* earlier writes were shown; empty at first */
+    struct json_object *ids; /* partition name -> the partitionId that its position belongs to */
+    char since[TIME_SIZE];   /* earlier writes were shown; empty at first */
     /* The current round. */
     struct arena names;
     const char *safe_time;
@@ -52,9 +53,9 @@ static void tail_add_partition(struct tail *tail, struct json_value row)
         return;
     tail->partitions =
         mem_realloc(tail->partitions, (tail->partition_count + 1) * sizeof *tail->partitions);
-    tail->partitions[tail->partition_count++] =
-        (struct partition){name, answer_text(&tail->names, row, "lastWriteAt"),
-                           answer_int(row, "logStart"), answer_int(row, "lastOffset") + 1};
+    tail->partitions[tail->partition_count++] = (struct partition){
+        name, answer_text(&tail->names, row, "id"), answer_text(&tail->names, row, "lastWriteAt"),
+        answer_int(row, "logStart"), answer_int(row, "lastOffset") + 1};
 }
 
 /* Starts a round by listing the partitions written since the previous one. */
@@ -172,6 +173,7 @@ static bool tail_show_last(struct tail *tail, size_t wanted)
     for (size_t i = 0; i < tail->partition_count; i++) {
         struct partition *partition = &tail->partitions[i];
         json_tree_add_int(tail->positions, partition->name, partition->end);
+        json_tree_add_text(tail->ids, partition->name, partition->id);
         if (wanted == 0 || (tail->line_count == wanted &&
                             strcmp(partition->written_at, tail->lines[wanted - 1].time) <= 0))
             continue;
@@ -185,14 +187,38 @@ static bool tail_show_last(struct tail *tail, size_t wanted)
     return tail_print(tail);
 }
 
+/* Continues behind the last message shown, unless the partition was deleted and created again.
+ * A new id alone does not prove that, because a job partition continues the offsets of Default. */
+static bool tail_resume(struct tail *tail, struct partition *partition)
+{
+    struct client *client = tail->client;
+    const char *id = json_object_get_string(json_object_object_get(tail->ids, partition->name));
+    long long shown =
+        json_object_get_int64(json_object_object_get(tail->positions, partition->name));
+    bool replaced = shown > partition->end;
+    if (!replaced && id != NULL && strcmp(id, partition->id) != 0) {
+        struct json_object *body = json_tree_new(), *entry = tail_entry(tail, body);
+        json_tree_add_text(entry, "partition", partition->name);
+        json_tree_add_text(entry, "partitionId", id);
+        json_tree_add_int(entry, "offset", partition->end);
+        client_path_peek(client, body);
+        if (!client_call(client, "POST", body))
+            return false;
+        replaced = answer_has(answer_first(client->answer, "entries"), "error");
+    }
+    if (!replaced)
+        partition->next = shown;
+    json_tree_add_int(tail->positions, partition->name, partition->next);
+    json_tree_add_text(tail->ids, partition->name, partition->id);
+    return true;
+}
+
 static bool tail_show_new(struct tail *tail)
 {
     for (size_t i = 0; i < tail->partition_count; i++) {
         struct partition *partition = &tail->partitions[i];
-        long long shown =
-            json_object_get_int64(json_object_object_get(tail->positions, partition->name));
-        if (shown <= partition->end) /* otherwise it was deleted and created again */
-            partition->next = shown;
+        if (!tail_resume(tail, partition))
+            return false;
         while (partition->next < partition->end) {
             if (!tail_fetch(tail, partition) || !tail_print(tail))
                 return false;
@@ -218,7 +244,8 @@ static bool tail_follow(struct tail *tail)
 
 bool command_tail(struct client *client, const struct options *options)
 {
-    struct tail tail = {.client = client, .options = options, .positions = json_tree_new()};
+    struct tail tail = {
+        .client = client, .options = options, .positions = json_tree_new(), .ids = json_tree_new()};
     bool done = tail_list(&tail) &&
                 tail_show_last(&tail, (size_t)options_number(options, OPT_LINES, DEFAULT_LINES));
     if (done && options->value[OPT_FOLLOW])
@@ -230,5 +257,6 @@ bool command_tail(struct client *client, const struct options *options)
     free(tail.partitions);
     arena_free(&tail.names);
     json_object_put(tail.positions);
+    json_object_put(tail.ids);
     return done;
 }

@@ -20,17 +20,21 @@ enum {
 
 /* Gives no rows if the segments have more than $7 bytes. PostgreSQL then reads only their heads. */
 PG_STATEMENT(fetch_statement, "fetch",
-             "select base_offset, created_at, blob, log_start, high, error from (select *,"
+             "select base_offset, created_at, blob, log_start, high, error, partition_id"
+             " from (select *,"
              " sum(greatest(queen.log_segment_size_v1(blob), length(blob))) over () as bytes"
-             " from queen.fetch_v1($1, $2, $3, $4, $5, $6)) as f where coalesce(bytes, 0) <= $7"
+             " from queen.fetch_v1($1, $2, $3, $4, $5, $6, $9)) as f"
+             " where coalesce(bytes, 0) <= $7"
              " and (select queen.fetch_record_v1($1) where $8) is not false",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4, PG_INT8,
-             PG_BOOL);
-enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR };
+             PG_BOOL, PG_UUID_ARRAY);
+enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR, ROW_PARTITION_ID };
 
 struct fetch_entry {
     struct fetch_source source;
     int64_t offset, max_bytes;
+    struct uuid partition_id; /* of the partition that the offset comes from */
+    bool has_partition_id;
 };
 
 struct fetch {
@@ -72,6 +76,8 @@ static void fetch_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, ENTRY_MAX_RECORDS);
     pg_param_int8(params, most);
     pg_param_bool(params, !fetch->peek);
+    PG_ARRAY_IF(params, PG_UUID, fetch->count, fetch->entries[i].has_partition_id,
+                &fetch->entries[i].partition_id);
 }
 
 static bool answer_has_room(const struct fetch_answer *a)
@@ -135,6 +141,13 @@ static bool answer_entry(struct fetch_answer *a, const struct fetch_entry *entry
     bool failed = !pg_is_null(a->result, a->row, ROW_ERROR);
     buf_printf(body, "],\"highWatermark\":%" PRId64 ",\"logStartOffset\":%" PRId64, high,
                pg_get_int8(a->result, a->row, ROW_LOG_START));
+    BUF_PUT_LITERAL(body, ",\"partitionId\":");
+    if (pg_is_null(a->result, a->row, ROW_PARTITION_ID)) {
+        BUF_PUT_LITERAL(body, "null");
+    } else {
+        struct uuid partition_id = pg_get_uuid(a->result, a->row, ROW_PARTITION_ID);
+        json_write_uuid(body, &partition_id);
+    }
     if (failed) {
         BUF_PUT_LITERAL(body, ",\"error\":");
         json_write_string(body, pg_get_bytes(a->result, a->row, ROW_ERROR));
@@ -214,12 +227,24 @@ int fetch_read_source(struct request *r, struct json_value queue, struct json_va
     return status != 0 ? status : name_check("partition", out->partition, err);
 }
 
+/* Another API's partitionId, such as a number, is harmless. */
+static bool entry_read_partition_id(struct request *r, struct json_value value, struct uuid *out)
+{
+    if (!json_present(value))
+        return false;
+    if (value.type == JSON_STRING && uuid_read(json_prose(value, request_arena(r)), out))
+        return true;
+    input_warn("partitionId must be a UUID, so it was ignored");
+    return false;
+}
+
 static int entry_read(struct request *r, struct json_iter *it, struct fetch_entry *entry,
                       struct err *err)
 {
-    struct json_value queue, partition, offset, max_bytes;
+    struct json_value queue, partition, partition_id, offset, max_bytes;
     const struct json_field fields[] = {{"queue", &queue},
                                         {"partition", &partition},
+                                        {"partitionId", &partition_id},
                                         {"offset", &offset},
                                         {"maxBytes", &max_bytes}};
     *entry = (struct fetch_entry){.offset = -1, .max_bytes = ENTRY_DEFAULT_BYTES};
@@ -234,6 +259,7 @@ static int entry_read(struct request *r, struct json_iter *it, struct fetch_entr
         return 400;
     }
     entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
+    entry->has_partition_id = entry_read_partition_id(r, partition_id, &entry->partition_id);
     struct fetch_source *source = &entry->source;
     int status = fetch_read_source(r, queue, partition, source, err);
     if (status == 0) {

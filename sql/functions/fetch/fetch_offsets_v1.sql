@@ -9,9 +9,11 @@ language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select format('{"entries":[%s]}', string_agg(
-        format('{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s,"logStartOffset":%s%s}',
+        format('{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s,"logStartOffset":%s'
+               ',"partitionId":%s%s}',
                to_json(queen.name_plain_v1(e.entry ->> 'queue')), e.entry -> 'partition',
                coalesce(s.base_offset::text, 'null'), queen.time_text_v1(s.created_at), b.high, b.log_start,
+               coalesce(to_json(b.partition_id), 'null'),
                ',"error":"' || b.error || '"'), ',' order by e.ord))
     from jsonb_array_elements(p_entries) with ordinality as e (entry, ord)
     cross join lateral queen.fetch_bounds_v1(e.entry ->> 'queue', e.entry ->> 'partition') as b

@@ -4,12 +4,16 @@
 --             p_max_bytes    compressed bytes per entry; an entry's first segment may exceed them
 --             p_budget       uncompressed bytes of the call; the last segment may exceed them
 --             p_max_records  per entry
+--             p_partition_ids  aligned: the partition that each offset comes from, or NULL.
+--                            Offsets start again at 0 in a later partition of the same name.
 -- Returns:    for each entry in order: its segments, then a row without a blob that has its bounds and error
 -- Tables:     queues, log_partitions, log_segments (read)
 -- Locks:      none
 create or replace function queen.fetch_v1(p_queues text[], p_partitions text[], p_offsets bigint[],
-                                          p_max_bytes bigint[], p_budget bigint, p_max_records int)
-returns table (base_offset bigint, created_at timestamptz, blob bytea, log_start bigint, high bigint, error text)
+                                          p_max_bytes bigint[], p_budget bigint, p_max_records int,
+                                          p_partition_ids uuid[] default null)
+returns table (base_offset bigint, created_at timestamptz, blob bytea, log_start bigint,
+               high bigint, error text, partition_id uuid)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
@@ -27,6 +31,16 @@ begin
         cross join lateral queen.fetch_bounds_v1(e.queue, e.partition) as b
         order by e.ord
     loop
+        partition_id := v_id;
+        -- The entry's id must be this partition's, or that of the one whose offsets it continues.
+        if error is null and p_partition_ids[i] is not null
+           and queen.job_partition_v1(p_partition_ids[i]) is distinct from v_id
+           and not exists (select
+                           from queen.partitions_named_v1(v_queue_id, p_partitions[i]) as named (id)
+                           where v_own_from > 0
+                             and named.id = queen.job_partition_v1(p_partition_ids[i])) then
+            error := 'PARTITION_REPLACED';
+        end if;
         if error is null and p_offsets[i] not between log_start and high then
             error := 'OFFSET_OUT_OF_RANGE';
         end if;
