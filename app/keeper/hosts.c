@@ -169,7 +169,8 @@ static void look_tick(struct loop_timer *timer)
     /* In transaction mode, their announcements do not arrive. */
     if (parked > 0 && h->has_others && pg_lane_is_pooled(h->lane))
         board_want(shm, (struct board_key){0});
-    if (parked == 0 || now < h->announce_at_ms || h->announce.state != PG_JOB_IDLE)
+    bool wants_hints = parked > 0 || board_serves_lists(shm);
+    if (!wants_hints || now < h->announce_at_ms || h->announce.state != PG_JOB_IDLE)
         return;
     h->announce.deadline_ms = now + STATEMENT_MS;
     pg_lane_submit(h->lane, &h->announce);

@@ -1,6 +1,7 @@
 /* Hosts: wake-ups for parked pops travel between the keepers of one database, by NOTIFY on the
  * channel queen_hints. Payloads:
- *   "waiting"       polls wait on the sender's host: tell it of work for the next half minute
+ *   "waiting"       polls wait on the sender's host, or pops there choose between queues: tell it
+ *                   of work for the next half minute
  *   hex digits      the words of hint_list.h, 16 digits each
  * One that is lost costs a fallback poll. Behind a pooler that does not keep a session per client
  * nothing is heard, and so nothing but "waiting" is sent. */

@@ -114,6 +114,8 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     uint64_t now = clock_mono_us();
     struct board_entry *e;
     list->used = now;
+    if (terms.believes)
+        atomic_store_explicit(&head->lists_served, now, memory_order_relaxed);
     if (now >= list->due) {
         list->doubted = now;
         list->due = BOARD_NEVER;

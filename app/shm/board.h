@@ -156,6 +156,11 @@ void board_written(struct shm *shm, uint64_t queue);
 MUST_CHECK bool board_needs_watch(struct shm *shm);
 void board_watched(struct shm *shm, uint64_t from_us, uint64_t upto_us);
 
+/* For the keeper: whether pops have lately left it to the board which of their queues have work.
+ * They need the other hosts' hints even if no poll waits, or they would pass over a queue that
+ * goes first. */
+MUST_CHECK bool board_serves_lists(struct shm *shm);
+
 /* For polls by labels (worker/pop/pop_doubts.h). A worker keeps a list of queues for so many ms
  * without a poll, and until then every worker gets wake-ups. */
 void board_keep_labels(struct shm *shm, uint32_t ms);

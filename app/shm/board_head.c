@@ -6,6 +6,15 @@
 /* Other hosts send hints for longer than this after the last waiting poll (keeper/hosts.h). */
 #define WATCH UINT64_C(10000000)
 
+/* An hour, because a consumer whose slots are all busy makes no pop until one of its jobs ends. */
+#define LISTS_SERVED UINT64_C(3600000000)
+
+bool board_serves_lists(struct shm *shm)
+{
+    uint64_t served = atomic_load(&board_head(shm)->lists_served);
+    return served != 0 && served + LISTS_SERVED > clock_mono_us();
+}
+
 bool board_needs_watch(struct shm *shm)
 {
     uint64_t wanted = atomic_load(&board_head(shm)->watch_wanted);

@@ -66,6 +66,7 @@ struct board_head {
     _Atomic uint32_t wanted;
     _Atomic uint64_t watch_wanted, watched_from, watched_upto; /* see board_watched() */
     _Atomic uint64_t labels_kept_until, deletions;
+    _Atomic uint64_t lists_served; /* see board_serves_lists() */
 };
 _Static_assert(sizeof(struct board_head) <= SHM_ALIGN, "the shards follow it");
 
