@@ -250,6 +250,10 @@ static void push_report(const struct push *push)
                        batch->duplicates);
     if (batch->buffered > 0)
         terminal_note("Waiting in the broker's spool: %lld.", batch->buffered);
+    if (batch->skipped > 0)
+        terminal_note("queenctl: warning: hits that were skipped, because they are delayed, held "
+                      "or cancelled and have not reached the log: %lld",
+                      batch->skipped);
     if (batch->duplicate_copies > 0)
         terminal_note("queenctl: warning: copies that were not stored, because the queue has their "
                       "ids in its dedup window: %lld; --new-ids stores every message again",

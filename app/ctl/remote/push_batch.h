@@ -19,6 +19,7 @@ struct push_batch {
     int64_t max_wait_s; /* for one request that the broker keeps refusing with 429; -1 = default */
     long long pushed, duplicates, buffered;
     long long duplicate_copies; /* duplicates that have the id of a stored message */
+    long long skipped;          /* hits of a search that have not reached the log */
     bool stopped;               /* an error was printed, and nothing more may be sent */
 
     /* Private. */

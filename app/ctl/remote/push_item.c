@@ -11,6 +11,13 @@ static bool item_is_copy(const struct shape *shape)
     return shape->kind == SHAPE_MESSAGE || shape->kind == SHAPE_LETTER || shape->kind == SHAPE_JOB;
 }
 
+/* A hit of a search that has not reached the log. Its copy would run at once, although the
+ * original is not due or is cancelled. */
+static bool item_is_waiting_hit(const struct shape *shape)
+{
+    return shape->kind == SHAPE_MESSAGE && answer_has(shape->value, "timer.state");
+}
+
 static bool item_names_queue(const struct shape *shape, const char *queue)
 {
     struct arena arena = {0};
@@ -182,6 +189,10 @@ static bool item_write_flow(const struct options *options, const struct shape *s
 bool push_item_add(struct push_batch *batch, const struct options *options,
                    const struct shape *shape, struct place place)
 {
+    if (item_is_waiting_hit(shape)) {
+        batch->skipped++;
+        return true;
+    }
     struct arena arena = {0};
     const char *fault = item_fault(&arena, options, shape);
     if (fault != NULL)

@@ -116,7 +116,7 @@ describe('a search for waiting jobs', () => {
         assert.equal((await jobRoutes(c.queen, name).get('a')).json.state, 'ready');
     });
 
-    it('is printed by queenctl, whose push reads the hits', async () => {
+    it('is printed by queenctl, whose push skips the hits that have not reached the log', async () => {
         const { out, err } = await finish(c, ['search', queue, '--text', text]);
         assert.match(out, /transaction debounced\n.*\n.*\n {2}due: +\d{4}.*\n {2}all groups: scheduled\n/);
         assert.match(out, /transaction held\n.*\n.*\n {2}all groups: held\n/);
@@ -126,8 +126,9 @@ describe('a search for waiting jobs', () => {
         const step = await c.queen.get(searchTarget({ queue, text, includeWaiting: true }));
         for (const input of [lines.out, step.text]) {
             const copy = unique();
-            await finish(c, ['push', copy, '--items'], { input });
-            assert.deepEqual((await find({ queue: copy, text })).ids.sort(), Object.keys(WAITING_STATES).sort());
+            const pushed = await finish(c, ['push', copy, '--items'], { input, warns: true });
+            assert.deepEqual((await find({ queue: copy, text })).ids.sort(), ['replayed', 'retrying']);
+            assert.match(pushed.err, /have not reached the log: 5$/m);
         }
     });
 });
