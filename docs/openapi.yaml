@@ -2760,7 +2760,7 @@ paths:
     delete:
       operationId: deleteDeadLetter
       summary: Delete the dead letters of a message
-      description: A message without dead letters gets 404.
+      description: The message itself stays in the log, and the answer warns of that. A message without dead letters gets 404.
       tags: [Messages and dead letters]
       x-access: read-write
       parameters:

@@ -1,9 +1,9 @@
 /* Reads old segments in bounded steps, and stores the hashes of their transaction ids. */
 #include "worker/ack/ack_restore.h"
 
-#include "base/logger.h"
 #include "log/txn_hash.h"
 #include "pg/result.h"
+#include "worker/core/observe.h"
 
 PG_STATEMENT(read_statement, "restore_read",
              "select partition_id, base_offset, frames, blob, more"
@@ -61,16 +61,18 @@ static struct restored_segment restore_segment(struct ack_restore *restore, cons
                                                int row)
 {
     size_t count = (size_t)pg_get_int4(r, row, READ_FRAMES);
+    struct uuid partition_id = pg_get_uuid(r, row, READ_PARTITION);
     int64_t base = pg_get_int8(r, row, READ_BASE);
     struct txn_hash *hashes = arena_zarray(&restore->arena, count, sizeof *hashes);
     struct segment_iter it;
     struct frame frame;
     struct err err;
     if (!segment_open(restore->w->unpacker, pg_get_bytes(r, row, READ_BLOB), &it, &err))
-        logger_error("ack", "segment at offset %lld cannot be read: %s", (long long)base, err.text);
+        observe_damage(restore->w, (struct observed_segment){&partition_id, .offset = base},
+                       err.text);
     for (size_t i = 0; i < count && segment_next(&it, &frame); i++)
         hashes[i] = txn_hash_of(frame.transaction_id);
-    return (struct restored_segment){.partition_id = pg_get_uuid(r, row, READ_PARTITION),
+    return (struct restored_segment){.partition_id = partition_id,
                                      .base = base,
                                      .hashes = {(const char *)hashes, count * sizeof *hashes}};
 }

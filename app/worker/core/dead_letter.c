@@ -1,7 +1,6 @@
 /* Reads, binds, counts and logs a dead letter. */
 #include "worker/core/dead_letter.h"
 
-#include "base/logger.h"
 #include "worker/core/observe.h"
 
 void dead_letter_copy(struct dead_letter *letter, struct arena *arena, const struct frame *frame)
@@ -12,6 +11,13 @@ void dead_letter_copy(struct dead_letter *letter, struct arena *arena, const str
     letter->payload = arena_copy(arena, frame->payload);
 }
 
+static void dead_letter_report_damage(const struct dead_letter *letter, struct worker *w,
+                                      const char *cause)
+{
+    observe_damage(w, (struct observed_segment){&letter->partition_id, .offset = letter->offset},
+                   cause);
+}
+
 void dead_letter_read(struct dead_letter *letter, struct worker *w, struct arena *arena,
                       struct slice blob, int64_t base_offset)
 {
@@ -20,15 +26,17 @@ void dead_letter_read(struct dead_letter *letter, struct worker *w, struct arena
     if (segment_read_frame(w->unpacker, blob, letter->offset - base_offset, &frame, &err))
         dead_letter_copy(letter, arena, &frame);
     else
-        logger_error("dlq", "poison message cannot be read: %s", err.text);
+        dead_letter_report_damage(letter, w, err.text);
 }
 
 void dead_letter_read_next(struct dead_letter *letter, struct worker *w, struct arena *arena,
                            struct segment_iter *segment, struct slice blob, int64_t base_offset)
 {
     struct err err;
-    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err))
-        logger_error("dlq", "a segment cannot be read: %s", err.text);
+    if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err)) {
+        dead_letter_report_damage(letter, w, err.text);
+        return;
+    }
     struct segment_iter it = *segment;
     struct frame frame;
     for (int64_t offset = base_offset; segment_next(&it, &frame); offset++) {
@@ -37,8 +45,7 @@ void dead_letter_read_next(struct dead_letter *letter, struct worker *w, struct 
             return;
         }
     }
-    logger_error("dlq", "poison message cannot be read: its segment has no offset %lld",
-                 (long long)letter->offset);
+    dead_letter_report_damage(letter, w, "it lacks this message");
 }
 
 void dead_letter_bind(const struct dead_letter *letter, struct pg_params *params)

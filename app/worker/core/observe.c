@@ -214,6 +214,26 @@ void observe_message(struct worker *w, struct request *r, const char *what,
         message_line_start(w, r, ticket, message);
 }
 
+void observe_damage(struct worker *w, struct observed_segment segment, const char *cause)
+{
+    struct logger_ticket ticket = {
+        .level = LOGGER_ERROR, .target = "log", .message = "damaged segment"};
+    if (!logger_admit(&ticket, ticket.message))
+        return;
+    struct err err;
+    (void)err_set(&err, "segment at offset %lld cannot be read: %s", (long long)segment.offset,
+                  cause);
+    struct slice reason = slice_of(err.text);
+    if (segment.partition_id != NULL) {
+        message_line_start(w, NULL, ticket,
+                           (struct observed_message){segment.partition_id, .reason = reason});
+        return;
+    }
+    const struct logger_field fields[] = {
+        {"queue", segment.queue}, {"partition", segment.partition}, {"reason", reason}};
+    logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);
+}
+
 void observe_slow(struct worker *w, struct request *r, uint64_t running_ms, const char *waits_for)
 {
     struct route_stats_key key = route_key(r);

@@ -25,4 +25,14 @@ struct observed_message {
 void observe_message(struct worker *w, struct request *r, const char *what,
                      struct observed_message message);
 
+/* A stored segment that cannot be read. Its partition is given by its id, or else by the names. */
+struct observed_segment {
+    const struct uuid *partition_id;
+    int64_t offset; /* of the segment, or of the message that was wanted */
+    struct slice queue, partition;
+};
+
+/* Logs the damage with the names of the queue and the partition. */
+void observe_damage(struct worker *w, struct observed_segment segment, const char *cause);
+
 #endif

@@ -1,7 +1,9 @@
 /* GET /api/v1/resources/jobs: what runs and what fails in all job queues. */
 #include "worker/jobs/jobs.h"
 
+#include "base/logger.h"
 #include "wire/input.h"
+#include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/call/report.h"
 #include "worker/core/payload.h"
@@ -24,14 +26,33 @@ static void overview_write_entry(const PGresult *r, int row, struct buf *body)
     buf_put(body, entry.p, entry.n - 1);
 }
 
+static struct observed_segment overview_place(const PGresult *r, int row, struct arena *arena)
+{
+    struct json_value entry, queue, partition, offset;
+    const struct json_field fields[] = {
+        {"queue", &queue}, {"partition", &partition}, {"offset", &offset}};
+    struct observed_segment place = {0};
+    struct err err;
+    if (!json_validate(pg_get_bytes(r, row, ROW_ENTRY), &entry, &err) ||
+        !json_field_peek(entry, JSON_FIELDS(fields), &err) ||
+        !json_field_text(queue, "queue", arena, &place.queue, &err) ||
+        !json_field_text(partition, "partition", arena, &place.partition, &err) ||
+        !json_field_int(offset, "offset", &place.offset, &err))
+        logger_error("jobs", "an entry of the overview cannot be read: %s", err.text);
+    return place;
+}
+
 static void overview_write_message(struct worker *w, const PGresult *r, int row,
                                    struct segment_iter *segment, struct buf *body)
 {
     struct frame frame;
     struct payload payload;
-    bool found = !pg_is_null(r, row, ROW_BLOB) &&
-                 job_row_find_frame(w, pg_get_bytes(r, row, ROW_BLOB),
-                                    pg_get_int4(r, row, ROW_INDEX), segment, &frame);
+    struct arena names = {0};
+    bool found =
+        !pg_is_null(r, row, ROW_BLOB) &&
+        job_row_find_frame(w, pg_get_bytes(r, row, ROW_BLOB), pg_get_int4(r, row, ROW_INDEX),
+                           overview_place(r, row, &names), segment, &frame);
+    arena_free(&names);
     BUF_PUT_LITERAL(body, ",\"transactionId\":");
     if (!pg_is_null(r, row, ROW_TXN))
         json_write_string(body, pg_get_bytes(r, row, ROW_TXN));

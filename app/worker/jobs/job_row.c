@@ -1,17 +1,17 @@
 /* Joins a job's state, which SQL has rendered, with its message. */
 #include "worker/jobs/job_row.h"
 
-#include "base/logger.h"
 #include "wire/json_write.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
 
 bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
-                        struct segment_iter *segment, struct frame *frame)
+                        struct observed_segment place, struct segment_iter *segment,
+                        struct frame *frame)
 {
     struct err err;
     if (blob.n > 0 && !segment_open(w->unpacker, blob, segment, &err)) {
-        logger_error("jobs", "the segment of a job cannot be read: %s", err.text);
+        observe_damage(w, place, err.text);
         *segment = (struct segment_iter){0};
     }
     struct segment_iter it = *segment;
@@ -31,8 +31,14 @@ static bool row_read_frame(struct worker *w, const PGresult *r, int row,
             frame->message_id = pg_get_uuid(r, row, JOB_MESSAGE_ID);
         return !pg_is_null(r, row, JOB_PAYLOAD);
     }
+    struct uuid partition_id = {{0}};
+    struct observed_segment place = {.partition = pg_get_bytes_or_empty(r, row, JOB_PARTITION)};
+    if (!pg_is_null(r, row, JOB_PARTITION_ID)) { /* a timer has none */
+        partition_id = pg_get_uuid(r, row, JOB_PARTITION_ID);
+        place = (struct observed_segment){&partition_id, .offset = pg_get_int8(r, row, JOB_OFFSET)};
+    }
     return job_row_find_frame(w, pg_get_bytes(r, row, JOB_BLOB), pg_get_int4(r, row, JOB_INDEX),
-                              segment, frame);
+                              place, segment, frame);
 }
 
 static void row_write_address(const PGresult *r, int row, struct buf *body)

@@ -3,7 +3,7 @@
 #define WORKER_JOB_ROW_H
 
 #include "pg/result.h"
-#include "worker/core/worker.h"
+#include "worker/core/observe.h"
 
 /* A statement selects these columns first. The first three are the job's place. */
 #define JOB_ROW_SQL                                                                                \
@@ -37,9 +37,11 @@ enum { JOB_PAGE_DEFAULT_LIMIT = 50 };
  * follow, and otherwise -1. */
 int job_row_write_page(struct worker *w, const PGresult *r, int first, struct buf *body);
 
-/* Reads the frame at `index` of a segment. An empty blob stands for the one in `segment`. */
+/* Reads the frame at `index` of a segment. An empty blob stands for the one in `segment`.
+ * `place` is for the log, if the segment is damaged. */
 MUST_CHECK bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
-                                   struct segment_iter *segment, struct frame *frame);
+                                   struct observed_segment place, struct segment_iter *segment,
+                                   struct frame *frame);
 
 /* Writes a stored progress or result as the member `name`, and `name`Error if it cannot be
  * decrypted. */

@@ -1,8 +1,8 @@
 /* Opens segments in steps, so that other requests run in between. */
 #include "worker/jobs/job_scan.h"
 
-#include "base/logger.h"
 #include "pg/result.h"
+#include "worker/core/observe.h"
 #include "worker/core/worker.h"
 
 enum { SCAN_SEGMENTS = 100000, SCAN_STEP = 256 };
@@ -29,8 +29,8 @@ static int64_t scan_segment(const struct job_call *call, struct slice blob, int6
     struct segment_iter it;
     int64_t match = -1;
     if (!segment_open(call->admin.w->unpacker, blob, &it, &err))
-        logger_error("jobs", "segment at offset %lld cannot be read: %s", (long long)base,
-                     err.text);
+        observe_damage(call->admin.w,
+                       (struct observed_segment){&call->scan->partition, .offset = base}, err.text);
     for (int64_t at = base; at < call->scan->below && segment_next(&it, &frame); at++)
         if (at >= call->scan->from && slice_equal(frame.transaction_id, call->scan->transaction_id))
             match = at;

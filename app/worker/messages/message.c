@@ -4,17 +4,18 @@
 #include "worker/messages/messages.h"
 
 #include "auth/roles.h"
-#include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "log/job_id.h"
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/call/admin.h"
 #include "worker/access/audit.h"
-#include "worker/call/cursor_move.h"
-#include "worker/core/dead_letter.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
+#include "worker/call/admin.h"
+#include "worker/call/cursor_move.h"
+#include "worker/core/dead_letter.h"
+#include "worker/core/observe.h"
 #include "worker/wait/wake.h"
 
 enum {
@@ -256,8 +257,10 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
     }
     int64_t index = pg_get_int8(r, 0, DETAIL_OFFSET) - pg_get_int8(r, 0, DETAIL_BASE);
     if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, DETAIL_BLOB), index, &frame, &err)) {
-        logger_error("messages", "segment at offset %lld: %s",
-                     (long long)pg_get_int8(r, 0, DETAIL_BASE), err.text);
+        observe_damage(w,
+                       (struct observed_segment){&call->partition_id,
+                                                 .offset = pg_get_int8(r, 0, DETAIL_BASE)},
+                       err.text);
         BUF_PUT_LITERAL(body, "{\"error\":\"frame decode failed\"}");
         return 500;
     }
@@ -289,8 +292,7 @@ static int64_t scan_segment(struct message_call *call, struct slice blob, int64_
     struct frame frame;
     struct segment_iter it;
     if (!segment_open(w->unpacker, blob, &it, &err)) {
-        logger_error("messages", "segment at offset %lld cannot be read: %s", (long long)base,
-                     err.text);
+        observe_damage(w, (struct observed_segment){&call->partition_id, .offset = base}, err.text);
         return -1;
     }
     for (int64_t i = 0; segment_next(&it, &frame); i++)
@@ -383,6 +385,8 @@ static int delete_render(struct admin_call *admin, const PGresult *r, struct buf
         audit_field(admin->audit, "queue", pg_get_bytes(r, 0, DELETE_QUEUE));
         audit_field(admin->audit, "partition", pg_get_bytes(r, 0, DELETE_PARTITION));
         audit_done(admin->audit, pg_get_int8(r, 0, DELETE_COUNT));
+        request_warn(admin->r, "only the dead letters were deleted: the message stays in the log "
+                               "until retention or a clear deletes it");
         BUF_PUT_LITERAL(body, ",\"message\":\"Message deleted successfully\"}");
         return 200;
     }

@@ -2,13 +2,13 @@
  * here. */
 #include "worker/messages/messages.h"
 
-#include "base/logger.h"
 #include "log/job_id.h"
 #include "log/txn_hash.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/call/admin.h"
 #include "worker/core/listing.h"
+#include "worker/core/observe.h"
 #include "worker/core/payload.h"
 
 enum { MESSAGES_DEFAULT_LIMIT = 200, MESSAGES_MAX_OFFSET = 10000 };
@@ -161,8 +161,10 @@ static void list_open(struct worker *w, const PGresult *r, int row, struct buf *
     buf_clear(places);
     struct segment_iter it;
     if (!segment_open(w->unpacker, pg_get_bytes(r, row, LIST_BLOB), &it, &err)) {
-        logger_error("messages", "segment at offset %lld cannot be read: %s",
-                     (long long)pg_get_int8(r, row, LIST_BASE), err.text);
+        struct uuid partition_id = pg_get_uuid(r, row, LIST_PARTITION_ID);
+        observe_damage(
+            w, (struct observed_segment){&partition_id, .offset = pg_get_int8(r, row, LIST_BASE)},
+            err.text);
         return;
     }
     for (struct segment_iter place = it; segment_next(&it, &frame); place = it)

@@ -1,11 +1,11 @@
 /* Opens the sources of one step of a search, and writes its hits. */
 #include "worker/messages/search_scan.h"
 
-#include "base/logger.h"
 #include "log/job_id.h"
 #include "log/spread.h"
 #include "wire/json_write.h"
 #include "worker/core/listing.h"
+#include "worker/core/observe.h"
 #include "worker/core/payload.h"
 
 enum {
@@ -135,14 +135,14 @@ static void scan_dead_letter(struct search_scan *scan, const PGresult *r, int ro
 /* Frames can only be read forwards, so `starts` first gets the place of each, as a size_t. */
 static void scan_segment(struct search_scan *scan, const PGresult *r, int row, struct buf *starts)
 {
+    struct uuid partition_id = pg_get_uuid(r, row, ROW_PARTITION_ID);
     int64_t base = pg_get_int8(r, row, ROW_BASE);
     struct segment_iter it;
     struct frame frame;
     struct err err;
     if (!segment_open(scan->w->unpacker, pg_get_bytes(r, row, ROW_BLOB), &it, &err) &&
         scan->cursor.damaged == 0) /* one line for a search, however many follow */
-        logger_error("search", "segment at offset %lld cannot be read: %s", (long long)base,
-                     err.text);
+        observe_damage(scan->w, (struct observed_segment){&partition_id, .offset = base}, err.text);
     scan->unpacked_bytes += it.frames.n;
     buf_clear(starts);
     for (size_t start = it.at; segment_next(&it, &frame); start = it.at)

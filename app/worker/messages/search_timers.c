@@ -60,7 +60,10 @@ static void timer_scan(struct search_scan *scan, const PGresult *r, int row)
     struct err err;
     bool opened = segment_open(scan->w->unpacker, pg_get_bytes(r, row, ROW_BLOB), &it, &err);
     if (!opened && scan->cursor.damaged == 0) /* one line for a search, however many follow */
-        logger_error("search", "the message of a timer cannot be read: %s", err.text);
+        LOGGER_EVENT(LOGGER_ERROR, "search", "the message of a timer cannot be read",
+                     {"queue", pg_get_bytes(r, row, ROW_QUEUE)},
+                     {"partition", pg_get_bytes(r, row, ROW_PARTITION)},
+                     {"reason", slice_of(err.text)});
     scan->unpacked_bytes += it.frames.n;
     bool readable = opened && segment_next(&it, &frame);
     if (search_scan_judge(scan, readable ? &frame : NULL))

@@ -3,13 +3,13 @@
 #include "worker/pop/pop_deliver.h"
 
 #include "base/clock.h"
-#include "base/logger.h"
 #include "log/job_id.h"
 #include "log/spread.h"
 #include "log/txn_hash.h"
 #include "shm/fifo.h"
 #include "shm/lease_index.h"
 #include "shm/registry.h"
+#include "worker/core/observe.h"
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_served.h"
 #include "worker/pop/pop_unreadable.h"
@@ -94,10 +94,12 @@ static void unpack_segment(struct unpacking *p, int row)
         WORKER_COUNT(w, pop_lag_ms, (uint64_t)(age_us / 1000 * take));
     int64_t base = pg_get_int8(p->r, row, POP_BASE);
     struct pop_run rest = {base + start, base + start + take - 1};
+    struct uuid partition_id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
+    const struct observed_segment segment = {&partition_id, .offset = base};
     struct segment_iter it;
     if (!segment_open(w->unpacker, pop_row_blob(p->r, row), &it, &err)) {
         buf_put(&p->lost, &rest, sizeof rest);
-        logger_error("pop", "segment at offset %lld cannot be read: %s", (long long)base, err.text);
+        observe_damage(w, segment, err.text);
         return;
     }
     for (int64_t i = 0; i < start + take && !p->undecryptable; i++) {
@@ -105,8 +107,7 @@ static void unpack_segment(struct unpacking *p, int row)
         if (!segment_next(&it, &frame)) {
             rest.from = base + (i > start ? i : start);
             buf_put(&p->lost, &rest, sizeof rest);
-            logger_error("pop", "segment at offset %lld ends at frame %lld", (long long)base,
-                         (long long)i);
+            observe_damage(w, segment, "it ends before its last message");
             return;
         }
         message.offset = base + i;

@@ -1,9 +1,9 @@
 /* Reads the sources of links in bounded steps, and copies them into their items. */
 #include "worker/push/push_link.h"
 
-#include "base/logger.h"
 #include "fcgi/request_input.h"
 #include "pg/result.h"
+#include "worker/core/observe.h"
 #include "worker/core/payload.h"
 #include "worker/push/push_call.h"
 
@@ -65,17 +65,21 @@ struct source_reader {
 
 /* NULL if the message is gone or damaged. */
 static const struct frame *source_read(struct source_reader *reader, struct worker *w,
-                                       const PGresult *r, int row, int64_t offset)
+                                       const PGresult *r, int row, const struct push_link *link)
 {
     struct err err;
+    int64_t offset = link->offset;
     if (pg_is_null(r, row, READ_BASE))
         return NULL;
     int64_t base = pg_get_int8(r, row, READ_BASE);
     if (!pg_is_null(r, row, READ_BLOB)) {
         reader->index = -1;
         if (!segment_open(w->unpacker, pg_get_bytes(r, row, READ_BLOB), &reader->it, &err))
-            logger_error("link", "segment at offset %lld cannot be read: %s", (long long)base,
-                         err.text);
+            observe_damage(w,
+                           (struct observed_segment){link->queue.n > 0 ? NULL : &link->partition_id,
+                                                     base, scope_plain_name(link->queue),
+                                                     link->partition},
+                           err.text);
     } else if (offset - base < reader->index) { /* the same partition, by its id and then by name */
         reader->it.at = 0;
         reader->index = -1;
@@ -131,8 +135,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
     enum push_links_result result = outcome->status == PG_DONE ? LINKS_READ : LINKS_FAILED;
     for (int row = 0; result == LINKS_READ && row < PQntuples(outcome->result); row++) {
         const struct push_link *link = links->sorted[links->read++];
-        result = link_take(links, link,
-                           source_read(&reader, links->w, outcome->result, row, link->offset));
+        result = link_take(links, link, source_read(&reader, links->w, outcome->result, row, link));
     }
     if (result == LINKS_READ && links->read < links->count)
         pg_call_run(&links->pg, &read_statement, read_build, read_done);

@@ -4,6 +4,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
+#include "worker/core/observe.h"
 
 #include <stdlib.h>
 
@@ -66,7 +67,7 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
     struct err err;
     struct segment_iter it;
     if (!segment_open(o->w->unpacker, blob, &it, &err)) {
-        logger_error("push", "originals of duplicates: %s", err.text);
+        observe_damage(o->w, (struct observed_segment){&o->partition_id, .offset = base}, err.text);
         return next;
     }
     for (int64_t offset = base; next < o->count && segment_next(&it, &frame); offset++) {

@@ -277,7 +277,7 @@ struct timer_message {
 };
 
 /* The row of a waiting retry has no ids, so they come from its frame. */
-static void timers_open_message(struct worker *w, const PGresult *r, int row,
+static void timers_open_message(struct worker *w, struct slice queue, const PGresult *r, int row,
                                 struct timer_message *out)
 {
     struct err err;
@@ -289,7 +289,9 @@ static void timers_open_message(struct worker *w, const PGresult *r, int row,
         out->frame = frame;
         payload_open(&out->frame, &out->payload);
     } else {
-        logger_error("timers", "the message of a timer cannot be read");
+        LOGGER_EVENT(LOGGER_ERROR, "timers", "the message of a timer cannot be read",
+                     {"queue", scope_plain_name(queue)},
+                     {"timer_key", pg_get_bytes(r, row, TIMER_KEY)});
     }
     if (!pg_is_null(r, row, TIMER_TXN)) {
         out->frame.transaction_id = pg_get_bytes(r, row, TIMER_TXN);
@@ -374,7 +376,7 @@ static int get_render(struct admin_call *call, const PGresult *r, struct buf *bo
     } else {
         BUF_PUT_LITERAL(body, "{\"found\":true,");
         struct timer_message message;
-        timers_open_message(call->w, r, 0, &message);
+        timers_open_message(call->w, call->text[0], r, 0, &message);
         timers_write_row(body, call->text[0], r, 0, &message);
         get_write_payload(call->w, &message.payload, body);
     }
@@ -415,7 +417,7 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
             buf_putc(body, ',');
         buf_putc(body, '{');
         struct timer_message message;
-        timers_open_message(call->w, r, row, &message);
+        timers_open_message(call->w, call->text[0], r, row, &message);
         timers_write_row(body, call->text[0], r, row, &message);
         buf_putc(body, '}');
     }
