@@ -44,7 +44,7 @@ async function judgeFiles(release, files) {
         verdicts.set(job, verdict);
         const outcome = `${passed ? 'passed' : 'FAILED'}${isSecondRun ? ' in its second run,' : ''}`;
         console.log([`== ${release} ${shortName(job.name)}: ${outcome} after ${seconds.toFixed()} s`, ...verdict.problems].join('\n'));
-        return !passed && (verdict.raced || getsSecondRun(result));
+        return !passed && (verdict.raced || getsSecondRun(result, verdict.messages));
     });
     problems.push(...jobs.flatMap(problemsOf));
     for (const verdict of verdicts.values()) {

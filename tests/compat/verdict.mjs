@@ -41,7 +41,8 @@ function causesOf(failure) {
  * @param {{file: string, code: number | null, output: string}} result of a run with reporter.mjs
  * @param {Exception[]} exceptions of the file's release
  * @param {Exception[]} [races] of the file's release; `raced` says that they explain all of its problems
- * @returns {{passed: number, excepted: number, problems: string[], raced: boolean}} the first line of a problem names it, and the second gives the error
+ * @returns {{passed: number, excepted: number, problems: string[], messages: string[], raced: boolean}}
+ *     the first line of a problem names it, and the second gives the error; `messages` has those errors, without the ones that only follow from another
  */
 export function judge({ file, code, output }, exceptions, races = []) {
     const name = shortName(file);
@@ -57,5 +58,7 @@ export function judge({ file, code, output }, exceptions, races = []) {
     const explained = unlisted.flat().filter((cause) => races.some((race) => covers(race, cause)));
     const cancelled = unlisted.flat().filter(({ error }) => error.startsWith('test did not finish before its parent')); // by a failed hook
     const raced = explained.length > 0 && explained.length + cancelled.length === problems.length;
-    return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems, raced };
+    const consequences = new Set(cancelled.map(({ error }) => messageOf(error)));
+    const messages = problems.map((problem) => problem.split('\n')[1] ?? '').filter((message) => !consequences.has(message));
+    return { passed: results.length - failures.length, excepted: unlisted.filter((causes) => causes.length === 0).length, problems, messages, raced };
 }

@@ -63,20 +63,24 @@ describe('the pool of jobs', () => {
         assert.doesNotMatch(output, /noise|is quiet/);
     });
 
+    const TIME_OUT = "it('tries', () => until(() => !fails, text, 0));";
+
     /* Runs files that each fail so many times. `events` has a name for each start and end. */
-    async function runFailing(failures, env) {
+    async function runFailing(failures, env, tests = TIME_OUT) {
         const log = path.join(fs.mkdtempSync(path.join(directory, 'runs-')), 'events');
         const files = Object.entries(failures).map(([name, times]) => testFile(name, `import fs from 'node:fs';
             const note = () => fs.appendFileSync('${log}', '${name} ');
             note();
             process.on('exit', note);
             const run = fs.readFileSync('${log}', 'utf8').split('${name} ').length / 2;
-            it('tries', () => assert.ok(run > ${times}, '${name} in run ' + run));`));
+            const fails = run <= ${times}, text = '${name} in run ' + run;
+            import { until } from '${checkout}/tests/lib/wait.mjs';
+            ${tests}`));
         return { ...await startPool(files, env).ended, events: fs.readFileSync(log, 'utf8').trim().split(' ') };
     }
     const SECOND_RUN = { QUEEN_TEST_SECOND_RUN: '1' };
 
-    it('runs each failed file once more, alone, and prints and keeps both results', async () => {
+    it('runs each file that timed out once more, alone, and prints and keeps both results', async () => {
         const { code, output, events } = await runFailing({ one: 1, two: 1, good: 0 }, SECOND_RUN);
         assert.equal(code, 0, output);
         assert.match(events.slice(6).join(), /^(one,one,two,two|two,two,one,one)$/);
@@ -94,14 +98,36 @@ describe('the pool of jobs', () => {
         for (const { code, events } of [await runFailing({ once: 1 }), await runFailing({ kv_model: 1 }, SECOND_RUN)]) assert.deepEqual([code, events.length], [1, 2]);
     });
 
+    for (const [what, tests] of Object.entries({
+        'a wrong value': "it('counts', () => assert.equal(fails ? 2 : 1, 1));",
+        'a wrong value beside a time-out': `${TIME_OUT} it('counts', () => assert.ok(!fails));`,
+        'an exception outside the tests': "if (fails) throw new Error('no server');",
+        'a test process that crashes after a time-out': `${TIME_OUT} process.on('exit', () => fails && process.kill(process.pid, 'SIGSEGV'));`,
+        'a time-out after a crash of the broker': `import { useQueen } from '${checkout}/tests/lib/queen.mjs';
+            describe('a broker', () => {
+                const c = useQueen({ workers: 1 });
+                before(async () => {
+                    process.kill(c.instance.pids().worker[0], 'SIGSEGV');
+                    await until(() => c.instance.log('worker').includes('ended with signal'), 'the pool notices');
+                });
+                ${TIME_OUT}
+            });`,
+    })) {
+        it(`makes no second run after ${what}`, async () => {
+            const { code, output, events } = await runFailing({ first: 1 }, SECOND_RUN, tests);
+            assert.deepEqual([code, events.length], [1, 2], output);
+        });
+    }
+
     it('makes no second run of what looks for rare failures, nor of a linter', (t) => {
         Object.assign(process.env, SECOND_RUN);
         t.after(() => delete process.env.QUEEN_TEST_SECOND_RUN);
-        const again = (name, output = '', background = false) => getsSecondRun({ job: { name, background }, output });
+        const again = (name, output = '', background = false) => getsSecondRun({ job: { name, background }, output, hung: true }, []);
         const files = ['e2e/system/queue_model', 'clients/sqs_ledger', 'chaos/kill', 'failover/patroni', 'e2e/system/frozen_host', 'e2e/ctl/work_faults',
             'e2e/push/push_failures', 'e2e/system/rolling_upgrade', 'e2e/pop/pop'];
         assert.deepEqual(files.filter((name) => again(`tests/${name}.test.mjs`)), ['e2e/pop/pop']);
         assert.deepEqual(['tests/sql/71_work_model.sql', 'build/unit/board_model_test', 'build/unit/ctl_test'].map((name) => again(name)), [false, false, true]);
+        assert.deepEqual([again('build/unit/ctl_test', '[  FAILED  ] counts'), again('tests/sql/06_dlq.sql', '# Failed test 3')], [false, false]);
         assert.deepEqual([again('build/unit/ctl_test', '==1==ERROR: AddressSanitizer: heap-use-after-free'), again('eslint', '', true)], [false, false]);
     });
 

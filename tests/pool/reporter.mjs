@@ -16,6 +16,16 @@ function describeFailure({ name, file, line, details: { error } }) {
     return [`${name} (${path.relative('.', location)})`, ...message.map((text) => `  ${text}`)].map((text) => `${FAILURE_PREFIX}${text}\n`).join('');
 }
 
+/**
+ * @param {string} output of a run with this reporter
+ * @returns {string[]} the first line of each failure's message
+ */
+export function failureMessages(output) {
+    const lines = output.split('\n').filter((line) => line.startsWith(FAILURE_PREFIX)).map((line) => line.slice(FAILURE_PREFIX.length));
+    const isMessage = (line = '') => line.startsWith('  ');
+    return lines.flatMap((line, i) => (isMessage(line) ? [] : [isMessage(lines[i + 1]) ? lines[i + 1].trim() : '']));
+}
+
 /** @param {AsyncIterable<{type: string, data: any}>} events */
 export default async function* report(events) {
     for await (const { type, data } of events) {

@@ -7,6 +7,7 @@ import { checkout } from '../lib/instance.mjs';
 import { formatDurations } from './durations.mjs';
 import { runJobs } from './pool.mjs';
 import { LEFT_OUT } from './quick.mjs';
+import { failureMessages } from './reporter.mjs';
 import { getsSecondRun } from './second_run.mjs';
 import { fileJobs, SUITES } from './suites.mjs';
 import { describeFailure, lastRuns, summarize } from './summary.mjs';
@@ -30,7 +31,7 @@ function record(result, left) {
         progressAt = process.uptime();
         console.log(`[${results.length}/${results.length + left}] passed: ${line}`);
     }
-    return code !== 0 && getsSecondRun(result);
+    return code !== 0 && getsSecondRun(result, failureMessages(output));
 }
 
 const wanted = process.argv.slice(2).map((name) => (name in SUITES ? name : path.resolve(name)));

@@ -17,6 +17,7 @@ const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
 const REPORTERS = ['spec', new URL('reporter.mjs', import.meta.url).href].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']);
+const NODE_OPTIONS = [...REPORTERS, `--import=${new URL('crashes.mjs', import.meta.url).href}`];
 
 /** @type {Job} */
 const OLD_RELEASES = { name: 'build the old releases', suite: 'build', background: true, command: [process.execPath, 'tests/pool/build_releases.mjs'] };
@@ -42,7 +43,7 @@ const startsInstances = (file) => mentions(file, /startInstance|useFarHost|withT
  * @returns {Job[]}
  */
 export function nodeJobs(files, suite) {
-    return files.map((file) => ({ ...testFileJob(file, REPORTERS, suite), needs: mentions(file, /(import|build)Release\(/) ? OLD_RELEASES : undefined }));
+    return files.map((file) => ({ ...testFileJob(file, NODE_OPTIONS, suite), needs: mentions(file, /(import|build)Release\(/) ? OLD_RELEASES : undefined }));
 }
 
 /**
