@@ -29,6 +29,11 @@ const served = (body) => `200 ${body} 200 !== 400`;
 
 const WRONG_RESULTS = [
     {
+        releases: ['9f7c862c'], file: 'messages/search_waiting', test: 'is printed by queenctl, whose push reads the hits',
+        error: "The input was expected to not match the regular expression /warning/. Input: […] have not reached the log: 5\\n'",
+        corrects: 'queenctl push copied cancelled and delayed jobs, and the copies ran at once.',
+    },
+    {
         releases: SEVENTH, file: 'ctl/passwords', test: 'is hidden in the error of a command that prints its environment',
         error: "[…]+ 'exit code 1: http://127.0.0.1:…' - 'exit code 1: http://user:[…]", corrects: "A job's command inherited the password in QUEENCTL_URL.",
     },
@@ -279,6 +284,10 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    ...[[SECOND, 'fetch'], [[...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], 'fetch/fetch']].map(([releases, file]) => ({
+        releases, file, test: 'reads from any offset and consumes nothing', error: "{ […] partition: 'Default', + partitionId: '…', queue: '…', […]",
+        corrects: 'A fetch did not say which partition its offsets belong to. The test compares the whole entry.',
+    })),
     {
         releases: [...SEVENTH, '6036d3ea', '0395f1c3'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
         error: "[…]+ [ + '--[…]' + ] - []", corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
