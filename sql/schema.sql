@@ -1125,6 +1125,7 @@ create table queen.workers (
     owner bytea not null default '\x'::bytea,  -- a hash of the caller's scope and subject
     bytes int not null default 0,              -- what it has reserved for its rows in all three tables
     returned_at timestamptz,                   -- its first heartbeat after it last counted as lost
+    stopping_at timestamptz,                   -- its first heartbeat that was not working
     primary key (key)
 );
 create index workers_tenant on workers (tenant);

@@ -478,6 +478,11 @@ const DELAYED_IN_FLOWS = [
     },
 ].map((exception) => ({ releases: ['6036d3ea'], corrects: 'A job of a flow was held before its own time.', ...exception }));
 
+const SCRIPTED_DEFINITIONS = [{
+    releases: ['9f7c862c'], file: 'jobs/definition_in_force', test: 'returns from a package of 0.9.0 that stops at once, or crashes at its start', error: '1 !== 2',
+    corrects: "A running worker undid a deploy script's definition, which is the same request as that of a package of 0.9.0 before its first heartbeat.",
+}];
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -503,5 +508,5 @@ const ENDLESS_CUTS = [
 
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
-    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
+    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
 ];

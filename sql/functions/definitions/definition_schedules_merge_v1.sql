@@ -1,12 +1,14 @@
 -- definition_schedules_merge_v1: merges a definition's schedules into its queue, and stores their digests.
 --
 -- Parameters: p_last  the digests by key; NULL = the queue has had no definition
+--             p_is_start  false = a hand-over or a repeat, which restores no deleted schedule
 -- Returns:    as queues_apply_v1
 -- Raises:     QS003 if a first tick has passed
 -- Tables:     schedules (delete), queue_definitions (update), those of schedule_put_v1
 -- Locks:      new schedules; the caller holds the queue and the schedules of both definitions
 create or replace function queen.definition_schedules_merge_v1(p_queue queen.queues, p_last jsonb,
-                                                               p_new queen.defined_schedule[])
+                                                               p_new queen.defined_schedule[],
+                                                               p_is_start boolean default true)
 returns table (kind text, subject text, schedule queen.schedules)
 language plpgsql
 as $$
@@ -37,6 +39,9 @@ begin
             return query delete from queen.schedules s where s.queue = p_queue.name and s.key = v.key
                          returning text 'schedule', s.key, s;
             continue;
+        elsif v_old.key is null and p_last ? v.key and not p_is_start then
+            -- It stays in the stored definition, so that the next hand-over leaves it too.
+            v_digest := v.last_digest;
         else
             select queen.schedule_digest_v1(s) into v_digest
             from queen.schedule_put_v1(v.queue, v.key, nullif(v.cron, ''), nullif(v.timezone, ''),

@@ -22,6 +22,8 @@ declare
     v_last queen.queue_definitions;
     v_worker queen.defining_workers;
     v_replaceable text[] := p_queues;
+    v_sent_before text[];
+    v_is_start boolean;
 begin
     perform pg_advisory_xact_lock(hashtext('queen.definitions'), l.slot)
     from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as l;
@@ -36,6 +38,8 @@ begin
     -- Another call may have created one of them meanwhile.
     perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
     if p_worker is not null then
+        select named.queues into v_sent_before
+        from queen.defining_workers named where named.key = queen.worker_key_v1(p_worker);
         v_worker := queen.defining_worker_add_v1(p_worker, p_uptime_ms, p_queues);
         v_replaceable := queen.definitions_replaceable_v1(v_worker, p_queues);
     end if;
@@ -47,6 +51,9 @@ begin
         end if;
         select * into v_last from queen.queue_definitions d where d.queue_id = v_queue.id;
         continue when queue_name <> all (v_replaceable) and v_last.worker is distinct from v_worker.key;
+        -- A worker that the broker has forgotten also seems to send its first definition.
+        v_is_start := (queue_name = any (v_sent_before) or v_last.worker = v_worker.key
+                       or v_last.started_at >= v_worker.started_at) is not true;
         insert into queen.queue_definitions (queue_id, worker, started_at)
         values (v_queue.id, v_worker.key, coalesce(v_worker.started_at, clock_timestamp()))
         on conflict (queue_id) do update set worker = excluded.worker, started_at = excluded.started_at;
@@ -58,7 +65,8 @@ begin
         return query
         select queue_name, m.kind, m.subject, null, null, m.schedule
         from queen.definition_schedules_merge_v1(
-            v_queue, v_last.schedules, array(select n from unnest(p_schedules) as n where n.queue = queue_name)) as m;
+            v_queue, v_last.schedules, array(select n from unnest(p_schedules) as n where n.queue = queue_name),
+            v_is_start) as m;
     end loop;
 end
 $$;

@@ -40,7 +40,7 @@ begin
     where case when o.started_at is null or o.started_at < p_worker.started_at then true
                when v_is_steady is not true then false
                when o.worker is not null then o.worker in (select e.key from ended e)
-               else not queen.definition_has_unnamed_worker_v1(o.definition, p_worker.started_at)
+               else queen.definition_sender_has_ended_v1(o.definition, p_worker.started_at)
           end;
     if v_queues is null then
         return '{}';

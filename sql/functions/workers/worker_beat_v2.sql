@@ -41,12 +41,14 @@ begin
           group by u.queue, u.name) as d;
 
     insert into queen.workers as w (key, tenant, owner, id, kind, host, pid, concurrency, running, leases, state,
-                                    started_at, seen_at, busy_at)
+                                    started_at, seen_at, busy_at, stopping_at)
     values (c_key, c_tenant, c_owner, p_id, p_kind, p_host, p_pid, p_concurrency, p_running, '{}', p_state, c_now,
-            c_now, case when p_state = 'working' and p_running >= p_concurrency then c_now end)
+            c_now, case when p_state = 'working' and p_running >= p_concurrency then c_now end,
+            case when p_state <> 'working' then c_now end)
     on conflict (key) do update
     set owner = c_owner, kind = p_kind, host = p_host, pid = p_pid, concurrency = p_concurrency, running = p_running,
         state = p_state, seen_at = c_now, busy_at = coalesce(excluded.busy_at, w.busy_at),
+        stopping_at = case when p_state <> 'working' then coalesce(w.stopping_at, c_now) end,
         returned_at = case when queen.worker_is_lost_v1(w.seen_at) then c_now else w.returned_at end
     where w.state <> 'stopped'
     returning w.bytes, w.leases into v_old.bytes, v_old.leases;

@@ -170,16 +170,73 @@ describe('the definition in force', { concurrency: 4 }, () => {
         await assertInForce(queue, NEW);
     });
 
-    it('returns from a package of 0.9.0 that stops at once, or crashes at its start', async () => {
+    it('returns from a package of 0.9.0 that stops at once', async () => {
         const [queue, current] = await deploy(NEW);
         await define(queue, OLD);
         await new Worker(queue).stop();
         await run(50, current);
         await assertInForce(queue, NEW);
+    });
+
+    it('is that of a script until a worker starts', async () => {
+        const [queue, old, current] = await deploy(OLD, OLD);
+        const starting = new Worker(queue, OLD);
+        await starting.send();
+        await define(queue, NEW);
+        await run(200, old, current, starting);
+        await starting.stop();
+        await run(200, old, current);
+        await current.send(); // It has found that another of its queues was deleted.
+        await assertInForce(queue, NEW);
+        await start(queue, OLD);
+        await assertInForce(queue, OLD);
+    });
+
+    it('is that of a script although a worker of 0.9.0 stops', async () => {
+        const [queue, current] = await deploy(OLD);
+        const unnamed = new Worker(queue);
         await define(queue, OLD);
-        await run(160, current);
+        await run(20, unnamed, current);
+        await define(queue, NEW);
+        await unnamed.stop();
+        await run(200, current);
         await assertInForce(queue, NEW);
     });
+
+    it('passes on when its worker takes no more jobs, and does not return at its goodbye', async () => {
+        const [queue, old, canary] = await deploy(OLD, NEW);
+        canary.state = 'stopping';
+        await canary.beat();
+        await old.beat();
+        await run(30, canary, old);
+        await assertInForce(queue, OLD);
+        await canary.send();
+        await canary.stop();
+        await run(30, old);
+        await assertInForce(queue, OLD);
+        assert.deepEqual([old.timesAsked, canary.timesAsked], [1, 0]);
+    });
+
+    for (const encryptionEnabled of [false, true]) {
+        it(`restores a deleted ${encryptionEnabled ? 'encrypted' : 'plain'} schedule only at a start`, async () => {
+            const withLimit = (retryLimit, schedules) => ({ options: { retryLimit, encryptionEnabled }, schedules });
+            const first = withLimit(1, { both: HOURLY, first: HOURLY });
+            const [queue, oldest, ...later] = await deploy(first, withLimit(2, OLD.schedules), withLimit(4, OLD.schedules));
+            await ok('DELETE', `schedules/${queue}/both`);
+            await later[1].send();
+            await assertInForce(queue, withLimit(4, {}));
+
+            await later[1].stop();
+            await run(30, oldest, later[0]);
+            await assertInForce(queue, withLimit(2, {}));
+            await later[0].stop();
+            await run(30, oldest);
+            await assertInForce(queue, withLimit(1, { first: HOURLY }));
+
+            await start(queue, first);
+            await assertInForce(queue, first);
+        });
+    }
 
     it('leaves what an operator has set, and asks for it only once', async () => {
         const [queue, old, current] = await deploy(OLD, NEW);
