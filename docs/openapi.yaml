@@ -677,6 +677,7 @@ paths:
         - $ref: '#/components/parameters/leaseSeconds'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/pollWorkerId'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
         - $ref: '#/components/parameters/frames'
@@ -708,6 +709,7 @@ paths:
         - $ref: '#/components/parameters/leaseSeconds'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/pollWorkerId'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
         - $ref: '#/components/parameters/frames'
@@ -744,6 +746,7 @@ paths:
         - $ref: '#/components/parameters/leaseSeconds'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/pollWorkerId'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
         - $ref: '#/components/parameters/frames'
@@ -788,6 +791,7 @@ paths:
         - $ref: '#/components/parameters/leaseSeconds'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/pollWorkerId'
         - $ref: '#/components/parameters/autoAck'
         - $ref: '#/components/parameters/commitOnDelivery'
         - $ref: '#/components/parameters/frames'
@@ -1241,7 +1245,7 @@ paths:
       description: |
         One transaction with the limits of applyQueues, but without a dry run. Each queue also gets the profile jobs, and postponeByPush false.
         What an operator has changed since the last definition stays, with a warning. See job-rules.md.
-        A running worker of the queue restores its own definition after two minutes, unless a library's worker has started with this one.
+        The definitions stay in force until a worker of the queue starts.
       tags: [Queues]
       x-access: read-write
       requestBody:
@@ -3112,7 +3116,7 @@ paths:
                 kind: {type: string, minLength: 1, maxLength: 64, pattern: '^[^\x00-\x1f]*$'}
                 host: {type: string, minLength: 1, maxLength: 255, pattern: '^[^\x00-\x1f]*$'}
                 pid: {type: integer, minimum: 0, maximum: 2147483647}
-                state: {type: string, enum: [working, stopping, stopped], description: 'The default is working. After stopped, heartbeats with this id are ignored for five minutes.'}
+                state: {type: string, enum: [working, stopping, stopped], description: 'The default is working. The others end the polls that have this workerId, and let another worker''s definitions apply after 20 seconds. After stopped, heartbeats with this id are ignored for five minutes.'}
                 concurrency: {type: integer, minimum: 1, maximum: 2147483647}
                 running: {type: integer, minimum: 0, maximum: 2147483647, description: 'A worker that has reached its concurrency counts as busy, so its queues are not reported as no_worker. The default is the number of leases.'}
                 queues:
@@ -3138,6 +3142,7 @@ paths:
                 required: [success]
                 properties:
                   success: {type: boolean}
+                  endsPolls: {type: boolean, description: This host reads the workerId of a poll. Absent up to 1.0.0.}
                   define: {type: array, items: {type: string}, description: The queues whose definitions the worker should now send again. Absent if the broker has no record of its definitions.}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/workers/{workerId}/definitions:
@@ -3145,7 +3150,8 @@ paths:
       operationId: sendWorkerDefinitions
       summary: Send the definitions of a worker's tasks
       description: |
-        Like applyDefinitions, but it leaves each queue that is defined by a live worker that started later. The answer also describes the queues.
+        Like applyDefinitions, but it leaves each queue that is defined by a script or a live worker that came later. The answer also describes the queues.
+        Only the worker's first definition of a queue restores a schedule that was deleted.
         A worker can send up to 10,000 definitions in several requests. It must then send heartbeats under the same id.
       tags: [Jobs]
       x-access: read-write
@@ -5812,6 +5818,13 @@ components:
     leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
     timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, default: 30000}}
+    pollWorkerId:
+      name: workerId
+      in: query
+      description: >-
+        The id in the client's heartbeats. A heartbeat with the state stopping or stopped ends the wait, on any host, so the client need not hang up on an answer that may have messages.
+        Repeat that heartbeat until the poll is answered.
+      schema: {type: string}
     autoAck: {name: autoAck, in: query, description: 'Commit on delivery, without a lease.', schema: {type: boolean, default: false}}
     frames: {name: frames, in: query, description: Permits a binary answer. The answer is JSON all the same., schema: {type: boolean, default: false}}
     commitOnDelivery: {name: commitOnDelivery, in: query, description: Another name for autoAck., schema: {type: boolean, default: false}}

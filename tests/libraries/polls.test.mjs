@@ -17,6 +17,7 @@ async function pollsAfter(t, delivering) {
     });
     new Polls({
         broker: { request, pause() {}, warn: (text) => rig.warnings.push(text) },
+        heartbeat: { endsPolls: true, workerId: 'w' },
         localQueue: new LocalQueue(sources, 12),
         concurrency: 12,
         queueCount: sources.length,

@@ -119,6 +119,8 @@ struct pop_call {
     uint64_t locked_ms;      /* one first came back empty for another reason */
     bool looked;             /* its first claim was sent */
     uint64_t claim_until_ms; /* no claim starts later: the caller may be gone by its answer */
+    uint64_t stop_key;       /* as in struct pop_params */
+    struct waiter stop_waiter;
 
     /* The present attempt. */
     enum pop_step step;

@@ -9,6 +9,7 @@
 #include "worker/pop/pop_gather.h"
 #include "worker/pop/pop_return.h"
 #include "worker/pop/pop_skips.h"
+#include "worker/pop/pop_stop.h"
 
 enum {
     POP_SOON_MS = 20,
@@ -45,6 +46,7 @@ void pop_call_free(struct pop_call *call)
         pop_park_unprobed(call->set); /* the set goes on looking with another call */
     if (call->wait) {
         pop_park_leave(call);
+        pop_stop_unwatch(call);
         w->pop->waiting--;
         atomic_fetch_sub(&w->slot.counters->pop_parked, 1);
     }

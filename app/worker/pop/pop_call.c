@@ -9,6 +9,7 @@
 #include "worker/pop/pop_piggyback.h"
 #include "worker/pop/pop_registered.h"
 #include "worker/pop/pop_set.h"
+#include "worker/pop/pop_stop.h"
 
 enum {
     POP_NO_CONNECTION_MS = 5000, /* how long a pop without wait waits for a database connection */
@@ -99,6 +100,7 @@ struct pop_call *pop_call_new(struct worker *w, struct request *r, const struct 
     call->kind = p->kind;
     call->of_ack = p->of_ack;
     call->wait = p->wait;
+    call->stop_key = p->stop_key;
     call->auto_ack = p->auto_ack;
     call->must_exist = p->must_exist;
     call->of_sqs = p->of_sqs;
@@ -150,6 +152,7 @@ static void pop_call_enter(struct pop_call *call)
         w->pop->waiting++;
         atomic_fetch_add(&w->slot.counters->pop_parked, 1);
         pop_park_join(call);
+        pop_stop_watch(call);
     }
     if (call->wait && pop_park_known_empty(call))
         pop_call_move(call, POP_PARKED, &call->set->parked, false);

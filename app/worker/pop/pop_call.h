@@ -34,9 +34,10 @@ struct pop_params {
     struct pop_queue_params *queues;
     size_t count; /* up to POP_MAX_QUEUES for a list, otherwise 1 */
     struct slice partition, namespace, task;
-    bool wait;       /* the caller has counted the poll for its tenant (admission.h) */
-    int64_t timeout; /* of the wait, in ms */
-    bool of_ack;     /* the answer to an ack waits for it: pop_next.h */
+    bool wait;         /* the caller has counted the poll for its tenant (admission.h) */
+    int64_t timeout;   /* of the wait, in ms */
+    uint64_t stop_key; /* of the client whose stop ends the wait (pop_stop.h); 0 = none */
+    bool of_ack;       /* the answer to an ack waits for it: pop_next.h */
     bool auto_ack, autopilot;
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* its lease ids show that: lease_is_of_sqs_v1 */

@@ -8,6 +8,7 @@
 #include "wire/uri.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/task_header.h"
+#include "worker/pop/pop_stop.h"
 
 #include <stdlib.h>
 
@@ -360,7 +361,7 @@ bool pop_params_from_route(struct worker *w, struct request *r, struct slice que
 {
     const struct settings *s = &w->settings;
     struct arena *arena = request_arena(r);
-    struct slice path, query;
+    struct slice path, query, worker_id = {0};
     struct json_value list;
     struct reading in = pop_defaults(w, p, SLICE_LITERAL(QUEUE_MODE_GROUP));
     *refusal = (struct pop_refusal){.status = 400};
@@ -372,6 +373,9 @@ bool pop_params_from_route(struct worker *w, struct request *r, struct slice que
     for (size_t i = 0; i < PARAM_COUNT; i++)
         if (!param_from_query(&params[i], query, arena, &in, &refusal->err))
             return false;
+    if (!uri_param_text(query, "workerId", arena, &worker_id, &refusal->err))
+        return false;
+    in.p.stop_key = worker_id.n > 0 ? pop_stop_key(r, worker_id) : 0;
     if (p->kind != POP_OF_LIST)
         return pop_check(w, r, &in, p, refusal);
     if (!json_field_body(request_body(r), &(struct json_field){"queues", &list}, 1,

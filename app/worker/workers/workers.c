@@ -4,6 +4,7 @@
 #include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "worker/call/report.h"
+#include "worker/pop/pop_stop.h"
 
 enum {
     LIST_DEFAULT_LIMIT = 100,
@@ -69,7 +70,7 @@ static int beat_render(struct admin_call *call, const PGresult *r, struct buf *b
     if (!pg_get_bool(r, 0, 0))
         request_warn(call->r, "the worker is not listed, because the tenant's workers, with their "
                               "queues and leases, have reached 32 MiB");
-    BUF_PUT_LITERAL(body, "{\"success\":true");
+    BUF_PUT_LITERAL(body, "{\"success\":true,\"endsPolls\":true");
     if (!pg_is_null(r, 0, 1)) {
         BUF_PUT_LITERAL(body, ",\"define\":");
         buf_put_slice(body, pg_get_bytes(r, 0, 1));
@@ -169,8 +170,11 @@ void workers_handle_heartbeat(const struct route_call *c)
     b->subject = scope_caller(c->r)->subject_json;
     b->call.render = beat_render;
     int status = beat_read(b, &err);
-    if (status == 0)
-        admin_call_start(&b->call);
-    else
+    if (status != 0) {
         request_answer_error(c->r, status, "%s", err.text);
+        return;
+    }
+    if (!slice_is(b->state, "working"))
+        pop_stop_announce(c->w, c->r, b->id);
+    admin_call_start(&b->call);
 }

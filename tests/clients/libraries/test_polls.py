@@ -20,7 +20,8 @@ class OpenPolls(ScriptedCase):
             source.group = "group"
         state = State(WorkOptions(**OPTIONS | {"concurrency": 12}), sources, None, None)
         state.may_fetch = lambda: True
-        polls = Polls(mock.Mock(request=self.request), state, len(sources), mock.Mock(), None)
+        heartbeat = mock.Mock(ends_polls=True, worker_id="w")
+        polls = Polls(mock.Mock(request=self.request), state, heartbeat, len(sources), mock.Mock(), None)
         self.loop.call_soon(state.spawn, polls.run())
         self.addCleanup(self.wait, 1)
         self.addCleanup(state.close)

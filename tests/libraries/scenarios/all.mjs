@@ -7,6 +7,7 @@ import { jobsOf, stop } from '../form.mjs';
 import { connectionScenarios } from './connection.mjs';
 import { crashScenarios } from './crashes.mjs';
 import { heartbeatScenarios } from './heartbeats.mjs';
+import { lateAnswerScenarios } from './late_answers.mjs';
 import { leaseScenarios } from './leases.mjs';
 import { outcomeScenarios } from './outcomes.mjs';
 import { cancelScenarios } from './prefetch.mjs';
@@ -14,7 +15,7 @@ import { slotScenarios } from './slots.mjs';
 import { stopScenarios } from './stops.mjs';
 
 const SCENARIOS = [crashScenarios, leaseScenarios, connectionScenarios, heartbeatScenarios, stopScenarios, slotScenarios, outcomeScenarios,
-    cancelScenarios];
+    cancelScenarios, lateAnswerScenarios];
 
 /* The instance is restarted, so it must be the caller's own. */
 export function workerScenarios(context, forms) {

@@ -14,14 +14,8 @@ const many = (count, payload = 0) => Array(count).fill(payload);
 
 /* Starts a worker whose requests for jobs are listed in its `asks`. Each answer waits for beforeAnswer(ask). */
 async function watched(t, form, tasks, options, beforeAnswer) {
-    const polls = [];
-    let holdsPolls = false;
     const asks = [], QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response, forward) => {
         if (!['pop', 'ack'].includes(routeOf(request))) return false;
-        if (routeOf(request) === 'pop') {
-            if (holdsPolls) return true;
-            polls.push(response);
-        }
         const chunks = [], ask = { isLong: request.url.includes('timeout=30000') };
         request.on('data', (chunk) => chunks.push(chunk)).on('end', () => {
             const body = JSON.parse(Buffer.concat(chunks));
@@ -35,11 +29,7 @@ async function watched(t, form, tasks, options, beforeAnswer) {
         return true;
     });
     const most = (queue) => Math.max(...asks.map(({ jobs }) => jobs[queue] ?? 0));
-    const holdPolls = () => {
-        holdsPolls = true;
-        return until(() => polls.every((response) => response.writableFinished), 'the open polls are answered');
-    };
-    return Object.assign(form.worker(t, tasks, options, { QUEEN_URL }), { asks, most, holdPolls });
+    return Object.assign(form.worker(t, tasks, options, { QUEEN_URL }), { asks, most });
 }
 
 function turnScenarios(form) {
@@ -97,7 +87,6 @@ function aheadScenarios(form) {
         });
         await worker.says(...await worker.until(() => added));
         assert.ok(startedIds(worker).indexOf(...await added) < 900);
-        await worker.holdPolls(); // A stop waits only briefly for a poll's jobs.
         await stop(worker);
         const { running, completed } = await counts(flood);
         assert.deepEqual([running, completed], [0, worker.starts().length - 1]);

@@ -11,8 +11,11 @@ import { untraced } from './untraced.mjs';
 /** @import { Answer, Request } from './transport.mjs' */
 
 export const POLL_SECONDS = 30;
-/** A host of 0.9.0 says this of a job that is given back. The application cannot act on it. */
-const OLD_HOST_WARNING = 'field "unstarted" is not used here and was ignored';
+/** Older hosts say this of a worker's acks and polls. The application cannot act on it. */
+const OLD_HOST_WARNINGS = [
+    'field "unstarted" is not used here and was ignored',
+    'query parameter "workerId" is not used here and was ignored',
+];
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
 const REPEATABLE_WRITE = 'definitions/create'; // It leaves an existing queue as it is.
 const REPEAT_WITHIN_MS = 9000; // A later repeat of a poll would not end within REQUEST_SECONDS.
@@ -204,7 +207,7 @@ export class Broker {
      */
     async #read(answer, token) {
         const warnings = String(answer.headers.get('Queen-Warning') ?? '').split(', ');
-        const warning = warnings.filter((text) => text !== OLD_HOST_WARNING).join(', ');
+        const warning = warnings.filter((text) => !OLD_HOST_WARNINGS.includes(text)).join(', ');
         if (warning) this.warn(`Queen warns: ${warning}`);
         const text = await answer.text();
         if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));

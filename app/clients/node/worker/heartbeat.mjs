@@ -24,7 +24,13 @@ export class Heartbeat {
      * of the database, and so hide it.
      */
     seesOutage = false;
+    /**
+     * Whether the latest heartbeat reached a host that ends the polls of a stopping worker.
+     * @type {boolean | undefined} undefined until the first has ended
+     */
+    endsPolls;
     workerId = randomUUID();
+    #path = `workers/${this.workerId}`;
     #broker;
     #describe;
     #onAnswer;
@@ -51,6 +57,12 @@ export class Heartbeat {
         if (this.#timer) return;
         this.#timer = setInterval(() => this.#check(), CHECK_SECONDS * 1000);
         this.#check();
+    }
+
+    /** Sends a heartbeat now, beside any that is open. It never rejects. */
+    async announceStop() {
+        const limits = { seconds: GOODBYE_SECONDS };
+        await this.#broker.request('POST', this.#path, this.#body(), limits).catch(() => {});
     }
 
     async stop() {
@@ -97,17 +109,19 @@ export class Heartbeat {
     async #send(body, seconds) {
         this.#request = new AbortController();
         try {
-            const answer = await this.#broker.request('POST', `workers/${this.workerId}`, body, {
+            const answer = await this.#broker.request('POST', this.#path, body, {
                 seconds,
                 controller: this.#request,
             });
             this.#failures = 0;
             this.seesOutage = false;
+            this.endsPolls = answer?.endsPolls === true;
             this.#onAnswer(answer?.define);
         } catch (error) {
             this.#failures++;
             const wasRefused = error instanceof QueenError && error.status < 500;
             this.seesOutage = !wasRefused;
+            this.endsPolls = false;
         }
         this.#request = undefined;
     }

@@ -3,10 +3,12 @@
 import { hasStatus, isQueueMissing, requestFailure } from '../errors.mjs';
 import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
 import { changes, suspects } from './process_state.mjs';
+import { atMost } from './waiting.mjs';
 
 /**
  * @import { Broker } from '../http/broker.mjs'
  * @import { Message } from './acks.mjs'
+ * @import { Heartbeat } from './heartbeat.mjs'
  * @import { LocalQueue, Reservation } from './local_queue.mjs'
  * @import { Slot } from './slot.mjs'
  * @import { Source } from './source.mjs'
@@ -18,6 +20,8 @@ const DELIVERING_MS = 100;
 const SHORT_POLL_MS = 1;
 /** The wait of a poll that leaves out queues or slots. Ending it early could lose its answer. */
 const PARTIAL_POLL_MS = 250;
+/** The wait of a poll that no heartbeat can end, because a stop must then wait it out. */
+const UNENDABLE_POLL_MS = 2000;
 /** The least time for an empty poll, which a broker in maintenance answers at once. */
 const EMPTY_POLL_MS = 500;
 /** A long poll that breaks after this time may only have been idle too long for a balancer. */
@@ -64,6 +68,7 @@ export class Polls {
     /**
      * @param {object} parts
      * @param {Broker} parts.broker
+     * @param {Heartbeat} parts.heartbeat
      * @param {LocalQueue<Source, Slot>} parts.localQueue
      * @param {number} parts.concurrency
      * @param {number} parts.queueCount
@@ -88,6 +93,18 @@ export class Polls {
         await Promise.all(this.#polls);
     }
 
+    /**
+     * Has the broker end the open polls, and waits for their answers. A hang-up would leave the
+     * jobs in an answer leased. A heartbeat may fail or overtake a poll, so it is repeated.
+     */
+    async end() {
+        const answered = changes.until(() => !this.isOpen);
+        for (let tries = 0; this.isOpen; tries++) {
+            await Promise.race([answered, this.#parts.heartbeat.announceStop()]);
+            await atMost(backoffMs(tries), answered);
+        }
+    }
+
     /** @returns {boolean} whether it has opened a poll */
     #tryToOpen() {
         const { localQueue, concurrency, queueCount } = this.#parts;
@@ -100,13 +117,19 @@ export class Polls {
 
         const isOneOfSeveral = wanted > 1;
         const isPartial = isOneOfSeveral || reservation.entries.length < queueCount;
-        const waitMs = isPartial ? PARTIAL_POLL_MS : POLL_SECONDS * 1000;
+        const waitMs = isPartial ? PARTIAL_POLL_MS : this.#longestWaitMs();
         const poll = this.#pollAndPause(reservation, waitMs, isOneOfSeveral).then(() => {
             this.#polls.delete(poll);
             changes.notify();
         });
         this.#polls.add(poll);
         return true;
+    }
+
+    #longestWaitMs() {
+        const { endsPolls } = this.#parts.heartbeat;
+        if (endsPolls === undefined) return PARTIAL_POLL_MS;
+        return endsPolls ? POLL_SECONDS * 1000 : UNENDABLE_POLL_MS;
     }
 
     /** @param {number} now */
@@ -156,11 +179,12 @@ export class Polls {
      * @returns {Promise<boolean>} whether jobs came
      */
     async #poll(reservation, waitMs) {
-        const { broker, localQueue, leaseSeconds, onAnswer } = this.#parts;
+        const { broker, heartbeat, localQueue, leaseSeconds, onAnswer } = this.#parts;
         let queue;
         this.#openRequests++;
         try {
-            const path = `pop/queues?wait=true&timeout=${waitMs}`;
+            const worker = heartbeat.endsPolls ? `&workerId=${heartbeat.workerId}` : '';
+            const path = `pop/queues?wait=true${worker}&timeout=${waitMs}`;
             const body = pollBodyOf(reservation, leaseSeconds);
             const answer = await broker.request('POST', path, body);
             const messages = answer?.messages ?? [];

@@ -36,8 +36,6 @@ import { recordsOf, settingsOf } from './work_options.mjs';
 const BLOCKED_MS = 500;
 /** The longest such turn. */
 const CATCH_UP_MS = 2000;
-/** A stop waits this long for the answer to a poll, which may be on its way. */
-const LAST_POLL_MS = 250;
 
 /** Runs jobs from its creation by `jobs.work()` until its `stop()`. */
 export class Worker {
@@ -52,7 +50,7 @@ export class Worker {
     #isStopping = () => this.#stopping;
     /** Each job starts from the context of the call of work(). */
     #context = new AsyncResource('QueenWorker');
-    /** Is closed at the start of a stop. */
+    /** Is closed when the last polls have ended. */
     #pollBroker;
     /** Is closed at the end of a stop. */
     #jobBroker;
@@ -110,18 +108,14 @@ export class Worker {
      * process.once('SIGTERM', worker.stop);
      */
     stop = async () => {
-        this.#stopping = true;
-        this.#runner.giveBackWaiting();
-        changes.notify();
-        const lastPollMs = this.#polls.isOpen ? LAST_POLL_MS : 0;
-        const timers = [setTimeout(() => this.#pollBroker.close(), lastPollMs)];
+        if (!this.#stopping) this.#takeNoMore();
         const endGrace = () => {
             for (const slot of this.#slots) slot.giveBack();
-            timers.push(setTimeout(() => this.#jobBroker.close(), CLEAN_UP_MS));
+            timer = setTimeout(() => this.#hangUp(), CLEAN_UP_MS);
         };
-        timers.push(setTimeout(endGrace, this.#options.graceSeconds * 1000));
+        let timer = setTimeout(endGrace, this.#options.graceSeconds * 1000);
         await this.#done;
-        timers.forEach(clearTimeout);
+        clearTimeout(timer);
     };
 
     /**
@@ -138,6 +132,23 @@ export class Worker {
         return isWorking && reachesBroker && canFinish && hasSlots;
     };
 
+    #takeNoMore() {
+        this.#stopping = true;
+        this.#runner.giveBackWaiting();
+        changes.notify();
+        void this.#polls.end().then(() => this.#pollBroker.close());
+    }
+
+    #hangUp() {
+        if (this.#polls.isOpen) {
+            this.#reports.warn(
+                'The worker has stopped without the answer to a poll; any jobs in it stay leased',
+            );
+        }
+        this.#pollBroker.close();
+        this.#jobBroker.close();
+    }
+
     /** @param {Broker} broker */
     #copyOf(broker) {
         const copy = broker.copy();
@@ -150,6 +161,7 @@ export class Worker {
     #newPolls() {
         return new Polls({
             broker: this.#pollBroker,
+            heartbeat: this.#heartbeat,
             localQueue: this.#localQueue,
             concurrency: this.#options.concurrency,
             queueCount: this.#sources.size,

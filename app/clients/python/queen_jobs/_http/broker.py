@@ -36,8 +36,11 @@ REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit
 API = "/api/v1/"
 REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as it is.
 REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
-# A host of 0.9.0 says this of a job that is given back. The application cannot act on it.
-OLD_HOST_WARNING = 'field "unstarted" is not used here and was ignored'
+# Older hosts say this of a worker's acks and polls. The application cannot act on it.
+OLD_HOST_WARNINGS = (
+    'field "unstarted" is not used here and was ignored',
+    'query parameter "workerId" is not used here and was ignored',
+)
 
 T = TypeVar("T")
 TaskKind = Literal["plain", "encrypted"]
@@ -197,6 +200,6 @@ def _content_of(response: Response, request: Request) -> Any:
 
 
 def _log_warnings(header: str) -> None:
-    warnings = [text for text in header.split(", ") if text != OLD_HOST_WARNING]
+    warnings = [text for text in header.split(", ") if text not in OLD_HOST_WARNINGS]
     if warnings:
         log.warning("Queen warns: %s", ", ".join(warnings))

@@ -6,7 +6,8 @@ import socket
 import time
 import uuid
 from collections.abc import Callable
-from typing import NamedTuple
+from contextlib import suppress
+from typing import Any, NamedTuple
 
 from .._errors import QueenError, log
 from .._http.broker import Broker
@@ -43,6 +44,9 @@ class Heartbeat:
         # Whether the latest heartbeat got a server error or no answer. Polls wait through an
         # outage of the database, and so hide it.
         self.sees_outage = False
+        # Whether the latest heartbeat reached a host that ends the polls of a stopping worker.
+        # It is None until the first has ended.
+        self.ends_polls: bool | None = None
 
     async def run(self) -> None:
         while True:
@@ -50,6 +54,11 @@ class Heartbeat:
             if self._is_due(body):
                 await self._send(body, INTERVAL_SECONDS)
             await asyncio.sleep(CHECK_SECONDS)
+
+    async def announce_stop(self) -> None:
+        """Sends a heartbeat now, beside any that is open. It never raises."""
+        with suppress(Exception):
+            await self._post(self._body(), GOODBYE_SECONDS)
 
     async def say_goodbye(self) -> None:
         if self._sent:
@@ -79,14 +88,19 @@ class Heartbeat:
         self._sent = body
         self._sent_at = time.monotonic()
         try:
-            request = self._broker.request("POST", self._path, body, seconds)
-            answer = await asyncio.wait_for(request, seconds)
-            self._on_answer((answer or {}).get("define"))
+            answer = await self._post(body, seconds)
+            self._on_answer(answer.get("define"))
         except Exception as error:
             log.debug("The worker's heartbeat failed: %s", error)
             self._failures += 1
             was_refused = isinstance(error, QueenError) and error.status < 500
             self.sees_outage = not was_refused
+            self.ends_polls = False
         else:
             self._failures = 0
             self.sees_outage = False
+            self.ends_polls = answer.get("endsPolls") is True
+
+    async def _post(self, body: object, seconds: float) -> dict[str, Any]:
+        request = self._broker.request("POST", self._path, body, seconds)
+        return await asyncio.wait_for(request, seconds) or {}

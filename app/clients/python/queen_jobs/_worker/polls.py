@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable
 from .._errors import QueenError, is_queue_missing, log
 from .._http.broker import POLL_SECONDS, Broker, backoff_seconds
 from .acks import Message
+from .heartbeat import Heartbeat
 from .local_queue import Reservation
 from .state import State, now_ms
 
@@ -22,6 +23,8 @@ DELIVERING_MS = 100
 SHORT_POLL_SECONDS = 0.001
 # The wait of a poll that leaves out queues or slots. Ending it early could lose its answer.
 PARTIAL_POLL_SECONDS = 0.25
+# The wait of a poll that no heartbeat can end, because a stop must then wait it out.
+UNENDABLE_POLL_SECONDS = 2
 # The least time for an empty poll, which a broker in maintenance answers at once.
 EMPTY_POLL_SECONDS = 0.5
 # A long poll that breaks after this time may only have been idle too long for a balancer.
@@ -53,16 +56,19 @@ class Polls:
         self,
         broker: Broker,
         state: State,
+        heartbeat: Heartbeat,
         queue_count: int,
         on_answer: Callable[[list[Message]], None],
         define_again: Callable[[], Awaitable[None]],
     ) -> None:
         self._broker = broker
         self._state = state
+        self._heartbeat = heartbeat
         self._queue_count = queue_count
         self._on_answer = on_answer
         self._define_again = define_again
         self._polls: set[asyncio.Task[None]] = set()  # Each includes the pause after it.
+        self._open_requests = 0
         # The queue and the time of the latest answers with jobs.
         self._answers: deque[tuple[str, float]] = deque(maxlen=MAX_POLLS)
         self._failures = 0
@@ -72,11 +78,26 @@ class Polls:
         # Whether the tenant has ever reached its limit of polls. One poll must then be enough.
         self._is_limited = False
 
+    @property
+    def is_open(self) -> bool:
+        return self._open_requests > 0
+
     async def run(self) -> None:
-        """Returns when the worker stops. A cancel then ends the open polls."""
+        """Returns when the worker stops."""
         while not self._state.draining:
             await self._state.until(lambda: self._state.draining or self._try_to_open())
-        await asyncio.gather(*self._polls)
+
+    async def end(self) -> None:
+        """Has the broker end the open polls, and waits for their answers.
+
+        A hang-up would leave the jobs in an answer leased. A heartbeat may fail or overtake a poll,
+        so it is repeated.
+        """
+        tries = 0
+        while self.is_open:
+            await self._heartbeat.announce_stop()
+            await asyncio.sleep(backoff_seconds(tries))
+            tries += 1
 
     def _try_to_open(self) -> bool:
         """Returns whether it has opened a poll."""
@@ -92,7 +113,8 @@ class Polls:
 
         is_one_of_several = wanted > 1
         is_partial = is_one_of_several or len(reservation.entries) < self._queue_count
-        seconds = PARTIAL_POLL_SECONDS if is_partial else POLL_SECONDS
+        seconds = PARTIAL_POLL_SECONDS if is_partial else self._longest_wait_seconds()
+        self._open_requests += 1  # Here, or a stop could miss a task that has not started.
         poll = state.spawn(self._poll_and_pause(reservation, seconds, is_one_of_several))
         self._polls.add(poll)
         poll.add_done_callback(self._forget)
@@ -101,6 +123,11 @@ class Polls:
     def _forget(self, poll: asyncio.Task[None]) -> None:
         self._polls.remove(poll)
         self._state.notify()
+
+    def _longest_wait_seconds(self) -> float:
+        if self._heartbeat.ends_polls is None:
+            return PARTIAL_POLL_SECONDS
+        return POLL_SECONDS if self._heartbeat.ends_polls else UNENDABLE_POLL_SECONDS
 
     def _wanted_polls(self, now: float) -> int:
         if self._probing or self._is_limited:
@@ -122,7 +149,7 @@ class Polls:
                 if is_one_of_several:
                     return
             is_known_failure = self._probing and not is_probe  # Another poll has failed first.
-            if is_known_failure:
+            if is_known_failure or self._state.draining:
                 return
             was_idle = is_long and time.monotonic() - start >= CUT_POLL_SECONDS
             await self._recover(error, was_idle)
@@ -137,7 +164,8 @@ class Polls:
 
     async def _poll(self, reservation: Reservation, seconds: float) -> bool:
         """Returns whether jobs came."""
-        path = f"pop/queues?wait=true&timeout={round(seconds * 1000)}"
+        worker = f"&workerId={self._heartbeat.worker_id}" if self._heartbeat.ends_polls else ""
+        path = f"pop/queues?wait=true{worker}&timeout={round(seconds * 1000)}"
         body = poll_body_of(reservation, self._state.lease_seconds)
         messages: list[Message] = []
         try:
@@ -146,6 +174,9 @@ class Polls:
         finally:
             queue = messages[0]["queue"] if messages else None
             self._state.local_queue.close(reservation, queue)
+            self._open_requests -= 1
+            if self._state.draining:
+                self._state.notify()
         self._on_answer(messages)
         if queue:
             self._answers.append((queue, now_ms()))

@@ -37,7 +37,6 @@ from .state import State, now_ms
 from .stuck import Stuck
 from .work_options import QueueWork, WorkOptions, records_of
 
-LAST_POLL_SECONDS = 0.25  # A stop waits this long for an answer that may be on its way.
 CLEANUP_SECONDS = 2  # After the grace, for the last acks and for handlers that were told to stop.
 CHECK_SECONDS = 0.1
 
@@ -79,7 +78,12 @@ class Worker:
             broker, queues, Groups(broker, group), sources, self._heartbeat.worker_id
         )
         self._polls = Polls(
-            broker, state, len(sources), self._receive, self._preparation.define_again
+            broker,
+            state,
+            self._heartbeat,
+            len(sources),
+            self._receive,
+            self._preparation.define_again,
         )
         self._acks = AckBatches(
             broker,
@@ -125,13 +129,13 @@ class Worker:
     async def _serve(self) -> None:
         state = self._state
         with closing(state):
-            polling = state.spawn(self._poll_until_stop())
+            state.spawn(self._poll_until_stop())
             preparing = state.spawn(self._preparation.run(state.notify))
             state.spawn(self._leases.renew_for_ever())
             state.spawn(self._watch())
             await state.until(state.is_stopping)
             preparing.cancel()
-            await self._drain(polling)
+            await self._drain()
             await self._give_back_all()
         await self._heartbeat.say_goodbye()
 
@@ -156,7 +160,7 @@ class Worker:
             self._stuck.log_changes()
             self._state.notify()
 
-    async def _drain(self, polling: asyncio.Task[None]) -> None:
+    async def _drain(self) -> None:
         """Takes no more jobs, and waits for the running ones until the end of the grace."""
         state = self._state
         state.draining = True
@@ -164,9 +168,8 @@ class Worker:
             slot.give_back()
         grace = state.options.grace_seconds
         deadline = math.inf if grace is None else time.monotonic() + grace
-        await asyncio.wait([polling], timeout=LAST_POLL_SECONDS)
-        polling.cancel()
-        await state.until(lambda: not state.slots or state.must_stop_at_once(), deadline)
+        state.spawn(self._polls.end())
+        await state.until(lambda: not self._may_have_jobs() or state.must_stop_at_once(), deadline)
 
     async def _give_back_all(self) -> None:
         state = self._state
@@ -177,9 +180,16 @@ class Worker:
         await state.until(self._is_idle, time.monotonic() + seconds)
         for slot in state.slots:
             _warn_of_ack(slot, "the worker has stopped without an answer")
+        if self._polls.is_open:
+            log.warning(
+                "The worker has stopped without the answer to a poll; any jobs in it stay leased"
+            )
+
+    def _may_have_jobs(self) -> bool:
+        return bool(self._state.slots) or self._polls.is_open
 
     def _is_idle(self) -> bool:
-        has_jobs = self._state.slots or self._state.interrupted
+        has_jobs = self._may_have_jobs() or self._state.interrupted
         has_reports = self._leases.unlogged_losses or self._reports.pending
         return not (has_jobs or has_reports)
 

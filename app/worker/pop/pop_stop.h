@@ -1,0 +1,22 @@
+/* Ends the polls of a client that is stopping. It cannot hang up, because an answer with jobs may
+ * be on its way. So its polls name it with workerId, and its heartbeat brings their deadlines
+ * forward. That is a wake-up, which reaches every host but may be lost or overtake a poll. The
+ * client therefore repeats the heartbeat until its polls are answered. */
+#ifndef WORKER_POP_STOP_H
+#define WORKER_POP_STOP_H
+
+#include "worker/core/worker.h"
+
+struct pop_call;
+
+/* Stands for a client's id in wake-ups, in place of a queue's hash. It differs between scopes. */
+uint64_t pop_stop_key(const struct request *r, struct slice worker_id);
+
+/* For a poll with a stop_key, from its start until it is freed. */
+void pop_stop_watch(struct pop_call *call);
+void pop_stop_unwatch(struct pop_call *call);
+
+/* The polls that name this id in the request's scope end as at their timeout. */
+void pop_stop_announce(struct worker *w, const struct request *r, struct slice worker_id);
+
+#endif
