@@ -1,5 +1,7 @@
 """The application of test_child_programs.py. Each payload names one of its functions."""
 
+import runtime  # noqa: F401, I001
+
 import asyncio
 import contextvars
 import ctypes

@@ -1,4 +1,6 @@
 """The application that test_children.py runs. Each payload names one of its functions, and events go to standard output."""
+import runtime  # noqa: F401, I001
+
 import asyncio
 import ctypes
 import os

@@ -77,12 +77,12 @@ class MainThread(ChildCase):
         self.assertEqual(self.results("handle_signal", "run_loop"), [[signal.SIGUSR1], "slept"])
         self.assert_timeout(worker, "-timed", "sleep")
 
-    def test_the_event_loop_runs_between_jobs_and_beside_a_plain_one(self):
-        worker = self.start()
+    def test_the_event_loop_runs_between_jobs_of_both_kinds(self):
+        self.start()
         for has_plain_job in False, True:
             self.ended_in("-async", "start_background_task")
             if has_plain_job:
-                worker.event("started", *self.add("sleep"))
+                self.results("pid")
             self.gate.touch()
             until(lambda: not self.gate.exists())
 

@@ -3,6 +3,7 @@
 import sys
 from argparse import ArgumentParser
 
+from ._execution.signature import is_async
 from ._jobs import AsyncJobs, Jobs
 from ._processes.command import CannotWork, add_arguments, load, work
 from ._tasks.base import AnyTask, BaseTask, definition_of
@@ -36,7 +37,12 @@ def main() -> None:
     given = parser.parse_args()
     try:
         tasks = _tasks_of(given.target)
-        work(definition_of(tasks[0]).core, lambda around: work_of(tasks, around), given)
+        work(
+            definition_of(tasks[0]).core,
+            lambda around: work_of(tasks, around),
+            given,
+            has_async_tasks=any(is_async(task.function) for task in tasks),
+        )
     except CannotWork as error:
         sys.exit(f"queen_jobs: {error}")
 

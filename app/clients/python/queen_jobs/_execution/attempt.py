@@ -127,6 +127,10 @@ class Attempt:
         """Starts a task's plain function from the event loop, as inside an async `around`."""
         return in_thread(call)
 
+    def wait_in_plain(self, future: Future[T]) -> T:
+        """Lets that function wait for the event loop."""
+        return future.result()
+
     def owns(self, task: asyncio.Task[Any]) -> bool:
         """Whether it is the handler's task, or was started from it. Any thread may call it."""
         return task is self._task or context_of(task).get(_owner) is self._mark
@@ -230,13 +234,17 @@ class Attempt:
     def _progress(self, value: object) -> Awaitable[None]:
         self._raise_if_stopped()
         if not self._is_in_loop():
-            complete(self._report(self._broker.with_mode(blocks=True), value))
+            self._report_now(self._broker.with_mode(blocks=True), value)
             self._raise_if_stopped()
             return _Reported()
         self._unsent = [value]
         if not self._reports or self._reports.done():
             self._reports = asyncio.create_task(self._report_unsent())
         return asyncio.shield(self._reports)
+
+    def _report_now(self, broker: Broker, value: object) -> None:
+        """`broker` is a blocking copy, for this report alone."""
+        complete(self._report(broker, value))
 
     async def _report_unsent(self) -> None:
         """Reports go one at a time, so that a handler need not await them."""

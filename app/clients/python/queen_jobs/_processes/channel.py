@@ -88,6 +88,10 @@ class BlockingChannel:
         self._reader = self._socket.makefile("rb")
         self._sending = threading.Lock()
 
+    def watch(self, loop: asyncio.AbstractEventLoop, on_readable: Callable[[], None]) -> None:
+        loop.add_reader(self.descriptor, on_readable)
+        self._socket.setblocking(True)  # uvloop makes what it watches non-blocking.
+
     def send(self, **message: object) -> None:
         with self._sending, suppress(OSError):  # Either end is closed.
             self._socket.sendall(encode(**message))

@@ -14,7 +14,7 @@ from .channel import BlockingChannel, Message
 from .interrupts import Interrupts
 from .limits import Limits
 from .main_attempt import MainAttempt
-from .main_thread import MainThread
+from .main_thread import main_thread_for
 
 
 class JobServer:
@@ -25,11 +25,13 @@ class JobServer:
         handlers: Mapping[str, Handler],
         on_error: OnError | None,
         limits: Limits,
+        *,
+        has_async_tasks: bool,
     ) -> None:
         for_jobs, for_stops = map(int, descriptors.split(","))
         self._channel = BlockingChannel(for_jobs)
         self._interrupts = Interrupts(BlockingChannel(for_stops), self._channel)
-        self._main = MainThread()
+        self._main = main_thread_for(self._channel, has_async_tasks=has_async_tasks)
         self._broker = broker.in_background()
         self._broker.token_loop = self._main.loop
         self._handlers = handlers
@@ -38,13 +40,13 @@ class JobServer:
         self._jobs = 0
 
     def serve(self) -> None:
-        with closing(self._main), closing(self._channel):
+        with closing(self._channel), closing(self._main):
             self._channel.send(ready=True)
             while message := self._receive():
                 self._run(message["job"], message["last"])
 
     def _receive(self) -> Message | None:
-        self._main.idle_until_readable(self._channel.descriptor)
+        self._main.idle()
         return self._channel.receive()
 
     def _run(self, delivery: Delivery, is_last: bool) -> None:

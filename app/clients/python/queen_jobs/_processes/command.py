@@ -146,6 +146,8 @@ def work(
     given: Namespace,
     on_lost: OnError | None = None,
     names_of: NamesOf = lambda queue: [queue],
+    *,
+    has_async_tasks: bool,
 ) -> None:
     """Runs this process as the parent or as a child.
 
@@ -161,7 +163,14 @@ def work(
         limits = Limits(given.max_jobs_per_child, given.max_memory_per_child)
         # systemd signals every process, but only the parent decides when a job ends.
         with stop_requests(None):
-            JobServer(descriptors, client.broker, handlers, on_error, limits).serve()
+            JobServer(
+                descriptors,
+                client.broker,
+                handlers,
+                on_error,
+                limits,
+                has_async_tasks=has_async_tasks,
+            ).serve()
         return
     chosen = _choose(records, given, names_of)
     options = _options_of(given, _parent_reporter(on_error, on_lost))

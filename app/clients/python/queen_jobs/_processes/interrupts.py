@@ -14,6 +14,7 @@ from types import FrameType
 from .._errors import JobCancelled
 from .._tasks.tracing import flush_spans
 from .channel import INTERRUPT, BlockingChannel, Message
+from .greenlets import MainGreenlet
 from .main_attempt import MainAttempt
 
 # A job that holds the GIL keeps the thread from reading the stop, until the signal's handler waits.
@@ -30,6 +31,7 @@ class Interrupts:
     def __init__(self, stops: BlockingChannel, answers: BlockingChannel) -> None:
         self._stops = stops
         self._answers = answers
+        self._greenlet = MainGreenlet()
         self._attempt: MainAttempt | None = None
         self._stop: Message | None = None
         self._job_knows = threading.Event()
@@ -71,13 +73,27 @@ class Interrupts:
             attempt.stop(self._stop["stop"], timed_out=self._stop["timed_out"])
 
     def _interrupt(self, number: int, frame: FrameType | None) -> None:
+        if self._greenlet.suspended_at():
+            self._greenlet.run_beside(self._interrupt_greenlet)
+        elif not _is_cleaning_up() and (error := self._error_for_job()):
+            raise error
+
+    def _interrupt_greenlet(self) -> None:
+        """Another greenlet's exception cannot be seen, so any job that has met its stop is left."""
+        error = self._error_for_job()
+        if error and self._attempt and not self._attempt.has_met_stop:
+            self._greenlet.throw(error)
+
+    def _error_for_job(self) -> JobCancelled | None:
         attempt = self._attempt
-        if attempt and attempt.occupies_main_thread() and not _is_cleaning_up():
-            self._job_knows.wait(READ_SECONDS)
-            if attempt.stop_reason:
-                # SystemExit would stop the child's event loop before the job has cleaned up.
-                kind = JobCancelled if attempt.is_loop_in_main_thread() else JobExit
-                raise kind(attempt.stop_reason)
+        if not (attempt and attempt.occupies_main_thread()):
+            return None
+        self._job_knows.wait(READ_SECONDS)
+        if not (attempt.stop_reason and attempt.occupies_main_thread()):
+            return None
+        # SystemExit would stop the child's event loop before an async function has cleaned up.
+        kind = JobExit if attempt.is_in_plain_call() else JobCancelled
+        return kind(attempt.stop_reason)
 
 
 def _is_cleaning_up() -> bool:

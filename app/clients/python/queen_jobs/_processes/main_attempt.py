@@ -8,20 +8,24 @@ import threading
 import traceback
 from collections.abc import Callable
 from concurrent.futures import Future
+from contextlib import suppress
+from functools import partial
 from typing import Any, NoReturn
 
 from .._errors import JobCancelled
 from .._execution.attempt import Attempt, Outcome
 from .._execution.django_connections import with_fresh_connections
-from .._http.threads import T
+from .._http.broker import Broker
+from .._http.threads import T, in_thread
 from .main_thread import MainThread
-from .stacks import stack_of_task, stack_of_thread
+from .stacks import stack_of_frame, stack_of_task, stack_of_thread
 
 
 class MainAttempt(Attempt):
     def __init__(self, main: MainThread, *args: Any) -> None:
         super().__init__(*args)
         self._main = main
+        self.has_met_stop = False  # Whether the function has got JobCancelled or its cancel.
 
     def run_to_end(self) -> Outcome:
         begun = None if inspect.iscoroutinefunction(self._work) else self._begin_plain()
@@ -32,21 +36,35 @@ class MainAttempt(Attempt):
     def start_plain(self, call: Callable[[], T]) -> Future[T]:
         return self._main.submit(call)
 
+    def wait_in_plain(self, future: Future[T]) -> T:
+        return self._main.wait_for(future) if self._can_run_loop() else future.result()
+
+    def stop(self, reason: str, *, timed_out: bool = False) -> None:
+        def note_cancel() -> None:
+            self.has_met_stop = self.has_met_stop or not self.is_in_plain_call()
+
+        super().stop(reason, timed_out=timed_out)
+        if self._task:
+            with suppress(RuntimeError):  # The loop is closed.
+                self._main.loop.call_soon_threadsafe(note_cancel)
+
     def occupies_main_thread(self) -> bool:
         """False while an async function awaits something. Any thread may call it."""
         if self.ended:
             return False
-        if self.is_loop_in_main_thread():
-            return asyncio.current_task(self._main.loop) is not None
-        return self._main.is_in_plain_call
+        if self.is_in_plain_call():
+            return True
+        is_loop_in_main_thread = self._main.loop_thread == self._main.ident
+        return is_loop_in_main_thread and asyncio.current_task(self._main.loop) is not None
 
-    def is_loop_in_main_thread(self) -> bool:
-        return self._main.loop_thread == self._main.ident
+    def is_in_plain_call(self) -> bool:
+        return self._main.is_in_plain_call
 
     def stack(self) -> str:
         """Where the job is now. Any thread may call it."""
         if self.occupies_main_thread():
-            return stack_of_thread(self._main.ident)
+            frame = self._main.greenlet.suspended_at()
+            return stack_of_frame(frame) if frame else stack_of_thread(self._main.ident)
         task = self._task  # The main thread may reset it.
         return stack_of_task(task) if task else ""
 
@@ -64,8 +82,31 @@ class MainAttempt(Attempt):
             _end_fork(self.outcome.error if self.outcome else None)
         return begun
 
+    def _raise_if_stopped(self) -> None:
+        if self.stop_reason:
+            self.has_met_stop = True
+            super()._raise_if_stopped()
+
     def _is_in_loop(self) -> bool:
         return threading.get_ident() == self._main.loop_thread
+
+    def _report_now(self, broker: Broker, value: object) -> None:
+        """An async token function needs a running loop, and if possible the one of its clients."""
+        report = partial(super()._report_now, broker, value)
+        if not (broker.has_token_function and self._main.is_loop_paused()):
+            report()
+        elif self._can_run_loop():
+            self._main.wait_for(in_thread(report))
+        else:
+            broker.token_loop = None
+            report()
+
+    def _can_run_loop(self) -> bool:
+        """False in the job's own threads, and inside its own asyncio.run."""
+        with suppress(RuntimeError):
+            asyncio.get_running_loop()
+            return False
+        return threading.get_ident() == self._main.ident
 
 
 def _end_fork(error: BaseException | None) -> NoReturn:

@@ -1,83 +1,85 @@
-"""Shares a child's main thread between plain functions and the event loop.
+"""What a child's main thread runs, and where its event loop lives.
 
-Only the main thread can handle signals, so the job's function runs there, whichever kind it is.
-A plain function must find no running loop, or it could not call asyncio.run. But the loop must go
-on, for an async `around`, an async token function and the application's background tasks. So a
-plain function moves the loop to another thread, where it stays until the next async function.
+Only the main thread can handle signals, so a task's function runs there, whichever kind it is.
+A child has one event loop, so that tasks and hooks can share async clients. The loop has one thread
+for its life, because its asyncio tasks may hold objects that belong to a thread.
+
+A plain function must find no running loop, or it could use neither asyncio.run nor Django's ORM.
+So the loop has its own thread where possible, and otherwise pauses during a plain function.
 """
 
 import asyncio
 import contextvars
+import queue
 import threading
-from collections import deque
+import time
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import closing, suppress
 from functools import partial
 from typing import Any
 
+from .._errors import log
 from .._execution.loops import shut_down
 from .._http.threads import T, in_thread
+from .channel import BlockingChannel
+from .greenlets import MainGreenlet
+
+LONG_PAUSE_SECONDS = 1.0  # A child warns once if its loop's tasks have had to wait this long.
 
 
-class MainThread:
+class MainThread(ABC):
     def __init__(self) -> None:
         self.loop = asyncio.new_event_loop()
         self.ident = threading.get_ident()
-        self.loop_thread: int | None = None  # The ident of the thread that is running the loop.
+        self.greenlet = MainGreenlet()
+        self.loop_thread: int | None = None  # The ident of the loop's thread, while the loop runs.
         self.is_in_plain_call = False
-        self._elsewhere: Future[None] | None = None  # The loop's run in another thread.
-        self._submitted: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
+        # The plain calls that the loop has submitted. None follows the end of `run_async`'s call.
+        self._submitted: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
 
     def run_plain(self, call: Callable[[], T]) -> T:
         """The call gets a copy of the context variables, as an asyncio task does."""
-        if not self._elsewhere:
-            self._elsewhere = in_thread(self._run_loop_elsewhere)
         self.is_in_plain_call = True
         try:
             return contextvars.copy_context().run(call)
         finally:
             self.is_in_plain_call = False
 
-    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
-        """Also runs the plain calls that are submitted meanwhile."""
-        self._take_loop()
-        task = self.loop.create_task(call)
-        ended: list[object] = []
-        task.add_done_callback(ended.append)
-        task.add_done_callback(lambda _: self._pause_loop())
-        while not ended:
-            self._run_loop()
-            while self._submitted:
-                self._run_submitted(*self._submitted.popleft())
-        return task.result()
-
     def submit(self, call: Callable[[], T]) -> Future[T]:
         """Lets code in the loop start a plain call in the main thread."""
         future: Future[T] = Future()
-        self._submitted.append((partial(contextvars.copy_context().run, call), future))
-        self._pause_loop()
+        call_in_context = partial(contextvars.copy_context().run, call)
+        self._submitted.put(partial(self._run_submitted, call_in_context, future))
         return future
 
-    def idle_until_readable(self, descriptor: int) -> None:
-        """Keeps the loop going before a blocking read. Does nothing if another thread runs it."""
-        if not self._elsewhere:
-            self.loop.add_reader(descriptor, self.loop.stop)
-            self._run_loop()
-            self.loop.remove_reader(descriptor)
+    def is_loop_paused(self) -> bool:
+        return False
 
+    def wait_for(self, future: Future[T]) -> T:
+        """Lets a plain call wait for something that needs the loop."""
+        return future.result()
+
+    @abstractmethod
+    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+        """Also runs the plain calls that are submitted meanwhile."""
+
+    @abstractmethod
+    def idle(self) -> None:
+        """Keeps the loop going before a blocking read of the channel."""
+
+    @abstractmethod
     def close(self) -> None:
-        self._take_loop()
-        self.loop.run_until_complete(shut_down(self.loop))
-        self.loop.close()
+        """Cancels the loop's tasks, and closes it."""
 
     def _run_submitted(self, call: Callable[[], T], future: Future[T]) -> None:
         try:
-            finish = partial(future.set_result, self.run_plain(call))
+            result = self.run_plain(call)
         except BaseException as error:
-            finish = partial(future.set_exception, error)
-        self._take_loop()  # First, so that the caller goes on in the thread in which it began.
-        finish()
+            future.set_exception(error)
+        else:
+            future.set_result(result)
 
     def _run_loop(self) -> None:
         self.loop_thread = threading.get_ident()
@@ -86,18 +88,122 @@ class MainThread:
         finally:
             self.loop_thread = None
 
-    def _run_loop_elsewhere(self) -> None:
-        while True:
-            with suppress(SystemExit, KeyboardInterrupt):  # These end only their background task.
-                return self._run_loop()
 
-    def _pause_loop(self) -> None:
-        """Frees the main thread, if it is running the loop."""
-        if self.loop_thread == self.ident:
+class WithoutLoop(MainThread):
+    """Leaves the loop to another thread, where it never pauses."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._is_closing = False
+        self._life = in_thread(self._run_until_closed)
+
+    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+        future = asyncio.run_coroutine_threadsafe(call, self.loop)
+        future.add_done_callback(lambda _: self._submitted.put(None))
+        while submitted := self._submitted.get():
+            submitted()
+        return future.result()
+
+    def idle(self) -> None:
+        """The loop does not need the main thread."""
+
+    def close(self) -> None:
+        self.loop.call_soon_threadsafe(self._stop)
+        self._life.result()
+
+    def _stop(self) -> None:
+        self._is_closing = True
+        self.loop.stop()
+
+    def _run_until_closed(self) -> None:
+        while not self._is_closing:
+            with suppress(SystemExit, KeyboardInterrupt):  # These end only their background task.
+                self._run_loop()
+        with closing(self.loop):
+            self.loop.run_until_complete(shut_down(self.loop))
+
+
+class WithLoop(MainThread):
+    """Runs the loop whenever it is not in a plain call.
+
+    A stop can outlast its run and end the next one, so each run is repeated until its aim is met.
+    """
+
+    def __init__(self, channel: BlockingChannel) -> None:
+        super().__init__()
+        self._channel = channel
+        self._has_run = False  # Until then, the application cannot have given the loop any work.
+        self._has_warned = False
+        self._own_task: asyncio.Task[Any] | None = None
+        self._is_readable = False
+        channel.watch(self.loop, self._end_idling)
+
+    def run_plain(self, call: Callable[[], T]) -> T:
+        start = time.monotonic()
+        try:
+            return super().run_plain(call)
+        finally:
+            if time.monotonic() - start >= LONG_PAUSE_SECONDS:
+                self._warn_of_pause()
+
+    def submit(self, call: Callable[[], T]) -> Future[T]:
+        self.loop.stop()
+        return super().submit(call)
+
+    def is_loop_paused(self) -> bool:
+        return self.loop_thread is None
+
+    def wait_for(self, future: Future[T]) -> T:
+        future.add_done_callback(lambda _: self.loop.call_soon_threadsafe(self.loop.stop))
+        while not future.done():
+            self._run_loop()
+        return future.result()
+
+    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+        task = self._own_task = self.loop.create_task(call)
+        task.add_done_callback(self._end_own_task)
+        while self._own_task:
+            self._run_loop()
+            while not self._submitted.empty() and (submitted := self._submitted.get()):
+                submitted()
+        return task.result()
+
+    def idle(self) -> None:
+        self._is_readable = False
+        while self._has_run and not self._is_readable:
+            self._run_loop()
+
+    def close(self) -> None:
+        with closing(self.loop):
+            self.loop.remove_reader(self._channel.descriptor)
+            self.run_async(shut_down(self.loop))
+
+    def _run_loop(self) -> None:
+        self._has_run = True
+        super()._run_loop()
+
+    def _end_idling(self) -> None:
+        if not self._is_readable:
+            self._is_readable = True
             self.loop.stop()
 
-    def _take_loop(self) -> None:
-        if self._elsewhere:
-            self.loop.call_soon_threadsafe(self.loop.stop)
-            self._elsewhere.result()
-            self._elsewhere = None
+    def _end_own_task(self, task: object) -> None:
+        self._own_task = None
+        self.loop.stop()
+
+    def _warn_of_pause(self) -> None:
+        if not self._has_warned and asyncio.all_tasks(self.loop) - {self._own_task}:
+            self._has_warned = True
+            log.warning(
+                "A plain function has paused the asyncio tasks in the background of its child "
+                "process. To avoid that, run plain and async tasks in separate workers"
+            )
+
+
+def main_thread_for(channel: BlockingChannel, *, has_async_tasks: bool) -> MainThread:
+    """Must be called in the main thread."""
+    if has_async_tasks:
+        return WithLoop(channel)
+    # gevent's threads share a real one, so a plain function would find the loop of any of them.
+    has_real_threads = in_thread(threading.get_native_id).result() != threading.get_native_id()
+    return WithoutLoop() if has_real_threads else WithLoop(channel)

@@ -12,8 +12,10 @@ MAX_STACK_LENGTH = 3500  # The rest of the error must also fit into what the bro
 
 def stack_of_thread(ident: int) -> str:
     innermost = sys._current_frames().get(ident)  # noqa: SLF001
-    if innermost is None:  # gevent's threads are not listed.
-        return ""
+    return stack_of_frame(innermost) if innermost else ""  # gevent's threads are not listed.
+
+
+def stack_of_frame(innermost: FrameType) -> str:
     frames = [frame for frame, _ in traceback.walk_stack(innermost)]
     inside_attempt = takewhile(lambda frame: not _is_in(frame, "queen_jobs._execution."), frames)
     return _format(list(inside_attempt)[::-1])

@@ -9,7 +9,6 @@ from typing import Any
 
 from .._errors import PermanentError
 from .._execution.signature import is_async
-from .._http.threads import in_thread
 from .._types import Around, Handler, Handlers, RunningJob, attempt_of
 from .._worker.work_options import QueueWork, records_of
 from .base import AnyTask, BaseTask, definition_of
@@ -101,9 +100,14 @@ class _Runner:
     async def _call_from_loop(self, job: RunningJob) -> object:
         if self._function_starts_in_loop:
             return await self._call(job)
+
+        def body(finish: Finish) -> object:
+            return finish(self._call(job))
+
         attempt = attempt_of(job)
-        start = attempt.start_plain if attempt and self._function_is_plain else in_thread
-        return await run_with_thread(lambda finish: finish(self._call(job)), start)
+        if attempt and self._function_is_plain:
+            return await run_with_thread(body, attempt.start_plain, attempt.wait_in_plain)
+        return await run_with_thread(body)
 
     def _call(self, job: RunningJob) -> Any:
         try:

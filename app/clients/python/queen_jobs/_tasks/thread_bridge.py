@@ -10,6 +10,7 @@ from .._execution.django_connections import with_fresh_connections
 from .._http.threads import in_thread
 
 Start = Callable[[Callable[[], object]], Future[object]]
+Wait = Callable[[Future[object]], object]
 Finish = Callable[[object], object]
 """Blocks until an awaitable has its result. It returns any other value as it is."""
 
@@ -39,8 +40,13 @@ class _Request:
 _Requests = asyncio.Queue[_Request | None]  # None says that the thread has ended.
 
 
-async def run_with_thread(body: Callable[[Finish], object], start: Start = in_thread) -> object:
-    """Runs `body(finish)` in the thread that `start` chooses, and returns its result."""
+async def run_with_thread(
+    body: Callable[[Finish], object], start: Start = in_thread, wait: Wait = Future.result
+) -> object:
+    """Runs `body(finish)` in the thread that `start` chooses, and returns its result.
+
+    `finish` blocks that thread with `wait`.
+    """
     loop = asyncio.get_running_loop()
     requests: _Requests = asyncio.Queue()
 
@@ -49,7 +55,7 @@ async def run_with_thread(body: Callable[[Finish], object], start: Start = in_th
             return result
         request = _Request(result)
         loop.call_soon_threadsafe(requests.put_nowait, request)
-        return request.answer.result()
+        return wait(request.answer)
 
     def report_end(_: object) -> None:
         if not loop.is_closed():

@@ -9,6 +9,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.db import DatabaseError, connections
 from django.db.backends.signals import connection_created
 
+from queen_jobs._execution.signature import is_async
 from queen_jobs._jobs import core_of
 from queen_jobs._processes.command import CannotWork, add_arguments, work
 from queen_jobs._types import Around, RunningJob
@@ -17,6 +18,7 @@ from queen_jobs.django._backend import Backend, queues_of
 from queen_jobs.django._discovery import discover
 from queen_jobs.django._framework import task_backends
 from queen_jobs.django._queues import Queues
+from queen_jobs.django._registry import declared
 from queen_jobs.django._running import record_for, report_lost
 
 CHECK_CLIENT = """select set_config('client_connection_check_interval', '1s', false)
@@ -74,4 +76,11 @@ def _work(queues: Queues, given: Namespace) -> None:
     def names_of(name: str) -> list[str]:
         return [queues.by_name[name].queue, name]
 
-    work(core_of(queues.jobs), records_of, given, on_lost, names_of=names_of)
+    work(
+        core_of(queues.jobs),
+        records_of,
+        given,
+        on_lost,
+        names_of=names_of,
+        has_async_tasks=any(is_async(task.func) for task in declared.values()),
+    )
