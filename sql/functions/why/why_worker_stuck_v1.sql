@@ -25,7 +25,8 @@ begin
     finding := json_build_object(
         'state', 'worker_stuck',
         'explanation', format(
-            '%s can start no job of this queue, because of hung handlers or a blocked event loop.',
+            '%s can start no job of this queue, because of hung handlers or a blocked event loop, '
+            'or because newer code lacks the task.',
             case v_stuck.workers when 1 then format('The worker %s', v_stuck.example)
                                  else format('%s workers, such as %s,', v_stuck.workers, v_stuck.example) end),
         'remedy', 'Restart each stuck worker. Its log names the cause.',

@@ -5,6 +5,7 @@ A message is its length and a dict in the format of marshal, which costs far les
 On the first socket, the child sends `ready`, gets a `job`, and sends the `outcome`. It then sends
 `ready` again, or `spent` if it has reached a limit. That goes into the outcome's message, unless
 the child must report a failure first. A job that was told to stop ends with `stopped` alone.
+The first `ready` also has `max_jobs`, and the `queues` of the code that this child has loaded.
 
 The second socket carries one `stop`, which a thread of the child waits for. That thread sends the
 job's `stack`, and `flushed` when the job's span is sent. Both go over the first socket, because

@@ -41,7 +41,7 @@ class JobServer:
 
     def serve(self) -> None:
         with closing(self._channel), closing(self._main):
-            self._channel.send(ready=True)
+            self._channel.send(ready=True, queues=list(self._handlers), max_jobs=self._limits.jobs)
             while message := self._receive():
                 self._run(message["job"], message["last"])
 
@@ -50,7 +50,7 @@ class JobServer:
         return self._channel.receive()
 
     def _run(self, delivery: Delivery, is_last: bool) -> None:
-        handler = self._handlers.get(delivery["queue"], _missing)
+        handler = self._handlers[delivery["queue"]]
         attempt = MainAttempt(self._main, self._broker, delivery, handler, is_last)
         self._interrupts.begin_job(attempt)
         outcome = attempt.run_to_end()
@@ -79,7 +79,3 @@ class JobServer:
 
     def _readiness(self) -> Message:
         return {"spent": True} if self._limits.are_reached(self._jobs) else {"ready": True}
-
-
-def _missing(payload: object, job: RunningJob) -> None:
-    raise LookupError(f"the application no longer has the task {job.queue}; restart the worker")

@@ -27,7 +27,7 @@ class ChildAttempt(Attempt):
         self._answer: asyncio.Future[Message | None] | None = None
 
     def is_in_transit(self) -> bool:
-        """A child does not report the start of a job. The wait for a new child is too long."""
+        """A child does not report the start of a job."""
         if self.started_at is None:
             return False
         return self.ended or time.monotonic() - self.started_at < TRANSIT_SECONDS
@@ -42,7 +42,7 @@ class ChildAttempt(Attempt):
             self._child.stop_job(reason, timed_out=timed_out)
 
     async def run(self, handler_loop: HandlerLoop | None = None) -> Outcome:
-        child = await self._children.take(lambda: self.stop_reason)
+        child = self._children.take(self.job.queue)
         if not child:
             return self._end(Outcome("retry"))
         self._child = child

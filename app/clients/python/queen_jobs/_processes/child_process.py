@@ -7,6 +7,7 @@ have started is killed with it.
 
 import asyncio
 import fcntl
+import math
 import os
 import signal
 import socket
@@ -41,6 +42,8 @@ class Child:
         self.stop_reason: str | None = None
         self.has_span = False  # Whether it sends the span of its stopped job itself.
         self.is_spent = False  # Whether it has reached its limit of jobs or memory.
+        self.jobs_left = math.inf  # Before its limit, including the running one.
+        self.lacks: frozenset[str] = frozenset()  # The worker's queues that its code does not have.
         self.stack = ""  # Of its job, at the timeout.
         self._stops = stops
         self._dump = b""  # The stack as faulthandler writes it.

@@ -1,12 +1,18 @@
-"""Keeps the worker's child processes running, and hands out the idle ones."""
+"""Keeps the worker's child processes running, and hands out the idle ones.
+
+A child is one of the worker's slots only while it is idle or has a job. So the worker requests no
+job for one that is loading the application, reporting a failure or exiting.
+"""
 
 import asyncio
+import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from .._errors import log
 from .._http.broker import backoff_seconds
+from .._worker.capacity import NO_QUEUES, Capacity
 from .._worker.worker import CHECK_SECONDS
 from .channel import Message
 from .child_process import Child, new_child
@@ -18,33 +24,51 @@ EXIT_SECONDS = 2  # For the last on_error and for exit handlers, such as those t
 MAX_FAILED_STARTS = 3  # In a row.
 
 
-class Children:
+class Children(Capacity):
     """Belongs to the worker's request loop, so that a job crosses no thread."""
 
-    def __init__(self, count: int, is_stopping: Callable[[], object]) -> None:
+    def __init__(
+        self, count: int, queues: frozenset[str], is_stopping: Callable[[], object]
+    ) -> None:
+        super().__init__(count)
         self.failure: str | None = None  # Why the worker must exit.
         self._is_stopping = is_stopping
         self._closed = False
         self._all: set[Child] = set()
         self._idle: list[Child] = []
-        self._count = count
-        self._changed = asyncio.Event()  # Makes `start` and each `take` look again.
+        self._busy: set[Child] = set()  # Each until its job's outcome, or else until its exit.
+        self._queues = queues
+        self._latest_lacks = NO_QUEUES  # Of the child that has loaded the application last.
+        self._some_lack_tasks = False
+        self._changed = asyncio.Event()  # Makes `start` look again.
         self._keepers: list[asyncio.Task[None]] = []
         self._watching: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
         """Returns when all children are ready, or the worker stops."""
-        self._keepers = [asyncio.create_task(self._keep_one()) for _ in range(self._count)]
+        self._keepers = [asyncio.create_task(self._keep_one()) for _ in range(self.concurrency)]
         self._watching = asyncio.create_task(self._watch())
-        while len(self._idle) < self._count and self._are_needed():
-            await self._next_change()
+        while len(self._idle) < self.concurrency and self._are_needed():
+            self._changed.clear()
+            await self._changed.wait()
 
-    async def take(self, gives_up: Callable[[], object]) -> Child | None:
-        """Waits for an idle child. Returns None if the caller gives up, or the worker stops."""
-        while not (gives_up() or self._is_stopping()):
-            if self._idle:
-                return self._idle.pop()
-            await self._next_change()
+    def slots(self) -> int:
+        return len(self._idle) + len(self._busy)
+
+    def jobs_left(self) -> float:
+        return sum(child.jobs_left for child in (*self._idle, *self._busy))
+
+    def skipped_queues(self) -> frozenset[str]:
+        """While all children are busy, any of them may be the next to be free."""
+        return _lacked_by_all(self._idle or self._busy) if self._some_lack_tasks else NO_QUEUES
+
+    def take(self, queue: str) -> Child | None:
+        """Returns None if the child that was meant for the job has just ended or got another."""
+        for child in reversed(self._idle):
+            if queue not in child.lacks:
+                self._idle.remove(child)
+                self._busy.add(child)
+                return child
         return None
 
     async def close(self) -> None:
@@ -57,15 +81,11 @@ class Children:
         if self._watching:
             self._watching.cancel()
 
-    async def _next_change(self) -> None:
-        self._changed.clear()
-        await self._changed.wait()
-
     async def _watch(self) -> None:
         orphans = Orphans()
         while True:
             await asyncio.sleep(CHECK_SECONDS)
-            self._changed.set()  # Whoever waits for a child must notice a stop.
+            self._changed.set()  # `start` must notice a stop.
             orphans.reap({child.pid for child in self._all})
 
     def _are_needed(self) -> bool:
@@ -112,6 +132,8 @@ class Children:
         child.note(message)
         if "outcome" in message:
             self._end_job(child, message)
+        elif "queues" in message:
+            self._note_start(child, message)
         is_free = "ready" in message or "spent" in message or "stopped" in message
         if not is_free:
             return
@@ -122,9 +144,32 @@ class Children:
         child.spare()
         child.ready_at = time.monotonic()
         self._idle.append(child)
-        self._changed.set()
+        if "outcome" not in message:
+            self._changed.set()
+            self.on_new_slot()
+
+    def _note_start(self, child: Child, message: Message) -> None:
+        """The application's code may have changed since the worker has loaded it."""
+        child.ready_at = time.monotonic()
+        child.jobs_left = message["max_jobs"] or math.inf
+        child.lacks = self._queues.difference(message["queues"])
+        if newly_lacked := child.lacks - self._latest_lacks:
+            log.warning(
+                "A new child process has loaded code without the task %s, so the worker gives "
+                "those jobs back unless an older child can run them; restart the worker",
+                ", ".join(sorted(newly_lacked)),
+            )
+        self._latest_lacks = child.lacks
+        self._update_lost_queues()
+
+    def _update_lost_queues(self) -> None:
+        loaded = [child for child in self._all if child.ready_at]
+        self._some_lack_tasks = any(child.lacks for child in loaded)
+        self.lost_queues = _lacked_by_all(loaded) if loaded else self._latest_lacks
 
     def _end_job(self, child: Child, answer: Message) -> None:
+        self._busy.discard(child)
+        child.jobs_left -= 1
         child.spare()
         if "error" in answer:
             child.kill_after(REPORT_SECONDS, f"on_error ran longer than {REPORT_SECONDS} seconds")
@@ -137,3 +182,10 @@ class Children:
         child.kill_after(EXIT_SECONDS)
         await child.exit
         self._all.remove(child)
+        self._busy.discard(child)
+        self._update_lost_queues()
+
+
+def _lacked_by_all(children: Iterable[Child]) -> frozenset[str]:
+    lacks = [child.lacks for child in children]
+    return frozenset.intersection(*lacks) if lacks else NO_QUEUES

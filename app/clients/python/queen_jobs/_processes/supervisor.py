@@ -31,7 +31,8 @@ class Supervisor:
         self._records = records
         self._options = options
         self._signals = signals
-        self._children = Children(options.concurrency, self._stop_requests)
+        queues = frozenset(record.queue for record in records)
+        self._children = Children(options.concurrency, queues, self._stop_requests)
         self._worker: Worker | None = None
         self._refusal: str | None = None
 
@@ -47,6 +48,7 @@ class Supervisor:
             self._options,
             self._stop_requests,
             functools.partial(ChildAttempt, self._children),
+            self._children,
         )
         token_watch = asyncio.create_task(self._watch_token())
         try:

@@ -17,6 +17,8 @@ quick queue, a part of the prefetch buffer.
 - Queues go by priority, and then take turns. A queue below its fair share of the slots goes
   first, and may also count on the slots of quick jobs.
 - If a job waits for a second, its queue's waiting jobs are given back, and measuring restarts.
+- A slot counts only while its child process is ready, and no more jobs are requested than the
+  children have left before their limit. Node has no children, and so no `Capacity`.
 
 Two guarantees restrict the rule:
 
@@ -34,6 +36,7 @@ from collections import Counter, OrderedDict
 from dataclasses import dataclass
 from typing import Generic, Protocol, TypeVar
 
+from .capacity import Capacity
 from .source import Source
 
 BUFFER_JOBS = 1000
@@ -78,8 +81,11 @@ class Reservation:
 
 
 class LocalQueue(Generic[J]):
-    def __init__(self, sources: list[Source], concurrency: int) -> None:
+    def __init__(
+        self, sources: list[Source], concurrency: int, capacity: Capacity | None = None
+    ) -> None:
         self._concurrency = concurrency
+        self._capacity = capacity or Capacity(concurrency)
         # The one whose latest answer is oldest comes first.
         self._lines: dict[Source, Line[J]] = {source: Line(source) for source in sources}
         # Those that hold jobs. The one that started a job last comes last.
@@ -104,13 +110,13 @@ class LocalQueue(Generic[J]):
         if not prefetch and free.slots == 0:
             return None
         self._update_estimates()
-        lines = [line for source, line in self._lines.items() if source.is_ready]
+        lines = self._runnable([line for source, line in self._lines.items() if source.is_ready])
         if prefetch:
             lines = _without_empty(lines, now)
             free.slots_soon = self._free_slots_soon()
             free.buffer = self._free_buffer()
         self._update_shares(lines, now)
-        entries = self._entries_for(lines, free)
+        entries = self._within_jobs_left(self._entries_for(lines, free))
         if not entries:
             return None
 
@@ -179,9 +185,9 @@ class LocalQueue(Generic[J]):
 
     def start(self) -> J | None:
         """Returns the next job, if one can run now. It has a slot until `finish`."""
-        if self._running == self._concurrency:
+        if self._running >= self._capacity.slots():
             return None
-        ready = [line for line in self._active if line.can_start]
+        ready = self._runnable([line for line in self._active if line.can_start])
         if not ready:
             return None
         line = min(ready, key=_start_order) if len(ready) > 1 else ready[0]
@@ -230,14 +236,27 @@ class LocalQueue(Generic[J]):
         for line in self._active:
             line.job_ms = Average()
 
+    def _runnable(self, lines: list[Line[J]]) -> list[Line[J]]:
+        skipped = self._capacity.skipped_queues()
+        return [line for line in lines if line.source.queue not in skipped] if skipped else lines
+
+    def _within_jobs_left(self, entries: dict[Source, int]) -> dict[Source, int]:
+        left = self._capacity.jobs_left()
+        if left == math.inf:
+            return entries
+        waiting = sum(len(line.waiting) for line in self._active)
+        requested = sum(max(each.entries.values()) for each in self._reservations)
+        spare = int(left) - self._running - waiting - requested
+        return {source: min(jobs, spare) for source, jobs in entries.items() if spare > 0}
+
     def _quick_slots(self) -> int:
         """The slots that no slow job needs."""
-        return self._concurrency - sum(line.slow_slots for line in self._active)
+        return self._capacity.slots() - sum(line.slow_slots for line in self._active)
 
     def _free_slots(self) -> int:
         held = sum(line.slots for line in self._active)
         reserved = sum(each.room.slots for each in self._reservations)
-        return max(self._concurrency - held - reserved, 0)
+        return max(self._capacity.slots() - held - reserved, 0)
 
     def _free_slots_soon(self) -> int:
         return self._quick_slots() - sum(each.room.slots_soon for each in self._reservations)

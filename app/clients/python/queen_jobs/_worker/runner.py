@@ -38,6 +38,7 @@ class Runner:
         self._reports = reports
         self._new_attempt = new_attempt
         self.running: dict[Slot, float] = {}  # With the start of each turn, in milliseconds.
+        state.capacity.on_new_slot = self._use_new_slot
 
     def start(self, slot: Slot) -> None:
         """Whatever gives the job its outcome, `_finish` follows."""
@@ -66,6 +67,10 @@ class Runner:
             self.running[slot] = now_ms()
             slot.task = self._state.spawn(self._run(slot))
             self._check_timeout(slot)
+
+    def _use_new_slot(self) -> None:
+        self._start_next()
+        self._state.notify()
 
     def _end_turn(self, slot: Slot) -> None:
         self._local_queue.finish(slot, self.running.pop(slot), now_ms())

@@ -8,6 +8,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from .._execution.loops import HandlerLoop
+from .capacity import Capacity
 from .local_queue import LocalQueue
 from .slot import Slot
 from .source import Source
@@ -27,13 +28,15 @@ class State:
         sources: list[Source],
         handler_loop: HandlerLoop,
         stop_requests: Callable[[], int],
+        capacity: Capacity | None = None,
     ) -> None:
         self.options = options
         self.concurrency = int(options.concurrency)
         self.lease_seconds = math.ceil(options.lease_seconds)
         self.handler_loop = handler_loop
         self.suspects = suspects_of(os.getpid())
-        self.local_queue: LocalQueue[Slot] = LocalQueue(sources, self.concurrency)
+        self.capacity = capacity or Capacity(self.concurrency)
+        self.local_queue: LocalQueue[Slot] = LocalQueue(sources, self.concurrency, self.capacity)
         self.slots: set[Slot] = set()  # Until the ack is answered.
         self.interrupted: set[Slot] = set()  # They have an outcome, but their handler still runs.
         self.can_fetch = False  # Whether the latest request for jobs was answered.

@@ -23,7 +23,9 @@ class Stuck:
         if len(hung) >= self._state.concurrency or self._state.loop_is_stuck():
             return self._sources
         counts = Counter(slot.source for slot in hung)
-        return [source for source, count in counts.items() if count >= source.limit]
+        lost = self._state.capacity.lost_queues
+        suspected = self._sources if lost else counts
+        return [each for each in suspected if counts[each] >= each.limit or each.queue in lost]
 
     def log_changes(self) -> None:
         if self._state.is_stopping():
@@ -43,4 +45,6 @@ class Stuck:
     def _cause(self) -> str:
         if self._state.loop_is_stuck():
             return "its event loop has been blocked for the length of a lease"
+        if self._state.capacity.lost_queues and not self._state.hung():
+            return "no child process has the task any more"
         return "every slot has a handler that was told to stop and has not ended"

@@ -25,6 +25,7 @@ from .._types import Handlers
 from .ack_batches import AckBatches
 from .acks import AckResult, Message
 from .blocked_loop import BlockedLoop
+from .capacity import Capacity
 from .heartbeat import Description, Heartbeat
 from .leases import Leases
 from .polls import Polls
@@ -55,6 +56,7 @@ class Worker:
         options: WorkOptions,
         stop_requests: Callable[[], int],
         new_attempt: Callable[..., Attempt] = Attempt,
+        capacity: Capacity | None = None,
     ) -> None:
         records = records_of(handlers)
         self._context = contextvars.copy_context()
@@ -67,7 +69,7 @@ class Worker:
 
         queues = Queues(broker)
         sources = [Source(record, queues, int(options.concurrency)) for record in records]
-        state = State(options, sources, handler_loop, stop_requests)
+        state = State(options, sources, handler_loop, stop_requests, capacity)
         self._state = state
         self._sources = {source.queue: source for source in sources}
         self._stuck = Stuck(state, sources)
