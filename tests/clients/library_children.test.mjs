@@ -37,4 +37,6 @@ describe("Python's child processes", { timeout: 600000, concurrency: 2 }, () => 
     }
 
     it('keep their loop in one thread', (t) => unittest(t, 'asyncio', 'test_child_loops'));
+
+    it('get a job only when they can run it', (t) => unittest(t, 'asyncio', 'test_child_slots'));
 });

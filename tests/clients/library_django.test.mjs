@@ -13,7 +13,7 @@ const blocks = blocksOf('docs/django.md');
 
 // `live` has the tests that need a broker, each with its settings.
 const VERSIONS = [
-    { name: '5.2', django: await django5(), isBackport: true, live: { live: 'previous', switch: 'switched' } },
+    { name: '5.2', django: await django5(), isBackport: true, live: { live: 'previous', switch: 'switched', children: 'shrinking' } },
     { name: '6', django: await django6(), isBackport: false, live: { live: 'switched' } },
 ];
 

@@ -55,6 +55,6 @@ class Loops(Case):
 
     @unittest.skipUnless(HAS_THREADS, "gevent has only one real thread")
     def test_without_async_tasks_the_loop_runs_beside_a_plain_function(self):
-        worker = self.start("plain", AROUND)
+        worker = self.start("mixed", AROUND, f"--queues={self.queue}")
         self.results("wait_for_tick", "wait_for_tick")
         self.assertEqual(worker.events(*PAUSE), [])

@@ -37,11 +37,12 @@ def main() -> None:
     given = parser.parse_args()
     try:
         tasks = _tasks_of(given.target)
+        async_queues = {task.name for task in tasks if is_async(task.function)}
         work(
             definition_of(tasks[0]).core,
             lambda around: work_of(tasks, around),
             given,
-            has_async_tasks=any(is_async(task.function) for task in tasks),
+            has_async_task=lambda queue: queue in async_queues,
         )
     except CannotWork as error:
         sys.exit(f"queen_jobs: {error}")

@@ -22,7 +22,7 @@ from .._worker.work_options import MAX_JOBS, MAX_QUEUES, QueueWork, WorkOptions
 from .channel import VARIABLE
 from .child import JobServer
 from .child_process import INTERRUPT_SECONDS
-from .limits import Limits
+from .limits import Limits, warn_if_out_of_reach
 from .probe import start_probe
 from .supervisor import Supervisor
 
@@ -147,11 +147,12 @@ def work(
     on_lost: OnError | None = None,
     names_of: NamesOf = lambda queue: [queue],
     *,
-    has_async_tasks: bool,
+    has_async_task: Callable[[str], bool],
 ) -> None:
     """Runs this process as the parent or as a child.
 
     `on_lost` gets the failures that no child can report: timeouts and crashes.
+    `has_async_task` takes the name of one of the broker's queues.
     """
     records = records_of(_function_of(given.around))
     on_error = _function_of(given.on_error)
@@ -161,6 +162,7 @@ def work(
     if descriptors:
         handlers = {record.queue: record.handler for record in records}
         limits = Limits(given.max_jobs_per_child, given.max_memory_per_child)
+        queues = [queue for queue in handlers if _is_chosen(names_of(queue), given)]
         # systemd signals every process, but only the parent decides when a job ends.
         with stop_requests(None):
             JobServer(
@@ -169,11 +171,12 @@ def work(
                 handlers,
                 on_error,
                 limits,
-                has_async_tasks=has_async_tasks,
+                has_async_tasks=any(map(has_async_task, queues)),
             ).serve()
         return
     chosen = _choose(records, given, names_of)
     options = _options_of(given, _parent_reporter(on_error, on_lost))
+    warn_if_out_of_reach(given.max_memory_per_child)
     _run_parent(client, chosen, options, given.health)
 
 
@@ -194,21 +197,21 @@ def _run_parent(
 
 def _choose(records: list[QueueWork], given: Namespace, names_of: NamesOf) -> list[QueueWork]:
     known = dict.fromkeys(name for record in records for name in names_of(record.queue))
-
-    def select(option: str, names: list[str]) -> list[QueueWork]:
-        for name in names:
+    for option, names in ("--queues", given.queues), ("--exclude-queues", given.exclude_queues):
+        for name in names or []:
             if name not in known:
                 raise CannotWork(f"{option} names {name!r}, but the queues are {', '.join(known)}")
-        return [record for record in records if set(names).intersection(names_of(record.queue))]
-
-    included = select("--queues", given.queues) if given.queues else records
-    excluded = select("--exclude-queues", given.exclude_queues or [])
-    chosen = [record for record in included if record not in excluded]
+    chosen = [record for record in records if _is_chosen(names_of(record.queue), given)]
     if not chosen:
         raise CannotWork("--exclude-queues leaves no queue to run")
     if len(chosen) > MAX_QUEUES:
         raise CannotWork(f"a worker runs at most {MAX_QUEUES} queues; choose some with --queues")
     return chosen
+
+
+def _is_chosen(names: list[str], given: Namespace) -> bool:
+    is_included = not given.queues or any(name in given.queues for name in names)
+    return is_included and set(names).isdisjoint(given.exclude_queues or [])
 
 
 def _parent_reporter(on_error: OnError | None, on_lost: OnError | None) -> OnError:

@@ -1,5 +1,6 @@
 """Decides when a child has run enough jobs, or has grown too large."""
 
+import os
 import resource
 import sys
 from dataclasses import dataclass
@@ -26,6 +27,20 @@ class Limits:
             return False
         log.warning("A child process uses %.0f MiB after job %d, and is replaced", used_mib, jobs)
         return True
+
+
+def warn_if_out_of_reach(memory_mib: int | None) -> None:
+    """Celery's option of the same name takes KiB, so a copied value is 1,024 times too large."""
+    if not memory_mib:
+        return
+    machine_mib = os.sysconf("SC_PHYS_PAGES") * resource.getpagesize() // MIB
+    if memory_mib > machine_mib:
+        log.warning(
+            "--max-memory-per-child %d has no effect, because this machine has only %d MiB. "
+            "The option takes MiB, whereas Celery's takes KiB",
+            memory_mib,
+            machine_mib,
+        )
 
 
 def _resident_bytes() -> int:

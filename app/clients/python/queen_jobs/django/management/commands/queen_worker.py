@@ -76,11 +76,17 @@ def _work(queues: Queues, given: Namespace) -> None:
     def names_of(name: str) -> list[str]:
         return [queues.by_name[name].queue, name]
 
+    def has_async_task(name: str) -> bool:
+        """Any task can be sent to a shared queue."""
+        path = queues.by_name[name].path
+        return path in async_paths if path else bool(async_paths)
+
+    async_paths = {path for path, task in declared.items() if is_async(task.func)}
     work(
         core_of(queues.jobs),
         records_of,
         given,
         on_lost,
         names_of=names_of,
-        has_async_tasks=any(is_async(task.func) for task in declared.values()),
+        has_async_task=has_async_task,
     )
