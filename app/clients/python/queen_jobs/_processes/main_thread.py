@@ -160,7 +160,8 @@ class WithLoop(MainThread):
         return future.result()
 
     def run_async(self, call: Coroutine[Any, Any, T]) -> T:
-        task = self._own_task = self.loop.create_task(call)
+        task = self.loop.create_task(call)
+        self._own_task = task
         task.add_done_callback(self._end_own_task)
         while self._own_task:
             self._run_loop()
