@@ -10,6 +10,7 @@ import threading
 import time
 
 import django
+from asgiref.sync import sync_to_async
 from django.conf import settings
 from django.db import connection
 from queen_jobs import Jobs
@@ -40,6 +41,7 @@ def call(name, job):
 async def measure(text):
     start_ticking()
     await next_tick()
+    await sync_to_async(query)(None)
     return len(text)
 
 

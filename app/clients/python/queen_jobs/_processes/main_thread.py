@@ -180,7 +180,9 @@ class WithLoop(MainThread):
             self.run_async(shut_down(self.loop))
 
     def _run_loop(self) -> None:
-        self._has_run = True
+        if not self._has_run:
+            self._has_run = True
+            self.greenlet.keep_loops_apart()
         super()._run_loop()
 
     def _end_idling(self) -> None:
@@ -205,6 +207,6 @@ def main_thread_for(channel: BlockingChannel, *, has_async_tasks: bool) -> MainT
     """Must be called in the main thread."""
     if has_async_tasks:
         return WithLoop(channel)
-    # gevent's threads share a real one, so a plain function would find the loop of any of them.
+    # gevent's threads share a real one, which a plain function may never give up.
     has_real_threads = in_thread(threading.get_native_id).result() != threading.get_native_id()
     return WithoutLoop() if has_real_threads else WithLoop(channel)
