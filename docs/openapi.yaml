@@ -293,7 +293,7 @@ tags:
       ## Replays
 
       Without `onlyFailedGroup`, a replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
-      `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409.
+      `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409, with `payloadExpired: true` if an age limit had deleted its message.
 
       If a message failed in both `billing` and `audit`, each group has a dead letter. Replaying the one of `billing` brings the copy to `audit` too.
       These rules keep `audit` from receiving a second copy:
@@ -1436,6 +1436,8 @@ paths:
                   conflation: {type: boolean}
                   effectivePending: {type: integer}
                   waitingRetries: {type: integer, description: 'Messages with a retry that waits for its time, if there are any. pending includes them, each once.'}
+                  expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
+                  lastExpiredAt: {type: string, format: date-time}
                   effectiveReady: {type: integer}
                   held: {$ref: '#/components/schemas/HeldCount'}
                   releasing: {type: boolean, description: 'Whether the group, or else the default group, is about to get a job of a flow without another job having to end first.'}
@@ -1571,19 +1573,19 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
-                        groups: {type: array, items: {type: string}, description: 'In no_worker, worker_stuck and starved, the groups that wait. In flow_paused, the paused group, or none if its whole queue is paused.'}
+                        groups: {type: array, items: {type: string}, description: 'In no_worker, worker_stuck and starved, the groups that wait. In expired_unread, the one group that lost messages. In flow_paused, the paused group, or none if its whole queue is paused.'}
                         queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}
                         schedules: {type: array, items: {type: string}, description: 'In no_worker, the keys of up to ten schedules that a task has defined and that still add jobs.'}
                         seconds: {type: integer, description: In no_worker and starved. How long nobody has taken a ready job.}
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
-                        count: {type: integer, description: 'The schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
+                        count: {type: integer, description: 'The group''s expiredUnread, the schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
                   groups:
                     type: array
@@ -1599,6 +1601,8 @@ paths:
                         lastActiveAt: {type: [string, 'null'], format: date-time}
                         holdsBack: {type: integer}
                         holdsRetention: {type: boolean}
+                        expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
+                        lastExpiredAt: {type: string, format: date-time}
                         waitingRetries: {type: integer, description: 'Retries that wait for their time, if there are any. pending includes them.'}
                         nextRetryAt: {type: string, format: date-time}
                         paused: {type: boolean}
@@ -1922,11 +1926,12 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
-                            A group has at most one finding in a queue, besides no_worker, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
+                            A group has at most one finding in a queue, besides no_worker, expired_unread, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. The count is 0 if an age limit has just deleted them. Busy consumers, pauses and limits do not cause it.
+                            expired_unread gives a group's expiredUnread, until an hour after the last deletion.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
@@ -2181,6 +2186,8 @@ paths:
                   properties:
                     conflation: {type: boolean}
                     paused: {type: boolean, description: Present only when true.}
+                    expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
+                    lastExpiredAt: {type: string, format: date-time}
                     partitions:
                       type: array
                       items:
@@ -2636,6 +2643,7 @@ paths:
                             consumerGroup: {type: string, description: Present if it is a replay for one group.}
                         data: {}
                         dataOmitted: {type: boolean, description: Present if the payload exceeds 256 KiB.}
+                        payloadExpired: {$ref: '#/components/schemas/PayloadExpired'}
                         dataBytes: {type: integer}
                         isEncrypted: {type: boolean}
                         decryptionError: {type: string}
@@ -2895,6 +2903,8 @@ paths:
                         errorMessage: {type: string}
                         retryCount: {type: integer}
                         data: {}
+                        payloadAvailable: {type: boolean, description: 'Present, as false, if `data` is null because the dead letter has no payload.'}
+                        payloadExpired: {$ref: '#/components/schemas/PayloadExpired'}
                         producerSub: {type: [string, 'null']}
                         createdAt: {type: [string, 'null'], format: date-time}
                         failedAt: {type: string, format: date-time}
@@ -3027,6 +3037,7 @@ paths:
                   remaining: {type: integer, description: 'After a step by cause, at most `limit`. A dry run counts all.'}
                   next: {type: string, format: uuid, description: Where the next step of a replay by cause starts.}
                   unreadable: {type: integer}
+                  expired: {type: integer, description: 'Those of `unreadable` whose payload had expired, if there are any.'}
                   to: {type: string, format: date-time}
                   groups: {type: array, items: {type: string}}
                   note: {type: string}
@@ -6418,6 +6429,7 @@ components:
         partitionId: {type: [string, 'null'], format: uuid}
         offset: {type: [integer, 'null'], description: 'null, like partitionId, for a job that waits for a delay of its own or its flow key, or was cancelled meanwhile.'}
         id: {type: [string, 'null'], format: uuid, description: 'null, like data, if the message is deleted or cannot be read.'}
+        payloadExpired: {$ref: '#/components/schemas/PayloadExpired'}
         data: {description: The payload.}
         decryptionError: {type: string}
         headers: {$ref: '#/components/schemas/Headers'}
@@ -6927,6 +6939,14 @@ components:
         jobQueueSize: {type: [number, 'null']}
         messagesProcessed: {type: [number, 'null']}
         lastSeen: {type: [string, 'null'], format: date-time}
+    ExpiredUnread:
+      type: integer
+      description: >-
+        Messages that `retentionSeconds` or `maxWaitTimeSeconds` deleted while they were pending for the group, leased or not. It is absent while it is 0, like `lastExpiredAt`,
+        and starts again when the group is deleted. A conflating group counts only the newest message of a partition.
+    PayloadExpired:
+      type: boolean
+      description: Present, as true, if an age limit had deleted the leased message before it became a dead letter. `data` is then null, and it cannot be replayed.
     Group:
       type: object
       properties:
@@ -6938,6 +6958,8 @@ components:
         partitionsWithLag: {type: integer}
         totalLag: {type: integer}
         maxTimeLag: {type: integer}
+        expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
+        lastExpiredAt: {type: string, format: date-time}
         noWorker: {type: boolean, description: 'Present with count=true, while the finding no_worker applies.'}
         state: {type: string}
         storage: {type: string}

@@ -1209,22 +1209,17 @@ create table queen.queue_fetches (
     primary key (queue_id)
 );
 
--- The groups whose jobs a short age limit has lately deleted before any delivery (functions/workers/README.md).
-create table queen.missed_jobs (
+-- What age limits have deleted before a group had finished it (group_losses_note_v1). The roll-up deletes a row with its group,
+-- and that of group 0 an hour after its last loss.
+create table queen.group_losses (
     queue_id uuid not null,
-    group_id bigint not null,         -- 0 = the queue had none
-    ready_at timestamptz not null,    -- of the first such job
-    deleted_at timestamptz not null,  -- of the last
-    primary key (queue_id, group_id)
-);
-
--- What age limits have deleted unread in a queue without a consumer. The roll-up deletes a row an hour after its last loss.
-create table queen.queue_losses (
-    queue_id uuid not null,
+    group_id bigint not null,      -- log_groups.id; 0 = no group had a position in their partitions
     messages bigint not null,
-    oldest timestamptz not null,  -- when the first of them was pushed
-    lost_at timestamptz not null,
-    primary key (queue_id)
+    oldest timestamptz not null,   -- when the first of them was pushed; only that of group 0 is read
+    lost_at timestamptz not null,  -- the last deletion
+    missed_since timestamptz,      -- of jobs that a short limit deleted undelivered: when the first became ready (functions/workers/README.md)
+    missed_at timestamptz,         -- the last deletion of such a job
+    primary key (queue_id, group_id)
 );
 
 -- The roll-up's count of a cursor's retries that wait until valid_until or longer (functions/jobs/README.md).

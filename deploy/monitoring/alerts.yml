@@ -109,6 +109,14 @@ groups:
           summary: "Messages wait in {{ $labels.queue }}, which has no consumer. Start one, or check the queue's name."
           runbook_url: docs/troubleshooting.md#queennoconsumer
 
+      # increase() of the count would miss a group's first loss, with which its series begins.
+      - alert: QueenMessagesExpired
+        expr: min by (job, tenant, queue, group) (queen_group_last_expiry_age_seconds) < 900
+        labels: {severity: warning}
+        annotations:
+          summary: "An age limit has deleted messages of {{ $labels.queue }} that group {{ $labels.group }} had not finished."
+          runbook_url: docs/troubleshooting.md#queenmessagesexpired
+
       - alert: QueenLeftPaused
         expr: >-
           max by (job, tenant, queue, group) (queen_group_pending_messages) > 0

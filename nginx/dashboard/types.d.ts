@@ -30,6 +30,7 @@ declare namespace Api {
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
+        expiredUnread?: number; lastExpiredAt?: string;
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
@@ -110,9 +111,10 @@ declare namespace Api {
     interface DeadLetter {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string;
         consumerGroup: string; errorMessage: string | null; failedAt: string; data: unknown;
+        payloadAvailable?: boolean; payloadExpired?: boolean;
     }
     interface Reason { queue: string; reason: string; cause?: string; variants?: number; count: number; firstFailedAt: string; lastFailedAt: string }
-    interface Replay { replayed: number; remaining: number; unreadable: number; to: string; next?: string; groups: string[] }
+    interface Replay { replayed: number; remaining: number; unreadable: number; expired?: number; to: string; next?: string; groups: string[] }
     interface LeaseEnd extends Effects { ended: boolean; exhausted?: { outcome: 'dead_letter' | 'dropped'; certain: boolean } }
     interface Effects { skipped: number; redelivered: number }
     interface SeekPlan extends Effects { partitions: number; leases: number }

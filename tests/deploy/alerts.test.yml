@@ -425,3 +425,22 @@ tests:
               summary: Messages wait in mial, which has no consumer. Start one, or check the queue's name.
               runbook_url: docs/troubleshooting.md#queennoconsumer
       - {alertname: QueenNoConsumer, eval_time: 22m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: queen_group_last_expiry_age_seconds{instance="a", job="queen", queue="orders", group="billing", tenant="t"}
+        values: _x2 10+60x20
+      - series: queen_group_last_expiry_age_seconds{instance="b", job="queen", queue="orders", group="billing", tenant="t"}
+        values: _x2 12+60x20
+      - series: queen_group_last_expiry_age_seconds{instance="a", job="queen", queue="orders", group="long-ago"}
+        values: 86400+60x22
+    alert_rule_test:
+      - {alertname: QueenMessagesExpired, eval_time: 1m, exp_alerts: []}
+      - alertname: QueenMessagesExpired
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: queen, queue: orders, group: billing, tenant: t, severity: warning}
+            exp_annotations:
+              summary: An age limit has deleted messages of orders that group billing had not finished.
+              runbook_url: docs/troubleshooting.md#queenmessagesexpired
+      - {alertname: QueenMessagesExpired, eval_time: 18m, exp_alerts: []}

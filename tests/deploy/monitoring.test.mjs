@@ -4,6 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { expireAll } from '../lib/expiry.mjs';
 import { hold } from '../lib/hold.mjs';
 import { checkout, freePort, run, signal } from '../lib/instance.mjs';
 import { passTime } from '../lib/internals/workers.mjs';
@@ -108,6 +109,10 @@ describe('monitoring', () => {
         await fired(c.queen, 'mail', 'blocked', 0);
         await makeDue(c.instance, 'mail', 1);
         await untilSchedule(c.queen, 'mail', 'blocked', ({ skipped }) => skipped === 1);
+        await c.queen.configure('brief', { maxWaitTimeSeconds: 3600 });
+        await c.queen.nothing('brief');
+        await c.queen.push('brief', ['a']);
+        await expireAll(c.instance, 'brief');
         const text = await scrape();
         for (const name of rules.match(/queen_\w+/g)) assert.match(text, new RegExp(`^${name}[ {]`, 'm'));
         for (const name of rules.match(/(?<=alert: )\w+/g)) {

@@ -28,15 +28,16 @@ select is(pg_temp.findings(), 'jobs no_consumer 2, ordered no_consumer 2, retent
 select pg_temp.pass('200 s') \g /dev/null
 select is(count(*), 0::bigint, 'they are deleted') from queen.log_segments;
 select pg_temp.push('ordered', 'p', '{c}') \g /dev/null
-select is(pg_temp.findings(), 'jobs no_consumer 2, ordered no_consumer 3, retention no_consumer 2', 'and still count');
+select is(pg_temp.findings(), 'jobs no_consumer 2, ordered no_consumer 3, retention no_consumer 2, stopped expired_unread 2',
+          'and still count');
 select matches(s.findings::text, 'no_consumer', 'also in why')
 from queen.queues q, queen.why_summary_v1(q) as s where q.name = 'jobs';
 select is(count(*), 3::bigint, 'the metric passes the threshold of its alert')
 from queen.stats s, jsonb_each_text(s.value) as e where s.topic = 'no_consumer' and e.value::numeric > 300;
 
 select pg_temp.pop('jobs', 'w') \g /dev/null
-select is(pg_temp.findings(), 'ordered no_consumer 3, retention no_consumer 2', 'a consumer ends the finding');
-update queen.queue_losses set lost_at = lost_at - interval '1 hour';
+select is(pg_temp.findings(), 'ordered no_consumer 3, retention no_consumer 2, stopped expired_unread 2', 'a consumer ends the finding');
+update queen.group_losses set lost_at = lost_at - interval '1 hour';
 select pg_temp.pass('0') \g /dev/null
 select is(pg_temp.findings(), null, 'and so does an hour without a loss');
 

@@ -18,7 +18,20 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)
             text = answer_format(arena, "%s%s%s", text, *text != '\0' ? ", " : "", marks[i][1]);
+    if (answer_has(row, "expiredUnread"))
+        text = answer_format(arena, "%s%s%lld expired unread", text, *text != '\0' ? ", " : "",
+                             answer_int(row, "expiredUnread"));
     return text;
+}
+
+/* A dead letter without a payload must not look like one whose payload is null. */
+static const char *columns_payload(struct arena *arena, struct json_value message)
+{
+    if (answer_is_true(message, "payloadExpired"))
+        return "(expired)";
+    if (answer_get(message, "payloadAvailable").type == JSON_FALSE)
+        return "(unreadable)";
+    return answer_compact(arena, answer_get(message, "data"));
 }
 
 static const char *columns_names(struct arena *arena, struct json_iter names)
@@ -45,6 +58,8 @@ static int columns_cell(const struct column *column, const struct json_value *ro
         text = column->title;
     else if (column->kind == COLUMN_JSON)
         text = answer_compact(&arena, answer_get(*row, column->path));
+    else if (column->kind == COLUMN_DATA)
+        text = columns_payload(&arena, answer_get(*row, column->path));
     else if (column->kind == COLUMN_FIRST)
         text = answer_text(&arena, answer_first(*row, column->path), "");
     else if (column->kind == COLUMN_GROUP)

@@ -9,6 +9,7 @@ enum column_kind {
     COLUMN_GROUP,
     COLUMN_PROSE, /* shortened if long */
     COLUMN_JSON,  /* shortened if long */
+    COLUMN_DATA,  /* the payload of the message at this path, shortened if long */
     COLUMN_FIRST, /* the first element of an array */
     COLUMN_MARKS, /* words such as "paused"; left out if no row has one, so it must come last */
     COLUMN_NAMES, /* an array, shortened if long; left out like COLUMN_MARKS */

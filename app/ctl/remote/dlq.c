@@ -74,6 +74,8 @@ bool command_dlq_replay(struct client *client, const struct options *options)
     terminal_note("Messages to skip: 0. To deliver again: up to %lld to each group.", wanted);
     if (unreadable > 0)
         terminal_note("Dead letters that stay because they have no payload: %lld.", unreadable);
+    if (answer_has(plan, "expired"))
+        terminal_note("Of those, the payload had expired: %lld.", answer_int(plan, "expired"));
     if (wanted > 0 && options->value[OPT_ONLY_FAILED_GROUP])
         terminal_note("%s", answer_text(&client->arena, plan, "note"));
     else if (wanted > 0)

@@ -25,7 +25,7 @@ static const struct column job_columns[] = {
     {"ATTEMPTS", "job.attempts", COLUMN_NUMBER},
     {"WHEN", "when", COLUMN_NAME},
     {"ERROR", "job.lastError", COLUMN_PROSE},
-    {"PAYLOAD", "job.data", COLUMN_JSON},
+    {"PAYLOAD", "job", COLUMN_DATA},
     {"RAN", "ran", COLUMN_NUMBER},
     {"PARTITION", "job.partition", COLUMN_NAME},
     {"FLOW", "job.flow.key", COLUMN_NAME},

@@ -60,7 +60,7 @@ static const struct column letter_columns[] = {
     {"PARTITION", "partition", COLUMN_NAME},
     {"GROUP", "consumerGroup", COLUMN_GROUP},
     {"ERROR", "errorMessage", COLUMN_PROSE},
-    {"PAYLOAD", "data", COLUMN_JSON},
+    {"PAYLOAD", "", COLUMN_DATA},
     {0},
 };
 

@@ -20,6 +20,8 @@ void message_print_content(struct arena *arena, struct json_value message, const
     if (answer_has(message, "decryptionError"))
         terminal_print("  payload:  unreadable: %s",
                        answer_text(arena, message, "decryptionError"));
+    else if (answer_is_true(message, "payloadExpired"))
+        terminal_print("  payload:  expired before the message became a dead letter");
     else if (answer_is_true(message, "dataOmitted"))
         terminal_print("  payload:  not shown: %lld bytes", answer_int(message, "dataBytes"));
     else

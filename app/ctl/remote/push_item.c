@@ -52,8 +52,12 @@ static const char *item_fault(struct arena *arena, const struct options *options
                              answer_text(arena, shape->value, "decryptionError"));
     if (item_is_copy(shape) && answer_is_true(shape->value, "dataOmitted"))
         return "the listing lacks this payload, because it is too large";
+    if (item_is_copy(shape) && answer_is_true(shape->value, "payloadExpired"))
+        return "the listing lacks this payload, because it had expired";
     if ((shape->kind == SHAPE_LETTER || shape->kind == SHAPE_JOB) &&
-        shape->payload.type == JSON_NULL && shape->transaction_id.type == JSON_NULL)
+        shape->payload.type == JSON_NULL &&
+        (shape->transaction_id.type == JSON_NULL ||
+         answer_get(shape->value, "payloadAvailable").type == JSON_FALSE))
         return "the listing lacks this payload, because the broker could not read the message";
     if (shape->kind == SHAPE_JOB && shape->payload.type == JSON_NULL &&
         answer_get(shape->value, "id").type == JSON_NULL)

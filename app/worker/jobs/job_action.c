@@ -91,7 +91,8 @@ static int action_replay(struct job_action *action, struct buf *body)
 {
     if (action->letter_missed)
         return action_refuse(SLICE_LITERAL("dead"), "job_unreadable",
-                             ", and its dead letter has no payload", body);
+                             ", and its dead letter has no payload: it had expired or was damaged",
+                             body);
     job_replay_start(&action->find.call, &action->partition_id, action->offset, replay_done);
     return 0;
 }

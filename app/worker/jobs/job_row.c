@@ -64,7 +64,7 @@ void job_row_write(struct worker *w, const PGresult *r, int row, struct segment_
         slice_is(pg_get_bytes(r, row, JOB_SOURCE), "log") && pg_is_null(r, row, JOB_BLOB);
     bool readable = row_read_frame(w, r, row, segment, &frame);
     BUF_PUT_LITERAL(body, "\"transactionId\":");
-    if (readable || is_record)
+    if (readable || is_record || frame.transaction_id.n > 0)
         json_write_string(body, frame.transaction_id);
     else
         BUF_PUT_LITERAL(body, "null");

@@ -43,8 +43,8 @@ void dlq_audit_filters(struct admin_call *call, const char *action)
 
 PG_STATEMENT(list_statement, "dlq_list",
              "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
-             " retry_count, payload, failed_at"
-             " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL ")",
+             " retry_count, payload, failed_at, " DLQ_EXPIRED_SQL
+             " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL ") as l",
              DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
 
 PG_STATEMENT(count_statement, "dlq_count",
@@ -68,6 +68,7 @@ enum {
     DLQ_RETRY_COUNT,
     DLQ_PAYLOAD,
     DLQ_FAILED,
+    DLQ_EXPIRED,
 };
 
 static void dlq_build(struct pg_job *job, struct pg_params *params)
@@ -107,6 +108,10 @@ static void dlq_write_row(struct worker *w, struct buf *body, const PGresult *r,
     if (!pg_is_null(r, row, DLQ_PAYLOAD))
         frame.payload = pg_get_bytes(r, row, DLQ_PAYLOAD);
     dlq_write_payload(w, body, &frame);
+    if (pg_is_null(r, row, DLQ_PAYLOAD))
+        BUF_PUT_LITERAL(body, ",\"payloadAvailable\":false");
+    if (pg_get_bool(r, row, DLQ_EXPIRED))
+        BUF_PUT_LITERAL(body, ",\"payloadExpired\":true");
     /* Of the dead letter, as clients know it, not of the message. */
     listing_write_time(body, "createdAt", r, row, DLQ_FAILED);
     listing_write_time(body, "failedAt", r, row, DLQ_FAILED);

@@ -37,6 +37,8 @@ void dlq_audit_filters(struct admin_call *call, const char *action);
 /* The first columns of a statement that reads dead letters for a replay. */
 #define DLQ_LETTER_SQL "id, message_id, transaction_id, payload"
 enum { LETTER_ID, LETTER_MESSAGE_ID, LETTER_TRANSACTION_ID, LETTER_PAYLOAD, LETTER_COLUMNS };
+/* Whether the payload of the dead letter l had expired when it was filed. */
+#define DLQ_EXPIRED_SQL "l.payload is null and queen.dlq_payload_expired_v1(l.id)"
 /* Follows their source, which is called l. `wanted` is a condition. */
 #define DLQ_TARGET_SQL(wanted)                                                                     \
     " left join lateral queen.dlq_retry_target_v1(case when " wanted " then l.id end) as t on "    \

@@ -18,7 +18,7 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
     "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups, stranded,"
-    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id)"
+    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id), expired"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
     DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
@@ -31,7 +31,8 @@ enum {
     PLAN_GROUPS,
     PLAN_STRANDED,
     PLAN_HELD,
-    PLAN_KEEPS_ID
+    PLAN_KEEPS_ID,
+    PLAN_EXPIRED
 };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
@@ -56,7 +57,7 @@ struct bulk {
     bool keep_id;
     struct uuid start_at; /* all zeros: at the first dead letter */
     /* The current plan, in the request's arena. */
-    int64_t replayable, unreadable, upto_us;
+    int64_t replayable, unreadable, expired, upto_us;
     int64_t stranded; /* dlq_is_stranded_v1 */
     bool has_next;
     struct uuid next;
@@ -85,6 +86,8 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
                bulk->letter_count, (long long)bulk->replayable - (long long)bulk->letter_count,
                (long long)bulk->unreadable);
     json_write_time(body, bulk->upto_us);
+    if (bulk->expired > 0)
+        buf_printf(body, ",\"expired\":%lld", (long long)bulk->expired);
     if (bulk->has_next) {
         BUF_PUT_LITERAL(body, ",\"next\":");
         json_write_uuid(body, &bulk->next);
@@ -193,6 +196,7 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     }
     bulk->replayable = pg_get_int8(r, 0, PLAN_REPLAYABLE);
     bulk->unreadable = pg_get_int8(r, 0, PLAN_UNREADABLE);
+    bulk->expired = pg_get_int8(r, 0, PLAN_EXPIRED);
     bulk->stranded = pg_get_int8(r, 0, PLAN_STRANDED);
     bulk->upto_us = pg_get_time_us(r, 0, PLAN_UPTO);
     bulk->has_next = !pg_is_null(r, 0, LETTER_ID);

@@ -24,7 +24,7 @@ enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
 PG_STATEMENT(read_statement, "dlq_read",
              "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group,"
-             " queen.dlq_keeps_id_v1(l.id)"
+             " queen.dlq_keeps_id_v1(l.id), " DLQ_EXPIRED_SQL
              " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
@@ -33,7 +33,7 @@ PG_STATEMENT(move_statement, "dlq_move",
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID, READ_EXPIRED };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
 
 struct replay {
@@ -79,6 +79,19 @@ static int replay_not_found(const struct replay *replay, struct buf *body)
                               "for this address. Only dead-lettered messages can be replayed\"}");
     }
     return 404;
+}
+
+static int replay_no_payload(bool expired, struct buf *body)
+{
+    BUF_PUT_LITERAL(body, "{\"success\":false,\"error\":\"the dead letter has no payload\","
+                          "\"dlqRowRemoved\":false");
+    if (expired)
+        BUF_PUT_LITERAL(body, ",\"payloadExpired\":true,\"message\":\"Nothing was replayed: the "
+                              "payload had expired when the message was dead-lettered\"}");
+    else
+        BUF_PUT_LITERAL(body, ",\"message\":\"The message could not be read any more when it was "
+                              "dead-lettered\"}");
+    return 409;
 }
 
 static void replay_answer_bad(struct request *r, int status, const char *text)
@@ -276,12 +289,8 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     struct arena *arena = request_arena(admin->r);
     if (PQntuples(r) == 0)
         return replay_not_found(replay, body);
-    if (pg_is_null(r, 0, LETTER_PAYLOAD)) {
-        BUF_PUT_LITERAL(body, "{\"success\":false,\"error\":\"the dead letter has no payload\","
-                              "\"dlqRowRemoved\":false,\"message\":\"The message could not be read "
-                              "any more when it was dead-lettered\"}");
-        return 409;
-    }
+    if (pg_is_null(r, 0, LETTER_PAYLOAD))
+        return replay_no_payload(pg_get_bool(r, 0, READ_EXPIRED), body);
     replay->id = pg_get_uuid(r, 0, LETTER_ID);
     if (pg_get_bool(r, 0, READ_KEEPS_ID))
         replay_keep_receipt(replay, r);

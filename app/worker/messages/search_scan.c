@@ -28,6 +28,7 @@ enum {
     ROW_MESSAGE_ID,
     ROW_TRANSACTION_ID,
     ROW_IS_REPLAY,
+    ROW_PAYLOAD_EXPIRED,
 };
 
 static bool scan_has_room(const struct search_scan *scan)
@@ -105,6 +106,8 @@ static void hit_add(struct search_scan *scan, const PGresult *r, int row, const 
     json_write_bool(&out, in_log);
     if (is_replay)
         BUF_PUT_LITERAL(&out, ",\"inReplay\":true");
+    if (pg_get_bool(r, row, ROW_PAYLOAD_EXPIRED))
+        BUF_PUT_LITERAL(&out, ",\"payloadExpired\":true");
     search_scan_keep(scan, hit, frame, &out);
 }
 
@@ -119,11 +122,11 @@ static void scan_message(struct search_scan *scan, const PGresult *r, int row,
 
 static void scan_dead_letter(struct search_scan *scan, const PGresult *r, int row)
 {
-    if (pg_is_null(r, row, ROW_BLOB)) {
+    if (pg_is_null(r, row, ROW_BLOB) && !pg_get_bool(r, row, ROW_PAYLOAD_EXPIRED)) {
         scan_message(scan, r, row, NULL);
         return;
     }
-    struct frame frame = {.payload = pg_get_bytes(r, row, ROW_BLOB)};
+    struct frame frame = {.payload = pg_get_bytes_or_empty(r, row, ROW_BLOB)};
     if (!pg_is_null(r, row, ROW_MESSAGE_ID))
         frame.message_id = pg_get_uuid(r, row, ROW_MESSAGE_ID);
     if (!pg_is_null(r, row, ROW_TRANSACTION_ID))

@@ -15,7 +15,7 @@ enum {
 /* The columns that search_scan_rows() reads. */
 #define SEARCH_SCAN_SQL                                                                            \
     "round, queue_id, partition, below, passed, base_offset, queue, partition_id, created_at,"     \
-    " in_log, blob, message_id, transaction_id, is_replay"
+    " in_log, blob, message_id, transaction_id, is_replay, payload_expired"
 
 struct search_hit {
     struct uuid partition_id; /* zero for a timer, which has no groups */

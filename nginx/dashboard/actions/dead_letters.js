@@ -52,7 +52,8 @@ export async function replayAll(filter) {
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
                 + (step.remaining > 0 ? ` Left: ${number(Math.max(step.remaining, plan.remaining - replayed))}.` : '')
-                + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '');
+                + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '')
+                + (step.expired ? ` Of those, the payload had expired: ${number(step.expired)}.` : '');
         },
     });
 }

@@ -75,7 +75,7 @@ export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
                 ['Failed', (row) => time(row.failedAt)],
                 ['Error', (row) => row.errorMessage && textPreview(row.errorMessage, 'Error')],
                 ['Payload', (row) => payloadPreview(row, 'data')],
-                ['', (row) => mayWrite() && action('Replay', () => replayOne(row)), 'actions'],
+                ['', (row) => mayWrite() && row.payloadAvailable !== false && action('Replay', () => replayOne(row)), 'actions'],
             ]),
             nothing: 'No dead letters with this reason are left.',
         }),

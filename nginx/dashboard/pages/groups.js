@@ -1,15 +1,21 @@
 // Consumer groups and their lag, one row for each queue of a group.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get } from '../core/api.js';
-import { duration, groupName, number } from '../core/format.js';
+import { duration, groupName, localTime, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { badge, buttons, countLink, heading, link, noWorkerBadge, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @type {import('../ui/table.js').Column<Api.Group>} */
 const PARTITIONS_BEHIND = ['Partitions behind', (row) => number(row.partitionsWithLag), 'figure'];
+
+/** @type {import('../ui/table.js').Column<Api.Group>} */
+const EXPIRED_UNREAD = ['Expired unread', ({ expiredUnread, lastExpiredAt }) => (lastExpiredAt
+    ? el('span', { className: 'alarming', title: `Last at ${localTime(lastExpiredAt)}` }, number(expiredUnread))
+    : '0'), 'figure'];
 
 /** @param {Record<string, string>} query */
 export function groupListing(query, ordered = true) {
@@ -26,6 +32,7 @@ export function groupListing(query, ordered = true) {
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],
             ...(ordered ? [PARTITIONS_BEHIND] : []),
+            ...(rows.some((row) => row.expiredUnread) ? [EXPIRED_UNREAD] : []),
             ['', (row) => buttons(
                 mayWrite() && action(row.paused ? 'Resume' : 'Pause', () => setGroupPaused(row.queueName, row.name, !row.paused)),
                 mayWrite() && action('Seek', () => seek(row.queueName, row.name)),

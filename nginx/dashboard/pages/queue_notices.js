@@ -38,7 +38,7 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
 function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, schedules, queue: other }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
-    return notice(isAlarm({ state }) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
+    return notice(isAlarm({ state }) || state === 'expired_unread' ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
@@ -52,11 +52,14 @@ function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowK
     ]);
 }
 
-/** The findings that stop its jobs, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
+/** @param {{state: string}} finding */
+const isUrgent = (finding) => stopsJobs(finding) || finding.state === 'expired_unread';
+
+/** The findings that stop or lose its jobs, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
 export function queueAlarms(queue, tab) {
     /** @type {() => Promise<Pick<Api.Why, 'findings'>>} */
     const load = () => get(path`resources/queues/${queue}/why`, { limit: 1 }).catch(() => ({ findings: [] }));
-    const element = panel(load, ({ findings }) => findings.filter(stopsJobs).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
+    const element = panel(load, ({ findings }) => findings.filter(isUrgent).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
     element.classList.add('alarms');
     return element;
 }

@@ -7,11 +7,15 @@ import { button } from './parts.js';
 const PREVIEW_LENGTH = 400;
 const BLOCK_LENGTH = 100_000; // more takes a browser seconds to lay out
 
-/** The broker sends null for a payload that it cannot decrypt.
+/** The broker sends null for a payload that it lacks or cannot decrypt.
  * @template {object} T @param {T} holder @param {keyof T & string} key @param {number} indent */
 function readable(holder, key, indent) {
-    const sealed = 'decryptionError' in holder && (key === 'data' || key === 'payload');
-    return sealed ? `Cannot be decrypted: ${holder.decryptionError}` : jsonText(holder, key, indent);
+    if (key === 'data' || key === 'payload') {
+        if ('payloadExpired' in holder) return 'Expired before it became a dead letter';
+        if ('payloadAvailable' in holder && !holder.payloadAvailable) return 'Not available';
+        if ('decryptionError' in holder) return `Cannot be decrypted: ${holder.decryptionError}`;
+    }
+    return jsonText(holder, key, indent);
 }
 
 /** @param {string} text */

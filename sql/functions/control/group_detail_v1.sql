@@ -4,7 +4,8 @@
 --             p_limit, p_offset  cursors, counted over all queues in order of (queue, partition)
 -- Returns:    the answer of GET /api/v1/consumer-groups/:group (contract 2, section 2), as text; {} when
 --             the group has no cursor. The first page has every queue in which the group is paused.
--- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1 (read)
+-- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1
+--             and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
 returns text
@@ -30,10 +31,11 @@ as $$
         select q.id as queue_id, queen.name_plain_v1(q.name) as queue, true as paused from queen.queues q
         where p_group = any (q.paused_groups) and queen.scope_has_v1(q.name)
     )
-    select coalesce(json_object_agg(queue,
+    select coalesce(json_object_agg(queue, queen.json_extend_v1(
                case when s.paused then json_build_object('conflation', queen.group_conflates_v1(m), 'paused', true,
                                                          'partitions', coalesce(t.partitions, '[]'))
-                    else json_build_object('conflation', queen.group_conflates_v1(m), 'partitions', t.partitions) end
+                    else json_build_object('conflation', queen.group_conflates_v1(m), 'partitions', t.partitions) end,
+               queen.group_losses_json_v1(coalesce(t.queue_id, s.queue_id), p_group))
                order by queue), '{}')::text
     from (select p.queue_id, p.queue, json_agg(
                      case when (c.cursor).position_metadata is null then entry

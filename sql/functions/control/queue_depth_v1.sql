@@ -5,14 +5,15 @@
 --             p_limit, p_offset  of its partitions, by name; the sums are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue/depth (contract 2, section 1), as text;
 --             NULL = no such queue
--- Tables:     queues, consumer_groups_metadata, log_groups, those of queue_idle_v1, partition_load_v2, job_held_v1 and jobs_delayed_v1 (read)
+-- Tables:     queues, consumer_groups_metadata, log_groups, those of queue_idle_v1, partition_load_v2, job_held_v1, jobs_delayed_v1
+--             and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_depth_v1(p_queue text, p_group text, p_limit int, p_offset int)
 returns text
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select queen.json_extend_v1(queen.json_extend_v1(json_build_object(
+    select queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
         'queue', queen.name_plain_v1(q.name), 'group', nullif(p_group, ''), 'pending', s.pending, 'processing', s.processing,
         'ready', s.ready, 'partitionsPending', s.partitions_pending, 'partitionsReady', s.partitions_ready,
         'conflation', c.conflates,
@@ -24,7 +25,8 @@ as $$
                        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k,
                             queen.partition_load_v2(k.id, nullif(p_group, '')) as p)),
         case when s.retrying > 0 then json_build_object('waitingRetries', s.retrying) end),
-        queen.job_held_json_v1(q.name))::text
+        queen.job_held_json_v1(q.name)),
+        queen.group_losses_json_v1(q.id, p_group))::text
     from queen.queues q
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     cross join lateral (select queen.group_conflates_v1(m) as conflates) as c

@@ -1,6 +1,6 @@
 -- job_json_v1: job_status_v1 as the routes show it; NULL = the job is gone.
 --
--- Tables:     job_attempts, those of job_status_v1, job_worker_v1 and job_flow_v1 (read)
+-- Tables:     job_attempts, those of job_status_v1, job_worker_v1, job_flow_v1 and dlq_payload_expired_v1 (read)
 -- Locks:      none
 create or replace function queen.job_json_v1(p_group queen.log_groups, p_source text, p_id uuid, p_number bigint, p_now timestamptz)
 returns text
@@ -9,7 +9,9 @@ as $$
 begin
     return (select queen.json_extend_v1(
                 queen.json_extend_v1(row_to_json(j), queen.job_flow_v1(s.state, p_id, s.partition_id, s."offset")),
-                case when s.state = 'running' then queen.job_worker_v1(p_group, p_id, p_number) end)
+                case when s.state = 'running' then queen.job_worker_v1(p_group, p_id, p_number)
+                     when queen.dlq_payload_expired_v1(s.letter_id)
+                         then json_build_object('payloadExpired', true) end)
             from queen.job_status_v1(p_group, p_source, p_id, p_number, p_now) as s
             left join lateral (select * from queen.job_attempts_v1(p_group.id, s.partition_id, s."offset")
                                where s.state in ('completed', 'dead', 'cancelled') limit 1) as a

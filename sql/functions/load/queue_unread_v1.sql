@@ -5,7 +5,7 @@
 --             oldest  when the first was pushed; ready_at  when the queue's own delays ended for it, or will end
 --             is_late  it has been ready for queue_patience_v1, so its consumer is not just starting
 --             Messages that an age limit has lately deleted unread still count, and are late.
--- Tables:     queue_fetches, queue_losses, log_groups, those of queue_idle_v1,
+-- Tables:     queue_fetches, group_losses, log_groups, those of queue_idle_v1,
 --             queue_idle_oldest_v1 and partition_unread_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_unread_v1(p_queue queen.queues)
@@ -22,11 +22,12 @@ begin
     end if;
     oldest := queen.queue_idle_oldest_v1(p_queue.id);
     if oldest is null and not exists (select from queen.log_listed_v1(p_queue.id, 0))
-       and not exists (select from queen.queue_losses x where x.queue_id = p_queue.id) then
+       and not exists (select from queen.group_losses x where x.queue_id = p_queue.id and x.group_id = 0) then
         return; -- it is empty, and there may be thousands of such queues
     end if;
     select sum(u.pending), min(u.oldest), bool_or(u.lost) into pending, oldest, is_late
-    from (select x.messages as pending, x.oldest, true as lost from queen.queue_losses x where x.queue_id = p_queue.id
+    from (select x.messages as pending, x.oldest, true as lost from queen.group_losses x
+          where x.queue_id = p_queue.id and x.group_id = 0
           union all
           select i.pending, queue_unread_v1.oldest, false from queen.queue_idle_v1(p_queue.id) as i where i.pending > 0
           union all

@@ -6,6 +6,7 @@
 --             p_each               every dead letter is pushed, also those that share an original
 -- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to `groups`:
 --                 replayable, unreadable  matching dead letters with and without a payload
+--                 expired                 those of `unreadable` whose payload had expired
 --                 upto                    the p_to that was applied
 --                 groups                  the queue's consumer groups, as a JSON array
 --             A cause has no index, so a step by cause counts only itself and one further step as replayable.
@@ -24,7 +25,8 @@ create or replace function queen.dlq_replay_plan_v2(p_queue text, p_group text, 
                                                     p_to timestamptz, p_reason text, p_limit int, p_cause text default '',
                                                     p_start_at uuid default null, p_each boolean default false)
 returns table (replayable bigint, unreadable bigint, upto timestamptz, groups text,
-               partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea, stranded bigint)
+               partition_id uuid, id uuid, message_id uuid, transaction_id bytea, payload bytea, stranded bigint,
+               expired bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 set enable_sort = off set enable_incremental_sort = off
@@ -109,7 +111,7 @@ begin
                    else (select count(*) from taken) < p_limit end
     )
     select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id, t.transaction_id, t.payload,
-           (select p.letters from passed p)
+           (select p.letters from passed p), t.expired
     from (select 0 as place,
                  case when v_looks_ahead then (select count(*) from step) + (select count(*) from ahead)
                       else queen.dlq_count_v1(p_queue, p_group, p_partition, p_from, v_upto, p_reason, p_cause)
@@ -117,11 +119,12 @@ begin
                  count(*) as unreadable,
                  coalesce(queen.dlq_receivers_v1(p_queue), '[]') as groups,
                  null::uuid as partition_id, (select a.id from ahead a limit 1) as id, null::uuid as message_id,
-                 null::bytea as transaction_id, null::bytea as payload
-          from (select from matching m where m.payload is null order by m.queue_id, m."offset") as without_payload
+                 null::bytea as transaction_id, null::bytea as payload,
+                 count(*) filter (where queen.dlq_payload_expired_v1(without_payload.id)) as expired
+          from (select m.id from matching m where m.payload is null order by m.queue_id, m."offset") as without_payload
           union all
           select case when s.pushed then s.place end, null, null, null, s.partition_id, s.id, s.message_id,
-                 case when s.pushed then s.transaction_id end, case when s.pushed then s.payload end
+                 case when s.pushed then s.transaction_id end, case when s.pushed then s.payload end, null
           from step s) as t
     order by t.place nulls last;
     if p_limit > 0 then -- an empty step tells a repeated replay that the first one succeeded

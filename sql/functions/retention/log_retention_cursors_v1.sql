@@ -1,13 +1,16 @@
 -- log_retention_cursors_v1: prepares the groups that still need the segments that retention is about to delete.
 --
 -- Parameters: p_end  the last offset to be deleted
+--             p_aged  an age limit deletes them, so each group's loss is counted
 -- Algorithm:  a failed message takes its retry count and pause with it. Leased segments are copied to log_old_txns,
 --             so that their messages can still be acked. The cursors are updated even if no value changes:
 --             a claim that began earlier then skips them, and does not lease what is deleted.
 --             In a FIFO queue, a lease ends with its messages, because a visibility timeout can last for hours.
--- Tables:     log_consumers (update), queues, log_segments (read), log_old_txns (insert, update)
--- Locks, in order: log_consumers FOR UPDATE ascending by group, log_old_txns ascending; the caller holds the partition
-create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p_end bigint)
+-- Tables:     log_consumers (update), queues, log_segments (read), log_old_txns (insert, update),
+--             those of group_losses_note_v1
+-- Locks, in order: log_consumers FOR UPDATE ascending by group, group_losses, log_old_txns ascending; the caller holds the partition
+create or replace function queen.log_retention_cursors_v1(p_partition_id uuid, p_end bigint,
+                                                          p_aged boolean default false)
 returns void
 language plpgsql
 as $$
@@ -19,10 +22,15 @@ begin
     select array_agg(p.id), array_agg(c.consumer_group) into v_ids, v_groups
     from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
     where c.committed < p_end or ((c.cursor).batch_end is not null and (c.cursor).attempt_offset <= p_end);
+    if v_ids is not null then
+        v_cursors := array(select c from queen.log_cursors_lock_v1(v_ids, v_groups) as c);
+    end if;
+    if p_aged then -- also without such a cursor, because open rows lie behind theirs
+        perform queen.group_losses_note_v1(p_partition_id, p_end);
+    end if;
     if v_ids is null then
         return;
     end if;
-    v_cursors := array(select c from queen.log_cursors_lock_v1(v_ids, v_groups) as c);
     update queen.log_consumers c
     set batch_retry_count = case when c.failed_offset > p_end then c.batch_retry_count else 0 end,
         released_at = case when queen.cursor_paused_for_v1(c) <= p_end and c.released_at > now() then now() else c.released_at end,

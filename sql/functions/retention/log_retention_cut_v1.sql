@@ -38,7 +38,7 @@ begin
           and not exists (select from queen.log_segments s where s.partition_id = p.id);
         return;
     end if;
-    perform queen.log_retention_cursors_v1(p_partition_id, v_end);
+    perform queen.log_retention_cursors_v1(p_partition_id, v_end, p_before is not null);
     perform queen.flow_offsets_settle_v1(p.id, array[p.log_start], array[v_end])
     from queen.log_partition_v1(p_partition_id) as p
     where starts_with(queen.partition_label_v1(p.name), 'Default'); -- its queue may no longer be a job queue

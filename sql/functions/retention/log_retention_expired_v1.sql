@@ -8,7 +8,7 @@
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
 -- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert),
---             queue_losses, missed_jobs (upsert)
+--             group_losses (upsert)
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
@@ -19,13 +19,11 @@ declare
     v_total bigint := 0;
     v_row record;
     v_cut record;
-    v_unread bigint;
-    v_oldest timestamptz;
     v_started constant timestamptz := clock_timestamp();
     v_found timestamptz;
     v_until timestamptz;
 begin
-    if not pg_try_advisory_xact_lock(hashtextextended('queen.log_retention_expired', 42)) then
+    if not queen.age_limits_turn_v1() then
         return 0;
     end if;
     for v_row in
@@ -36,8 +34,7 @@ begin
                     where p.oldest_live_at is not null and p.queue_id > l.queue_id order by p.queue_id limit 1)
             from live l where l.queue_id is not null
         )
-        select p.id, p.queue_id, d.before, d.kind,
-               (select s.subscribed from queen.queue_is_subscribed_v1(p.queue_id) as s)
+        select p.id, p.queue_id, d.before, d.kind
         from (select w.id, k.before, k.kind
               from (select q.id as queue_id,
                            greatest(r.retention, r.wait) as before,
@@ -64,23 +61,12 @@ begin
     loop
         exit when clock_timestamp() > v_until;
         v_found := clock_timestamp();
-        v_oldest := null;
-        if not v_row.subscribed then
-            select u.pending, u.oldest into v_unread, v_oldest from queen.partition_unread_v1(v_row.id) as u;
-        end if;
         select * into v_cut from queen.log_retention_cut_v1(v_row.id, v_row.before, null, p_max_segments);
         if v_cut.segments > 0 then
             v_until := coalesce(v_until, queen.upkeep_until_v1(v_started, v_found));
             v_total := v_total + v_cut.segments;
             insert into queen.retention_history (queue_id, retention_type, segments, messages)
             values (v_row.queue_id, v_row.kind, v_cut.segments, v_cut.messages);
-            perform queen.missed_jobs_note_v1(v_row.queue_id, v_row.id);
-            if v_oldest < v_row.before then
-                insert into queen.queue_losses as l
-                values (v_row.queue_id, least(v_unread, v_cut.messages), v_oldest, v_found)
-                on conflict (queue_id) do update
-                set messages = l.messages + excluded.messages, oldest = least(l.oldest, v_oldest), lost_at = v_found;
-            end if;
         end if;
     end loop;
     return v_total;

@@ -22,7 +22,7 @@ create or replace function queen.search_step_v1(p_queue text, p_partition text, 
                                                 p_replays boolean default false)
 returns table (round int, queue_id uuid, partition text, below bigint, passed bigint, base_offset bigint, queue text,
                partition_id uuid, created_at timestamptz, in_log boolean, blob bytea, message_id uuid, transaction_id bytea,
-               is_replay boolean)
+               is_replay boolean, payload_expired boolean)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -87,6 +87,8 @@ begin
                     in_log := v_source.failed_at is null;
                     is_replay := v_source.is_replay;
                     blob := v_source.blob;
+                    -- Below the start of the log, this is the rule of dlq_payload_expired_v1.
+                    payload_expired := blob is null and v_source.created_at is null;
                     message_id := v_source.message_id;
                     transaction_id := v_source.transaction_id;
                     return next;
@@ -102,6 +104,7 @@ begin
     end loop;
     return query
     select round, coalesce(queue_id, p_queue_id), coalesce(partition, ''), below, passed, null::bigint, null, null::uuid,
-           null::timestamptz, null::boolean, null::bytea, null::uuid, null::bytea, null::boolean;
+           null::timestamptz, null::boolean, null::bytea, null::uuid, null::bytea, null::boolean,
+           null::boolean;
 end
 $$;

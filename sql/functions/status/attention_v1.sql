@@ -7,7 +7,7 @@
 --             first count; one that failed is due again within a minute. Failing jobs are a finding of their own,
 --             because a group whose jobs are all dead has nothing pending.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1, queue_load_v1, maintenance_get_v1,
---             queue_unread_v1, why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1 and schedules_blocked_v1 (read)
+--             queue_unread_v1, group_losses_v1, why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(p_limit int, p_offset int)
 returns text
@@ -19,7 +19,7 @@ declare
     c_due constant int := 10000;
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
     c_urgency constant text[] := '{pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer,
-                                   schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
+                                   expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
         with mine as materialized (
@@ -77,6 +77,10 @@ begin
             select 'no_worker', q.name, n.consumer_group, n.ready, n.since from mine q, queen.why_no_worker_v1(q) as n
             union all
             select 'no_consumer', q.name, null, u.pending, u.oldest from mine q, queen.queue_unread_v1(q) as u where u.is_late
+            union all
+            select 'expired_unread', q.name, loss.consumer_group, loss.messages, null
+            from mine q, queen.group_losses_v1(q.id) as loss
+            where queen.loss_is_recent_v1(loss.lost_at)
             union all
             select 'dead_letters', q.name, null, (select d.letters from queen.queue_dead_v1(q.id) as d), null
             from mine q

@@ -7,7 +7,8 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1, why_no_worker_v1 and cursor_lag_v1 (read)
+-- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1, why_no_worker_v1, cursor_lag_v1
+--             and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(p_queue text, p_group text, p_search text, p_sort text,
                                                 p_limit int, p_offset int, p_count boolean)
@@ -45,12 +46,13 @@ begin
     ), page as materialized (
         select * from matching f order by f.weight desc, f.consumer_group, f.queue limit p_limit offset p_offset
     )
-    select coalesce(json_agg(queen.json_extend_v1(
+    select coalesce(json_agg(queen.json_extend_v1(queen.json_extend_v1(
                                  case when t.pauses = '{}' then entry else (entry::jsonb || t.pauses)::json end,
                                  (select json_build_object('noWorker', true)
                                   from queen.queues q, queen.why_no_worker_v1(q, t.consumer_group)
                                   where p_count and q.id = t.queue_id
-                                    and (t.lag > 0 or exists (select from queen.missed_jobs_v1(t.queue_id)))))
+                                    and (t.lag > 0 or exists (select from queen.missed_jobs_v2(t.queue_id))))),
+                                 queen.group_losses_json_v1(t.queue_id, t.consumer_group))
                              order by t.weight desc, t.consumer_group, t.queue), '[]'),
            (select count(*) from matching)
     into v_groups, v_total

@@ -28,7 +28,7 @@ as $$
                                                         'states', k.states, 'outcomes', k.outcomes,
             'noWorker', (select queen.seconds_since_v1(n.since)
                          from queen.queues q, queen.why_no_worker_v1(q, k.consumer_group) as n
-                         where q.id = k.id and (k.ready > 0 or exists (select from queen.missed_jobs_v1(k.id)))))), '[]'))
+                         where q.id = k.id and (k.ready > 0 or exists (select from queen.missed_jobs_v2(k.id)))))), '[]'))
     from (select m.* from measured m
           order by least(count(*) over (order by m.failed desc), count(*) over (order by m.ready desc), count(*) over (order by m.since)),
                    m.failed desc, m.id, m.consumer_group

@@ -6,7 +6,7 @@
 --             most five rows a queue, so the newest 5,000 rows are enough. Overdue timers, expired keys and
 --             the outbox are counted up to 10,000.
 --             Only a group that had ready jobs and a worker is checked again, so that its alert is not a minute late.
--- Tables:     stats, queue_metrics_minute, queues, pg_stat_activity,
+-- Tables:     stats, queue_metrics_minute, group_losses, log_groups, queues, pg_stat_activity,
 --             pg_prepared_xacts, those of metrics_overdue_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
@@ -34,6 +34,8 @@ as $$
         ('queen_queue_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the queue.'),
         ('queen_group_pending_messages', 'gauge', 'Messages that the group has not acknowledged.'),
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group.'),
+        ('queen_group_expired_messages_total', 'counter', 'Messages that an age limit deleted before the group had finished them.'),
+        ('queen_group_last_expiry_age_seconds', 'gauge', 'Time since an age limit last deleted such a message.'),
         ('queen_queue_no_consumer_seconds', 'gauge', 'Present while messages are ready in a queue that has no consumer: how long the oldest has been.'),
         ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
@@ -124,6 +126,20 @@ as $$
         join queen.queues q on q.id = e.key::uuid
         where s.topic = 'no_consumer'
         union all
+        select figure.family,
+               '{' || queen.prometheus_queue_v1(queue.name) || ','
+                   || queen.prometheus_label_v1('group', reader.consumer_group) || '}',
+               figure.value
+        from (select * from queen.group_losses latest
+              where latest.group_id <> 0 and latest.messages > 0
+              order by latest.lost_at desc limit 1000) as loss
+        join queen.log_groups reader on reader.id = loss.group_id
+        join queen.queues queue on queue.id = loss.queue_id
+        cross join lateral (values
+            ('queen_group_expired_messages_total', loss.messages),
+            ('queen_group_last_expiry_age_seconds', queen.seconds_since_v1(loss.lost_at)))
+            as figure (family, value)
+        union all
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all
         select b.prefix || 'oldest_pending_age_seconds', b.labels, b.age from backlog b
@@ -167,7 +183,7 @@ as $$
             from queen.queues q, queen.why_no_worker_v1(q, j.value ->> 'group') as n
             where q.id = (j.value ->> 'queue')::uuid and n.consumer_group is not distinct from j.value ->> 'group'))
             as seconds where (j.value #>> '{states,ready}')::bigint > 0
-                          or exists (select from queen.missed_jobs_v1((j.value ->> 'queue')::uuid)) offset 0) as w
+                          or exists (select from queen.missed_jobs_v2((j.value ->> 'queue')::uuid)) offset 0) as w
         where w.seconds is not null
         union all
         select 'queen_schedule_blocked_seconds',

@@ -12,7 +12,7 @@
 -- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, queue_unread_v1, jobs_cancelled_between_v1,
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
---             queue_fetches, backlog_minutes, backlog_changes, queue_losses (delete), those of retry_tallies_renew_v1
+--             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1
 --             and workers_purge_v1
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
@@ -157,9 +157,7 @@ begin
     delete from queen.backlog_minutes m where m.minute < c_minute - c_history;
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
-    delete from queen.queue_losses l
-    where l.queue_id in (select x.queue_id from queen.queue_losses x where x.lost_at < v_now - interval '1 hour'
-                         for update skip locked);
+    perform queen.group_losses_purge_v1();
     delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
     delete from queen.queue_sizes s where s.counted_at < v_now - interval '5 minutes' or not exists (select 1 from queen.queues q where q.id = s.queue_id);
 end

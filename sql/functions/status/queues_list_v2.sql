@@ -55,7 +55,7 @@ begin
             select least((select min(x.oldest) from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as x),
                          (select queen.queue_idle_oldest_v1(q.id) from queen.queue_idle_v1(q.id) as i where i.pending > 0)) as oldest,
                    exists (select from queen.why_no_worker_v1(q)) as no_worker
-            where p_count and (l.pending > 0 or exists (select from queen.missed_jobs_v1(q.id)))
+            where p_count and (l.pending > 0 or exists (select from queen.missed_jobs_v2(q.id)))
             offset 0) as o on true);
 end
 $$;

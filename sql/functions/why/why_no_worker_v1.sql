@@ -19,7 +19,7 @@ declare
     v_resting_at timestamptz; -- when the first message of a resting partition became ready
     v_group queen.log_groups;
     v_room record;
-    v_missed queen.missed_jobs;
+    v_missed queen.group_losses;
 begin
     if p_queue.paused or v_opened_at > c_late or not queen.queue_has_jobs_v1(p_queue) then
         return;
@@ -27,7 +27,7 @@ begin
     v_resting_at := queen.queue_idle_oldest_v1(p_queue.id)
                     + make_interval(secs => greatest(p_queue.delayed_processing, p_queue.window_buffer));
     if (v_resting_at is null and not exists (select from queen.log_listed_v1(p_queue.id, 0))
-        and not exists (select from queen.missed_jobs_v1(p_queue.id)))
+        and not exists (select from queen.missed_jobs_v2(p_queue.id)))
        or (select m.pop from queen.maintenance_get_v1() as m) then
         return;
     end if;
@@ -47,10 +47,10 @@ begin
             since := greatest(since, (select max(w.seen_at) from queen.workers_of_v1(p_queue.id, consumer_group) as w));
             continue when since > c_late;
         end if;
-        select * into v_missed from queen.missed_jobs_v1(p_queue.id) as m
-        where m.group_id = v_group.id and m.deleted_at > since;
+        select * into v_missed from queen.missed_jobs_v2(p_queue.id) as m
+        where m.group_id = v_group.id and m.missed_at > since;
         since := greatest(since, least(
-            c_now, v_missed.ready_at,
+            c_now, v_missed.missed_since,
             case when v_room.reason = 'max_concurrency' then queen.job_ready_since_v1(p_queue.id, consumer_group) end,
             (select u.ready_at from queen.queue_unread_v1(p_queue) as u where v_group.id = 0),
             (select v_resting_at from queen.groups_idle_v1(p_queue.id) as i
@@ -59,9 +59,9 @@ begin
              where c.consumer_group = v_group.consumer_group)));
         continue when since > c_late;
         ready := (queen.job_counts_v1(p_queue.id, consumer_group)).ready;
-        if ready > 0 or (v_missed.deleted_at is not null and not exists (
+        if ready > 0 or (v_missed.missed_at is not null and not exists (
             select from queen.workers_of_v1(p_queue.id, consumer_group) as w
-            where w.state = 'working' and w.seen_at > v_missed.deleted_at))
+            where w.state = 'working' and w.seen_at > v_missed.missed_at))
         then
             return next;
         end if;

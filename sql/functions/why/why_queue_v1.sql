@@ -125,7 +125,7 @@ begin
             'heldBackBy', (select g.consumer_group from by_group g where g.pending > 0
                            order by g.pending desc, g.consumer_group limit 1),
             'groups', (
-                select coalesce(json_agg(queen.json_extend_v1(json_build_object(
+                select coalesce(json_agg(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
                     'name', g.consumer_group, 'queueMode', g.consumer_group = '__QUEUE_MODE__', 'pending', g.pending,
                     'partitionsPending', g.partitions_pending, 'leases', g.leases,
                     'oldestSeconds', queen.seconds_since_v1(g.oldest), 'lastActiveAt', queen.time_text_v1(g.active_at)::json,
@@ -136,7 +136,8 @@ begin
                     'redeliveredIfRemoved', coalesce(r.redelivered, 0),
                     'skippedIfRemoved', coalesce(r.skipped, 0), 'removalExact', r.exact is not false),
                     case when g.retrying > 0
-                         then json_build_object('waitingRetries', g.retrying, 'nextRetryAt', queen.time_text_v1(g.next_at)::json) end)
+                         then json_build_object('waitingRetries', g.retrying, 'nextRetryAt', queen.time_text_v1(g.next_at)::json) end),
+                    queen.group_losses_json_v1(v_queue.id, g.consumer_group))
                     order by g.pending desc, g.consumer_group), '[]')
                 from by_group g left join queen.why_removals_v1(v_queue.id, p_metadata) as r using (consumer_group)),
             'total', case when exists (select from chosen c where c.only_offset is not null) then (select count(*) from behind)

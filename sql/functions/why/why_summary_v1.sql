@@ -3,9 +3,9 @@
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused, starved,
---             no_worker, worker_stuck, and schedules_blocked for each group
+--             no_worker, worker_stuck, and expired_unread and schedules_blocked for each group
 -- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1, why_worker_stuck_v1,
---             schedules_summary_v1 and schedules_blocked_v1 (read)
+--             why_expired_unread_v1, schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(p_queue queen.queues, p_retries boolean default false)
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
@@ -23,6 +23,8 @@ as $$
                   select w.state, null, w.finding from queen.why_flows_v1(p_queue.name) as w
                   union all
                   select 'flow_paused', null, w.finding from queen.why_flows_paused_v1(p_queue.name) as w
+                  union all
+                  select 'expired_unread', w.lost_at, w.finding from queen.why_expired_unread_v1(p_queue.id) as w
                   union all
                   select 'starved', w.since, w.finding from queen.why_starved_v1(p_queue) as w
                   union all

@@ -1,8 +1,8 @@
--- workers_purge_v1: forgets workers that are gone, the polls of deleted groups, and old missed jobs.
+-- workers_purge_v1: forgets workers that are gone, and the polls of deleted groups.
 --
 -- Algorithm:  reports read all workers of a queue, so a tenant keeps only its newest 100 lost ones.
 --             Older ones stay while their leases may be live, which would otherwise pass for those of a busy client.
--- Tables:     workers, worker_queues, worker_leases, defining_workers, list_polls, missed_jobs (delete),
+-- Tables:     workers, worker_queues, worker_leases, defining_workers, list_polls (delete),
 --             queues, log_groups (read)
 -- Locks:      the rows deleted, SKIP LOCKED
 create or replace function queen.workers_purge_v1()
@@ -28,8 +28,5 @@ as $$
         select x.ctid from queen.list_polls x
         where not exists (select from queen.log_groups g
                           where g.queue_id = x.queue_id and g.consumer_group = x.consumer_group)
-        for update skip locked));
-    delete from queen.missed_jobs m where m.ctid = any (array(
-        select x.ctid from queen.missed_jobs x where x.deleted_at < now() - queen.missed_jobs_window_v1()
         for update skip locked));
 $$;

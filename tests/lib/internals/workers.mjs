@@ -8,7 +8,7 @@ const TIMES = [
     ['consumer_groups_metadata', QUEUE, 'created_at'],
     ['list_polls', QUEUE, 'polled_at'],
     ['log_partitions', QUEUE, 'last_created_at', 'oldest_live_at', 'oldest_txn_at'],
-    ['missed_jobs', QUEUE, 'ready_at', 'deleted_at'],
+    ['group_losses', QUEUE, 'oldest', 'lost_at', 'missed_since', 'missed_at'],
     ['log_catalog', QUEUE, 'oldest_live_at'],
     ['log_totals', QUEUE, 'active_at'],
     ['log_segments', PARTITION, 'created_at'],

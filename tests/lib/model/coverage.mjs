@@ -42,7 +42,7 @@ const CASES = {
     extend: ['renewed', 'too late'],
     retry: ['exhausted and dead-lettered', 'exhausted and dropped', 'count restarted for another message', 'pause grew'],
     maxDeliveries: ['single delivery', 'message given up'],
-    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'failed message deleted'],
+    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'failed message deleted', 'expired unread'],
     replay: ['new copy', 'one copy for several dead letters', 'served by an earlier copy', 'copy of a copy'],
 };
 
@@ -75,7 +75,7 @@ const JOB_CASES = {
     position: ['completes under a named lease', 'completes under an unnamed lease', 'seek without a lease', 'seek after an expired lease'],
     clear: ['rows deleted'],
     'remove group': ['rows deleted'],
-    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'row deleted', 'copy deleted'],
+    retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'row deleted', 'copy deleted', 'expired unread'],
 };
 
 const WAKING_CHANGES = ['push', 'pushSeveral', 'complete', 'nack', 'endLease', 'expiry', 'seek', 'resume', 'raiseLimit'];

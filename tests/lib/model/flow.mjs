@@ -3,6 +3,7 @@
 export class Flow {
     paused = false;
     spent = []; // {at, count} for each delivery under a rateLimit
+    expiredUnread = 0; // the messages that age limits have deleted before the group had finished them
 
     constructor(queue, group) {
         Object.assign(this, { queue, group });

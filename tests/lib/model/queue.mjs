@@ -95,12 +95,29 @@ export class QueueModel {
         const cursors = this.cursorsOf(flow.group);
         const counts = countMoves(cursors, ({ log }) => log.start);
         for (const cursor of cursors) cursor.startAnew();
-        flow.spent = [];
+        Object.assign(flow, { spent: [], expiredUnread: 0 });
         return counts;
     }
 
+    /* The messages that the cursor's group has yet to finish. */
+    pendingOf({ head, log }) {
+        return Math.max(log.end - head, 0);
+    }
+
+    /* Whatever stops being pending as time passes has expired unread. */
     pass(seconds) {
+        const before = this.cursors.map((cursor) => this.pendingOf(cursor));
         this.now += seconds;
+        this.applyRetention();
+        this.cursors.forEach((cursor, i) => {
+            const lost = before[i] - this.pendingOf(cursor);
+            if (lost === 0 || cursor.flow.isRemoved) return;
+            cursor.flow.expiredUnread += lost;
+            this.saw('retention: expired unread');
+        });
+    }
+
+    applyRetention() {
         for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(({ next }) => next)));
         for (const cursor of this.cursors) cursor.forgetDeletedFailure();
     }

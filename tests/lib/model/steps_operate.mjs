@@ -8,8 +8,9 @@ import { GROUPS } from './tenant.mjs';
 const READY_STATES = ['lease_expired', 'retrying', 'waiting', 'crash_loop'];
 
 const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
-const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body}`;
-const listedText = ({ consumerGroup, partition, transactionId, data }) => `${consumerGroup}/${partition} ${transactionId} ${data}`;
+const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body ?? 'expired'}`;
+const listedText = ({ consumerGroup, partition, transactionId, data, payloadExpired }) => (
+    `${consumerGroup}/${partition} ${transactionId} ${payloadExpired ? 'expired' : data}`);
 
 export async function fetchFrom(t, log, offset) {
     return (await t.call('POST', '/fetch', { entries: [{ queue: t.queue, partition: log.name, offset }] })).entries[0];
@@ -138,6 +139,12 @@ export async function expectBacklogs(t) {
     for (const { heldState } of behind) t.model.saw(`why: ${heldState}`);
 }
 
+export async function expectLosses(t) {
+    const groups = await t.call('GET', `/consumer-groups${query({ queue: t.queue })}`);
+    const listed = ({ group }) => groups.find(({ name }) => name === group)?.expiredUnread ?? 0;
+    t.expect('expired unread', t.model.flows.map(listed), t.model.flows.map(({ expiredUnread }) => expiredUnread));
+}
+
 export async function inspect(t) {
     const { logs, counter } = t.model;
     for (const log of logs) {
@@ -146,6 +153,7 @@ export async function inspect(t) {
     }
     await expectBacklogs(t);
     await expectDeadLetters(t);
+    await expectLosses(t);
     const { results } = await t.call('POST', '/kv', { operations: [{ op: 'get', ns: t.namespace, key: 'counter' }] });
     t.expect('counter', results[0].value ?? 0, counter);
 }

@@ -144,7 +144,7 @@ export class JobQueueModel extends QueueModel {
             cursor.rows.dropped.clear();
             Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
         }
-        Object.assign(flow, { spent: [], isRemoved: true });
+        Object.assign(flow, { spent: [], expiredUnread: 0, isRemoved: true });
     }
 
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
@@ -165,8 +165,12 @@ export class JobQueueModel extends QueueModel {
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }
 
-    pass(seconds) {
-        this.now += seconds;
+    pendingOf({ head, log, rows }) {
+        const withoutRow = log.messages.slice(head).filter(({ offset }) => !rows.all.has(offset));
+        return withoutRow.length + rows.inState('ready', 'running', 'retrying').length;
+    }
+
+    applyRetention() {
         // Twice, because an age limit may delete the open job that held back completedRetentionSeconds.
         for (const log of [...this.logs, ...this.logs]) {
             const { start } = log, cursors = this.cursorsOn(log);

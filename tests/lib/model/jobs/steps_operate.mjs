@@ -2,6 +2,7 @@
 import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
+import { expectLosses } from '../steps_operate.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { followReleases } from './releases.mjs';
 import { listLetters, pop } from './steps_consume.mjs';
@@ -86,4 +87,5 @@ export async function replay(t) {
 export async function inspect(t) {
     await settleLetters(t);
     t.expect('dead letters', (await listLetters(t)).map(listedText).sort(), t.model.deadLetters.letters.map(letterText).sort());
+    await expectLosses(t);
 }
