@@ -13,4 +13,6 @@ on conflict (queue_id, group_id) do update
 set missed_since = least(loss.missed_since, excluded.missed_since),
     missed_at = greatest(loss.missed_at, excluded.missed_at);
 
+-- Its result has the type of the table.
+drop function if exists queen.missed_jobs_v1(uuid);
 drop table queen.queue_losses, queen.missed_jobs;
