@@ -19,9 +19,18 @@ const MAX_RECREATIONS = 2;
 
 /**
  * A request that creates the queue unless it exists. Concurrent calls share it.
- * @typedef {{ until: number, done: Promise<void> }} Creation
+ * @typedef {{ until: number, done: Promise<void>, sender: TaskQueue }} Creation
  */
 
+/**
+ * Whether any caller's request would have failed in the same way.
+ * @param {unknown} error
+ */
+function isBrokerAway(error) {
+    return hasStatus(error, 429, 503) || Object(error).name === 'TimeoutError';
+}
+
+/** Each call has its own. */
 export class TaskQueue {
     #broker;
     #name;
@@ -50,12 +59,19 @@ export class TaskQueue {
     async use(call) {
         let creation = this.#currentCreation();
         for (let recreations = 0; ; recreations++) {
-            await creation.done;
+            try {
+                await creation.done;
+            } catch (error) {
+                if (creation.sender === this || isBrokerAway(error)) throw error;
+                // The other caller's token may be at fault.
+                creation = this.#firstCreation();
+                await creation.done;
+            }
             try {
                 return await call();
             } catch (error) {
                 if (!isQueueMissing(error) || recreations === MAX_RECREATIONS) throw error;
-                creation = this.#creationAfter(creation);
+                creation = this.#creationAfter(creation, recreations + 1 < MAX_RECREATIONS);
             }
         }
     }
@@ -68,14 +84,22 @@ export class TaskQueue {
 
         // A queue that existed before most likely still does, so any failure is ignored.
         if (latest) return this.#keep(this.#create(LOOKUP).catch(() => {}));
+        return this.#firstCreation();
+    }
+
+    #firstCreation() {
         if (this.#options.encryptionEnabled) return this.#keep(this.#create());
         return this.#keep(this.#createUnlessAway());
     }
 
-    /** @param {Creation} outdated */
-    #creationAfter(outdated) {
+    /**
+     * @param {Creation} outdated
+     * @param {boolean} mayShare False for the last try, because a wrapper of fetch may send
+     *     another caller's request to another tenant.
+     */
+    #creationAfter(outdated, mayShare) {
         const latest = this.#creations.get(this.#name);
-        const isReplaced = latest && latest !== outdated;
+        const isReplaced = mayShare && latest && latest !== outdated;
         return isReplaced ? latest : this.#keep(this.#create());
     }
 
@@ -84,8 +108,7 @@ export class TaskQueue {
         try {
             await this.#create(FIRST_USE);
         } catch (error) {
-            const isAway = hasStatus(error, 429, 503) || Object(error).name === 'TimeoutError';
-            if (!isAway) throw error;
+            if (!isBrokerAway(error)) throw error;
             const creation = this.#creations.get(this.#name);
             if (creation) creation.until = performance.now() + UNANSWERED_MS;
         }
@@ -102,9 +125,11 @@ export class TaskQueue {
      * @returns {Creation}
      */
     #keep(done) {
-        const creation = { until: performance.now() + KEEP_MS, done };
+        const creation = { until: performance.now() + KEEP_MS, done, sender: this };
         this.#creations.set(this.#name, creation);
-        done.catch(() => this.#creations.delete(this.#name));
+        done.catch(() => {
+            if (this.#creations.get(this.#name) === creation) this.#creations.delete(this.#name);
+        });
         return creation;
     }
 }

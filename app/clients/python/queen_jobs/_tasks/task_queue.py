@@ -36,13 +36,16 @@ class TaskQueue:
         elif known_until < time.monotonic():
             await self._confirm()
 
-        for _ in range(MAX_RECREATIONS):
+        for recreation in range(1, MAX_RECREATIONS + 1):
             try:
                 return await call(self._broker)
             except QueenError as error:
                 if not is_queue_missing(error):
                     raise
-            await self._share(self._create)
+            if recreation < MAX_RECREATIONS:
+                await self._share(self._create)
+            else:  # A patch of httpx may send another caller's request to another tenant.
+                await self._create()
         return await call(self._broker)
 
     async def _confirm(self) -> None:
@@ -56,8 +59,7 @@ class TaskQueue:
         try:
             await self._create(FIRST_USE_SECONDS)
         except (QueenError, TimeoutError) as error:
-            is_refusal = isinstance(error, QueenError) and error.status not in (429, 503)
-            if is_refusal:
+            if not _is_broker_away(error):
                 raise
             self._trust_for(UNANSWERED_SECONDS)
 
@@ -81,7 +83,23 @@ class TaskQueue:
             request = loop.create_task(create())
             request.add_done_callback(lambda _: self._requests.discard(key))
             self._requests[key] = request
-        await asyncio.shield(request)
+            await asyncio.shield(request)
+            return
+        try:
+            await asyncio.shield(request)
+        except Exception as error:
+            if _is_broker_away(error):
+                raise
+        else:
+            return
+        await create()  # The other caller's token may be at fault.
+
+
+def _is_broker_away(error: Exception) -> bool:
+    """Whether any caller's request would have failed in the same way."""
+    if isinstance(error, QueenError):
+        return error.status in (429, 503)
+    return isinstance(error, TimeoutError)
 
 
 def _running_loop() -> asyncio.AbstractEventLoop | None:
