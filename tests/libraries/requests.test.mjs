@@ -48,7 +48,7 @@ for (const [name, install] of Object.entries(TRANSPORTS)) {
         async function setUp(t) {
             await install(t);
             const stub = await startStub(t);
-            const jobs = new Jobs({ url: stub.url });
+            const jobs = new Jobs({ url: stub.url, shareAdds: name === 'a wrapped fetch' || undefined });
             await times(4, () => read(stub.url)); // Leaves several idle connections.
             stub.requests = [];
             return { stub, add: (payload) => jobs.add('mail', payload) };

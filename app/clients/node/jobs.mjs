@@ -9,7 +9,7 @@ import {
     writeAndCheck,
 } from './client/calls.mjs';
 import { warnOfPool } from './client/database.mjs';
-import { checkId, checkOptions } from './client/input.mjs';
+import { checkBoolean, checkId, checkOptions } from './client/input.mjs';
 import { itemOf, requiredTimeOf, splitJob, timerOf } from './client/items.mjs';
 import { refuseTransactions } from './client/transaction_guard.mjs';
 import { pushInTransaction } from './client/transactions.mjs';
@@ -41,6 +41,9 @@ const DEFAULT_URL = 'http://127.0.0.1:6632';
  *     each request, and may be async.
  * @property {string | undefined} [group] The consumer group. The default is each queue's oldest.
  * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, if it is given.
+ * @property {boolean | undefined} [shareAdds] Whether concurrent adds may share a request. By
+ *     default they do, unless your code can change requests, as a wrapper of `fetch` can. Set it
+ *     to true only if that code treats all callers alike.
  */
 
 /** @typedef {ReturnType<typeof partsOf>} Parts */
@@ -78,15 +81,17 @@ export class Jobs {
             token = process.env.QUEEN_TOKEN,
             group,
             fetch,
+            shareAdds,
             ...others
         } = options;
         if (Object.keys(others).length > 0) {
             console.warn(
                 'Queen warns: new Jobs() ignores all but an object with ' +
-                    'url, token, group and fetch',
+                    'url, token, group, fetch and shareAdds',
             );
         }
-        this.#realParts = partsOf(new Broker(url, token, fetch), { group });
+        if (shareAdds != null) checkBoolean('shareAdds', shareAdds);
+        this.#realParts = partsOf(new Broker(url, token, fetch, shareAdds), { group });
         this.#parts = this.#realParts;
         refuseTransactions(this, { get: 2 });
     }

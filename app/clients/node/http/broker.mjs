@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { QueenError } from '../errors.mjs';
 import { cleanToken, withoutPassword, withoutToken } from './credentials.mjs';
-import { isFetchMocked } from './global_fetch.mjs';
+import { mayChangeRequests } from './global_fetch.mjs';
 import { fromJson, toJson } from './json.mjs';
 import { sleep } from './timers.mjs';
 import { isHangUp, sendRequest } from './transport.mjs';
@@ -51,6 +51,7 @@ export class Broker {
     #firstToken;
     #hasUsedFirstToken = false;
     #fetch;
+    #shareAdds;
     /** @type {Set<AbortController>} */
     #requests = new Set();
     #closing = new AbortController();
@@ -59,25 +60,32 @@ export class Broker {
      * @param {string} url
      * @param {Token} [token]
      * @param {typeof fetch} [send]
+     * @param {boolean} [shareAdds] the application's own decision
      */
-    constructor(url, token, send) {
+    constructor(url, token, send, shareAdds) {
         this.#url = url.replace(/\/+$/, '');
         this.#token = token;
         this.#fetch = send;
+        this.#shareAdds = shareAdds;
     }
 
     get url() {
         return this.#url;
     }
 
-    /** A mock must see each job, and a passed fetch may add the credentials of each caller. */
+    /** The fetch that the application has passed, if any. */
+    get fetch() {
+        return this.#fetch;
+    }
+
+    /** The application's code may be a mock, or may add the tenant or token of each caller. */
     get sharesAdds() {
-        return !this.#fetch && !isFetchMocked();
+        return this.#shareAdds ?? (!this.#fetch && !mayChangeRequests());
     }
 
     /** For background work. The copy can be closed by itself, and its requests have no spans. */
     copy() {
-        const copy = new Broker(this.#url, this.#token, this.#fetch);
+        const copy = new Broker(this.#url, this.#token, this.#fetch, this.#shareAdds);
         copy.isTraced = false;
         return copy;
     }
@@ -93,7 +101,7 @@ export class Broker {
      */
     forCall(task) {
         if (!task && !this.hasTokenFunction) return this;
-        const broker = new Broker(this.#url, this.#token, this.#fetch);
+        const broker = new Broker(this.#url, this.#token, this.#fetch, this.#shareAdds);
         broker.warn = this.warn;
         broker.task = task;
         return broker;

@@ -4,7 +4,7 @@ import { toJson } from './json.mjs';
 import { Lane } from './lane.mjs';
 import { pathOf } from './paths.mjs';
 import { wholeTurn } from './timers.mjs';
-import { isHangUp } from './transport.mjs';
+import { isHangUp, sendRequest } from './transport.mjs';
 
 const LOOKUP_SECONDS = 10;
 const SAFE_WINDOW_SECONDS = 120; // Covers a push, the look-up and the repeat.
@@ -27,8 +27,11 @@ const SAFE_WINDOW_SECONDS = 120; // Covers a push, the look-up and the repeat.
  * @property {boolean} plain whether the jobs have no time and no flow
  */
 
-/** @type {Map<string, Lane>} */
-const lanes = new Map();
+/**
+ * Each passed fetch has lanes of its own, because it may add its own credentials.
+ * @type {WeakMap<object, Map<string, Lane>>}
+ */
+const lanesByFetch = new WeakMap();
 
 /**
  * @param {Broker} broker
@@ -69,6 +72,7 @@ function kindOf({ flow, delaySeconds, deliverAt }) {
 function laneOf(target, kind) {
     const { broker, token, queue } = target;
     const key = [broker.url, broker.task, token, kind, queue].join('\n');
+    const lanes = lanesOf(broker.fetch ?? sendRequest);
     let lane = lanes.get(key);
     if (!lane) {
         lane = new Lane(
@@ -78,6 +82,16 @@ function laneOf(target, kind) {
         lanes.set(key, lane);
     }
     return lane;
+}
+
+/** @param {object} send */
+function lanesOf(send) {
+    let lanes = lanesByFetch.get(send);
+    if (!lanes) {
+        lanes = new Map();
+        lanesByFetch.set(send, lanes);
+    }
+    return lanes;
 }
 
 /**

@@ -34,10 +34,12 @@ R = TypeVar("R")
 DEFAULT_URL = "http://127.0.0.1:6632"
 
 
-def _broker_at(url: str | None, token: Token, *, blocks: bool) -> Broker:
+def _broker_at(url: str | None, token: Token, share_adds: bool | None, *, blocks: bool) -> Broker:
+    if not isinstance(share_adds, bool | None):
+        raise TypeError("share_adds must be True or False")
     url = url or os.environ.get("QUEEN_URL") or DEFAULT_URL
     token = token or os.environ.get("QUEEN_TOKEN")
-    return Broker(url, token, blocks=blocks)
+    return Broker(url, token, blocks=blocks, share_adds=share_adds)
 
 
 class Jobs(BlockingCalls):
@@ -48,12 +50,20 @@ class Jobs(BlockingCalls):
         token: A token, or a plain or async function that returns one for each request.
             The default is QUEEN_TOKEN.
         group: The consumer group. The default is each queue's oldest.
+        share_adds: Whether concurrent adds may share a request. By default they do, unless your
+            code can change requests, as a patch of httpx can. Set it to True only if that code
+            treats all callers alike.
     """
 
     def __init__(
-        self, url: str | None = None, token: Token = None, *, group: str | None = None
+        self,
+        url: str | None = None,
+        token: Token = None,
+        *,
+        group: str | None = None,
+        share_adds: bool | None = None,
     ) -> None:
-        super().__init__(Core(_broker_at(url, token, blocks=True), group))
+        super().__init__(Core(_broker_at(url, token, share_adds, blocks=True), group))
 
     @cached_property
     def tasks(self) -> dict[str, Task[Any, ..., Any]]:
@@ -195,12 +205,20 @@ class AsyncJobs(Calls):
         token: A token, or a plain or async function that returns one for each request.
             The default is QUEEN_TOKEN.
         group: The consumer group. The default is each queue's oldest.
+        share_adds: Whether concurrent adds may share a request. By default they do, unless your
+            code can change requests, as a patch of httpx can. Set it to True only if that code
+            treats all callers alike.
     """
 
     def __init__(
-        self, url: str | None = None, token: Token = None, *, group: str | None = None
+        self,
+        url: str | None = None,
+        token: Token = None,
+        *,
+        group: str | None = None,
+        share_adds: bool | None = None,
     ) -> None:
-        super().__init__(Core(_broker_at(url, token, blocks=False), group))
+        super().__init__(Core(_broker_at(url, token, share_adds, blocks=False), group))
 
     @cached_property
     def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:

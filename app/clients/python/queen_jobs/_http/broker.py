@@ -27,7 +27,7 @@ from .credentials import (
     without_secret,
 )
 from .encoding import to_json
-from .patches import HTTPX, Patch, patch_of
+from .patches import may_change_requests
 from .transport import is_hang_up, send
 from .untraced import untraced
 
@@ -64,12 +64,15 @@ def backoff_seconds(failures: int) -> float:
 
 
 class Broker:
-    def __init__(self, url: str, token: Token, *, blocks: bool) -> None:
+    def __init__(
+        self, url: str, token: Token, *, blocks: bool, share_adds: bool | None = None
+    ) -> None:
         self._url, self._basic = split_url(url.strip().rstrip("/"))
         self._token = token
         # Where an async token function runs, if not in the caller's loop.
         self.token_loop: asyncio.AbstractEventLoop | None = None
         self.blocks = blocks
+        self.share_adds = share_adds  # The application's own decision.
         self.is_traced = True
         # Marks all requests as those of a task, so that none creates an ordered queue.
         self.task: TaskKind | None = None
@@ -106,9 +109,11 @@ class Broker:
     def url(self) -> str:
         return self._url
 
-    def is_mocked(self) -> bool:
-        """Whether a test answers the requests. The fake has no URL."""
-        return not self._url or patch_of(HTTPX) is Patch.MOCK
+    def may_share_adds(self) -> bool:
+        """The application's code may be a mock, or may add the tenant or token of each caller."""
+        if self.share_adds is None:
+            return not may_change_requests(blocks=self.blocks)
+        return self.share_adds
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
         """Returns the header for one request. A token function is called for each."""

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Any
 from urllib.error import URLError
 
-from .._errors import QueenError, is_not_found
+from .._errors import is_not_found
 from .broker import Broker
 from .encoding import path_of, to_json
 from .lanes import Add, Results, share
@@ -28,7 +28,7 @@ class Push:
 
 async def send_push(broker: Broker, push: Push) -> Results:
     """Returns the broker's result for each item."""
-    if broker.is_mocked():  # A mock must see each job.
+    if not broker.url:  # A fake.
         return list(await broker.request("POST", "push", {"items": json.loads(push.json)}))
     text = push.json[1:-1]
     authorization = await broker.authorization()
@@ -40,8 +40,8 @@ async def send_push(broker: Broker, push: Push) -> Results:
     kind = _kind_of(item)
     target = _Target(broker, push.queue, authorization, kind == "plain")
     names = item["transactionId"], str(item.get("uniqueKey", item["transactionId"]))
-    lane = broker.url, broker.task, authorization, push.queue, kind
-    return await share(lane, Add(text, names, target.post, broker.blocks))
+    lane = broker.url, broker.share_adds, broker.task, authorization, push.queue, kind
+    return await share(lane, Add(text, names, target.post, broker.may_share_adds, broker.blocks))
 
 
 def _kind_of(item: dict[str, Any]) -> str:
@@ -85,6 +85,6 @@ class _Target:
             options = (await self.broker.send(request))["options"]
             has_window: bool = options["dedupWindowSeconds"] >= SAFE_WINDOW_SECONDS
             may_postpone = not self.is_plain and options["postponeByPush"]
-        except (OSError, QueenError, KeyError) as error:
+        except Exception as error:  # A mock may raise anything.
             return is_not_found(error)  # A push creates a missing queue with a dedup window.
         return has_window and not may_postpone

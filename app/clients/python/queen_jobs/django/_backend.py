@@ -68,8 +68,8 @@ def _bad_id_as_unknown(result_id: str) -> Iterator[None]:
 class Backend(BaseTaskBackend):
     """Stores Django's tasks in Queen. `manage.py queen_worker` runs them.
 
-    Its OPTIONS are URL, TOKEN, DATABASE, QUEUE_PER_TASK, QUEUE_OPTIONS and TASK_OPTIONS.
-    In Django's tests it keeps tasks in memory; see `results`, `run` and `clear`.
+    Its OPTIONS are URL, TOKEN, SHARE_ADDS, DATABASE, QUEUE_PER_TASK, QUEUE_OPTIONS and
+    TASK_OPTIONS. In Django's tests it keeps tasks in memory; see `results`, `run` and `clear`.
 
     Example::
 

@@ -14,12 +14,16 @@ from ._running import run_plain, span_subject_of
 from ._settings import Options, check_settings, configuring, route_options_of
 
 
+def _client_of(options: Options) -> Jobs:
+    return Jobs(options.get("URL"), options.get("TOKEN"), share_adds=options.get("SHARE_ADDS"))
+
+
 class Queues:
     def __init__(self, alias: str, names: Collection[str], options: Options, *, fake: bool) -> None:
         """`names` are those of Django's queues."""
         with configuring(f"TASKS[{alias!r}]"):
             check_settings(names, options)
-            self.jobs = FakeJobs() if fake else Jobs(options.get("URL"), options.get("TOKEN"))
+            self.jobs = FakeJobs() if fake else _client_of(options)
         self.alias = alias
         self.options = options
         self.is_per_task = options.get("QUEUE_PER_TASK", False)

@@ -19,6 +19,7 @@ from ._task import options_of
 class Options(TypedDict, total=False):
     URL: str
     TOKEN: Token
+    SHARE_ADDS: bool
     DATABASE: str  # The one that has the schema queen.
     QUEUE_PER_TASK: bool
     QUEUE_OPTIONS: Mapping[str, Mapping[str, Any]]
