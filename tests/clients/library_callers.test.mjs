@@ -17,6 +17,8 @@ describe('the callers of the Python package', { timeout: 600000 }, () => {
         return run(python, ['-m', 'unittest', module], { env: { ...process.env, PYTHONPATH, QUEEN_URL: context.instance.url, ...env } });
     }
 
+    it('passes test_client_methods.py', () => unittest('test_client_methods'));
+
     it('passes test_request_owners.py', async () => {
         const tenants = await Promise.all(Array.from({ length: 5 }, () => tokenOf(randomUUID())));
         const tenant = randomUUID();

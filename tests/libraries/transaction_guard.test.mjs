@@ -1,4 +1,4 @@
-// In Node, a call that cannot join a transaction rejects one before it sends anything.
+// In Node, a write that cannot join a transaction rejects one before it sends anything.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FakeJobs, Jobs } from '../../app/clients/node/index.mjs';
@@ -12,8 +12,6 @@ const tx = { query: () => assert.fail('a statement was sent') };
 const COMMON = {
     cancel: ['id'],
     retry: ['id'],
-    get: ['id'],
-    wait: ['id'],
     move: ['id', LATER],
     debounce: ['key', 1, LATER],
     schedule: ['key', 1, HOURLY],
@@ -21,12 +19,8 @@ const COMMON = {
 };
 const OF_TASK = {
     ...COMMON,
-    list: [],
     pause: [],
     resume: [],
-    isPaused: [],
-    counts: [],
-    workers: [],
     clear: [],
     add: [1, {}],
 };
@@ -36,7 +30,6 @@ const BY_NAME = {
     add: [1],
     addOrFind: [1],
     addMany: [[{ payload: 1 }]],
-    flow: [],
 };
 
 async function assertRefuses(call, values) {

@@ -11,7 +11,7 @@ import {
 import { warnOfPool } from './client/database.mjs';
 import { checkBoolean, checkId, checkOptions } from './client/input.mjs';
 import { itemOf, requiredTimeOf, splitJob, timerOf } from './client/items.mjs';
-import { refuseTransactions } from './client/transaction_guard.mjs';
+import { ignoreTransactions, refuseTransactions } from './client/transaction_guard.mjs';
 import { pushInTransaction } from './client/transactions.mjs';
 import { endpoint } from './execution/endpoint.mjs';
 import { Broker } from './http/broker.mjs';
@@ -93,7 +93,10 @@ export class Jobs {
         if (shareAdds != null) checkBoolean('shareAdds', shareAdds);
         this.#realParts = partsOf(new Broker(url, token, fetch, shareAdds), { group });
         this.#parts = this.#realParts;
-        refuseTransactions(this, { get: 2 });
+        // Programs may call get without its object.
+        Reflect.set(this, 'get', (/** @type {unknown[]} */ ...values) =>
+            Object.getPrototypeOf(this).get.apply(this, values),
+        );
     }
 
     /**
@@ -289,7 +292,6 @@ export class Jobs {
         return answer.deleted;
     }
 
-    // A field rather than a method, because programs may call it without its object.
     /**
      * Reads a job's state, progress and result.
      * @param {string} queue The queue's name.
@@ -297,10 +299,10 @@ export class Jobs {
      * @returns {Promise<Job | null>} Null if there is no such job.
      * @throws `QueenError` if the broker refuses the request.
      */
-    get = (queue, id) => {
+    get(queue, id) {
         checkId(id, 'warn');
         return readJob(this.#parts, queue, id);
-    };
+    }
 
     /**
      * Counts and lists the unfinished and failed jobs of a flow.
@@ -381,8 +383,7 @@ refuseTransactions(Jobs.prototype, {
     move: 3,
     schedule: 4,
     unschedule: 2,
-    flow: 2,
-    wait: 2,
     cancel: 2,
     retry: 2,
 });
+ignoreTransactions(Jobs.prototype, { get: 2, wait: 2, flow: 1 });

@@ -1,4 +1,5 @@
 // JavaScript ignores extra arguments. A call that ignored `{ tx }` would survive a rollback.
+// A read changes nothing, so it only warns.
 import { isTransaction } from './database.mjs';
 
 /**
@@ -17,6 +18,39 @@ export function refuseTransactions(owner, methods) {
             },
         });
     }
+}
+
+/**
+ * Makes reads drop a transaction, with a warning.
+ * @param {Record<string, any>} owner An instance or a prototype.
+ * @param {Record<string, number>} methods For each, how many leading arguments are names.
+ */
+export function ignoreTransactions(owner, methods) {
+    for (const [name, names] of Object.entries(methods)) {
+        owner[name] = new Proxy(owner[name], {
+            apply(method, self, values) {
+                if (values.slice(names).some(holdsTransaction)) warnOfRead(name);
+                const rest = values.slice(names).map(withoutTransaction);
+                return Reflect.apply(method, self, [...values.slice(0, names), ...rest]);
+            },
+        });
+    }
+}
+
+/** @param {string} name */
+function warnOfRead(name) {
+    console.warn(`Queen warns: ${name} ignores tx, so it sees only what has been committed`);
+}
+
+/**
+ * @param {any} value
+ * @returns {unknown} Undefined if it has nothing else, so that the parameter's default applies.
+ */
+function withoutTransaction(value) {
+    if (isTransaction(value)) return undefined;
+    if (!('tx' in Object(value))) return value;
+    const others = Object.entries(value).filter(([option]) => option !== 'tx');
+    return others.length > 0 ? Object.fromEntries(others) : undefined;
 }
 
 /** @param {unknown} value */

@@ -10,7 +10,7 @@ import {
     isQueuePaused,
     listWorkers,
 } from '../client/queue_calls.mjs';
-import { refuseTransactions } from '../client/transaction_guard.mjs';
+import { ignoreTransactions, refuseTransactions } from '../client/transaction_guard.mjs';
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
@@ -472,9 +472,6 @@ refuseTransactions(Task.prototype, {
     addOrFind: 2,
     addMany: 2,
     debounce: 3,
-    get: 1,
-    wait: 1,
-    list: 1,
     move: 2,
     cancel: 1,
     retry: 1,
@@ -482,10 +479,15 @@ refuseTransactions(Task.prototype, {
     unschedule: 1,
     pause: 0,
     resume: 0,
+    clear: 0,
+});
+ignoreTransactions(Task.prototype, {
+    get: 1,
+    wait: 1,
+    list: 0,
     isPaused: 0,
     counts: 0,
     workers: 0,
-    clear: 0,
 });
 
 /**

@@ -93,7 +93,7 @@ class Jobs(BlockingCalls):
 
             send.add({"to": "ada@example.com"})
         """
-        return decorator_of(Task, self._core, self.tasks, name, options)
+        return decorator_of(Task, self, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[FakeJobs]":
         """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.
@@ -248,7 +248,7 @@ class AsyncJobs(Calls):
 
             await send.add({"to": "ada@example.com"})
         """
-        return decorator_of(AsyncTask, self._core, self.tasks, name, options)
+        return decorator_of(AsyncTask, self, self.tasks, name, options)
 
     def fake(self) -> "AbstractContextManager[AsyncFakeJobs]":
         """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.

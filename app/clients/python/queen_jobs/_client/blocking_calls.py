@@ -8,6 +8,7 @@ from .._http.broker import complete
 from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .calls import Calls
 from .core import Core
+from .transactions import ignoring_tx
 
 
 class BlockingCalls:
@@ -286,6 +287,7 @@ class BlockingCalls:
         """
         return complete(self._calls.unschedule(queue, key))
 
+    @ignoring_tx
     def get(self, queue: str, id: str) -> Job | None:
         """Reads a job's state, progress and result.
 
@@ -302,6 +304,7 @@ class BlockingCalls:
         """
         return complete(self._calls.get(queue, id))
 
+    @ignoring_tx
     def flow(
         self,
         key: str,
@@ -324,6 +327,7 @@ class BlockingCalls:
         """
         return complete(self._calls.flow(key, state=state, limit=limit, after=after))
 
+    @ignoring_tx
     def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until a job is completed, dead or cancelled.
 

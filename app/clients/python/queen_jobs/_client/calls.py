@@ -14,7 +14,7 @@ from .._http.shared_adds import Push
 from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .core import Core, store
 from .input import camel_case, check_new_job, item_of, time_of, timer_of
-from .transactions import push_statement
+from .transactions import ignoring_tx, push_statement
 
 # The pause between the polls of a wait. The broker answers at once if there is no such queue.
 MISSING_QUEUE_SECONDS = 0.25
@@ -286,6 +286,7 @@ class Calls:
         answer = await self._core.broker.request("DELETE", path_of("schedules", queue, key))
         return bool(answer["deleted"])
 
+    @ignoring_tx
     async def get(self, queue: str, id: str) -> Job | None:
         """Reads a job's state, progress and result.
 
@@ -302,6 +303,7 @@ class Calls:
         """
         return await self._read(queue, id, {})
 
+    @ignoring_tx
     async def flow(
         self,
         key: str,
@@ -331,6 +333,7 @@ class Calls:
             job["payload"] = job.get("data")
         return status
 
+    @ignoring_tx
     async def wait(self, queue: str, id: str, seconds: float = 30) -> Job | None:
         """Waits until a job is completed, dead or cancelled.
 

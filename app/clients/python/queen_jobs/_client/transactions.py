@@ -1,10 +1,15 @@
-"""The statements that add jobs in the application's transaction."""
+"""The statements that add jobs in the application's transaction. Reads cannot join it."""
 
-from typing import Any
+import functools
+import inspect
+from collections.abc import Callable
+from typing import Any, TypeVar, cast
 
+from .._errors import log
 from .._http.encoding import to_json
 
 Statement = tuple[str, tuple[object, ...]]  # The query and its values.
+Read = TypeVar("Read", bound=Callable[..., Any])
 
 ID_AND_TIME = "%s::text, %s::float8, %s::text::timestamptz"
 PUSH = f"select queen.push(%s::text, %s::text, %s::text, {ID_AND_TIME})"
@@ -36,3 +41,21 @@ def add_statement(queue: str, items: list[dict[str, Any]]) -> Statement:
         options = {name: item[name] for name in item if name not in ("queue", "payload")}
         rows.append([to_json(item["payload"]), {**options, "jobQueue": True}])
     return ADD_ALL, (queue, to_json(rows))
+
+
+def ignoring_tx(read: Read) -> Read:
+    """Makes a plain or async method drop the option `tx`, with a warning."""
+
+    @functools.wraps(read)
+    def call(*args: object, tx: object = None, **options: object) -> Any:
+        if tx is not None:
+            log.warning(
+                "Queen warns: %s ignores tx, so it sees only what has been committed", read.__name__
+            )
+        return read(*args, **options)
+
+    @functools.wraps(read)
+    async def call_async(*args: object, **options: object) -> Any:
+        return await call(*args, **options)
+
+    return cast(Read, call_async if inspect.iscoroutinefunction(read) else call)

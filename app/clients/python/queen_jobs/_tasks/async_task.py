@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import inspect
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any, TypeVar
@@ -11,7 +12,7 @@ from .._checks import check_names
 from .._client import queue_calls
 from .._client.core import store
 from .._client.input import check_new_job, headers_of, item_of, timer_of
-from .._client.transactions import add_statement
+from .._client.transactions import add_statement, ignoring_tx
 from .._http.broker import Broker
 from .._http.encoding import name_of, path_of, to_json
 from .._http.shared_adds import Push
@@ -150,6 +151,7 @@ class AsyncTask(BaseTask[T, P, R]):
         await self._request("POST", "timers", [timer])
         return name_of(key)
 
+    @ignoring_tx
     async def get(self, id: str) -> TaskJob[T] | None:
         """Reads a job's state, progress and result.
 
@@ -163,9 +165,10 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        job = await self._calls.get(self.name, id)
+        job = await _answer_of(self._client.get(self.name, id))
         return task_job_of(self._definition, job) if job else None
 
+    @ignoring_tx
     async def wait(self, id: str, seconds: float = 30) -> TaskJob[T] | None:
         """Waits until a job is completed, dead or cancelled.
 
@@ -186,9 +189,10 @@ class AsyncTask(BaseTask[T, P, R]):
             if job and job["state"] == "completed":
                 print(job["result"])
         """
-        job = await self._calls.wait(self.name, id, seconds)
+        job = await _answer_of(self._client.wait(self.name, id, seconds))
         return task_job_of(self._definition, job) if job else None
 
+    @ignoring_tx
     async def list(
         self, *, state: State | None = None, limit: int | None = None, after: str | None = None
     ) -> TaskPage[T]:
@@ -224,7 +228,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await self._calls.move(self.name, id, **time)
+        return await _answer_of(self._client.move(self.name, id, **time))
 
     async def cancel(self, id: str) -> bool:
         """Cancels a job, even if it is running.
@@ -239,7 +243,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await self._calls.cancel(self.name, id)
+        return await _answer_of(self._client.cancel(self.name, id))
 
     async def retry(self, id: str) -> bool:
         """Runs a dead job again, with all its retries.
@@ -256,7 +260,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await self._calls.retry(self.name, id)
+        return await _answer_of(self._client.retry(self.name, id))
 
     async def schedule(self, key: str, payload: T, **options: Unpack[Recurrence]) -> None:
         """Adds a job at recurring times, until `unschedule`.
@@ -300,7 +304,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await self._calls.unschedule(self.name, key)
+        return await _answer_of(self._client.unschedule(self.name, key))
 
     async def pause(self) -> None:
         """Stops the delivery of this task's jobs to all workers, until `resume`.
@@ -322,6 +326,7 @@ class AsyncTask(BaseTask[T, P, R]):
         """
         await self._set_paused(False)
 
+    @ignoring_tx
     async def is_paused(self) -> bool:
         """Tells whether a pause keeps workers from getting this task's jobs.
 
@@ -335,6 +340,7 @@ class AsyncTask(BaseTask[T, P, R]):
         """
         return await queue_calls.is_queue_paused(await self._core.callers.current(), self.name)
 
+    @ignoring_tx
     async def counts(self) -> TaskCounts:
         """Counts the task's jobs in each state.
 
@@ -344,6 +350,7 @@ class AsyncTask(BaseTask[T, P, R]):
         """
         return await queue_calls.count_jobs(await self._core.callers.current(), self.name)
 
+    @ignoring_tx
     async def workers(self) -> builtins.list[TaskWorker]:
         """Lists the live workers of this task, in all processes.
 
@@ -412,6 +419,11 @@ class AsyncTask(BaseTask[T, P, R]):
             return await self._with_queue(lambda broker: store(broker, push))
         await self._core.execute(tx, add_statement(self.name, items), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
+
+
+async def _answer_of(call: Answer | Awaitable[Answer]) -> Answer:
+    """A task calls its client's public methods, which a subclass or a mock may have replaced."""
+    return await call if inspect.isawaitable(call) else call
 
 
 def _copy_of(body: object) -> Any:

@@ -7,8 +7,8 @@ import inspect
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
+from .._client.blocking_calls import BlockingCalls
 from .._client.calls import Calls
-from .._client.core import Core
 from .._task_types import (
     TaskOptions,
 )
@@ -17,15 +17,20 @@ from .definition import Definition
 T = TypeVar("T")  # The payload.
 P = ParamSpec("P")  # The function's other parameters.
 R = TypeVar("R")
+Client = Calls | BlockingCalls
 
 
 class BaseTask(Generic[T, P, R]):
     def __init__(
-        self, core: Core, name: str, function: Callable[Concatenate[T, P], R], options: TaskOptions
+        self,
+        client: Client,
+        name: str,
+        function: Callable[Concatenate[T, P], R],
+        options: TaskOptions,
     ) -> None:
-        self._definition = Definition(core, name, function, options)
-        self._core = core
-        self._calls = Calls(core)
+        self._client = client
+        self._core = client._core  # noqa: SLF001
+        self._definition = Definition(self._core, name, function, options)
         self.name: str = self._definition.name
         self.options: TaskOptions = options
         self.function: Callable[..., R] = function
@@ -55,8 +60,12 @@ def definition_of(task: AnyTask) -> Definition:
     return task._definition  # noqa: SLF001
 
 
+def client_of(task: AnyTask) -> Client:
+    return task._client  # noqa: SLF001
+
+
 def decorator_of(
-    kind: type[SomeTask], core: Core, tasks: dict[str, Any], name: str, options: TaskOptions
+    kind: type[SomeTask], client: Client, tasks: dict[str, Any], name: str, options: TaskOptions
 ) -> Callable[[Any], SomeTask]:
     """A function may be defined again, as when its module is reloaded."""
     if not isinstance(name, str):
@@ -68,7 +77,7 @@ def decorator_of(
             raise ValueError(
                 f"the task {name} is defined twice; the first has {tasks[name].function!r}"
             )
-        task = kind(core, name, function, options)
+        task = kind(client, name, function, options)
         tasks[name] = task
         return task
 

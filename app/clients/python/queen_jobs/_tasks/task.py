@@ -6,6 +6,7 @@ import builtins
 import functools
 from collections.abc import Iterable, Mapping
 
+from .._client.transactions import ignoring_tx
 from .._http.broker import complete
 from .._task_types import (
     AddOptions,
@@ -29,7 +30,7 @@ class Task(BaseTask[T, P, R]):
 
     @functools.cached_property
     def _async(self) -> AsyncTask[T, P, R]:
-        return AsyncTask(self._core, self.name, self.function, self.options)
+        return AsyncTask(self._client, self.name, self.function, self.options)
 
     def add(self, payload: T, **options: Unpack[AddOptions]) -> str:
         """Adds a job.
@@ -126,6 +127,7 @@ class Task(BaseTask[T, P, R]):
         """
         return complete(self._async.debounce(key, payload, headers=headers, **time))
 
+    @ignoring_tx
     def get(self, id: str) -> TaskJob[T] | None:
         """Reads a job's state, progress and result.
 
@@ -141,6 +143,7 @@ class Task(BaseTask[T, P, R]):
         """
         return complete(self._async.get(id))
 
+    @ignoring_tx
     def wait(self, id: str, seconds: float = 30) -> TaskJob[T] | None:
         """Waits until a job is completed, dead or cancelled.
 
@@ -163,6 +166,7 @@ class Task(BaseTask[T, P, R]):
         """
         return complete(self._async.wait(id, seconds))
 
+    @ignoring_tx
     def list(
         self, *, state: State | None = None, limit: int | None = None, after: str | None = None
     ) -> TaskPage[T]:
@@ -289,6 +293,7 @@ class Task(BaseTask[T, P, R]):
         """
         complete(self._async.resume())
 
+    @ignoring_tx
     def is_paused(self) -> bool:
         """Tells whether a pause keeps workers from getting this task's jobs.
 
@@ -302,6 +307,7 @@ class Task(BaseTask[T, P, R]):
         """
         return complete(self._async.is_paused())
 
+    @ignoring_tx
     def counts(self) -> TaskCounts:
         """Counts the task's jobs in each state.
 
@@ -311,6 +317,7 @@ class Task(BaseTask[T, P, R]):
         """
         return complete(self._async.counts())
 
+    @ignoring_tx
     def workers(self) -> builtins.list[TaskWorker]:
         """Lists the live workers of this task, in all processes.
 

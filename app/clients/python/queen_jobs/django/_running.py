@@ -16,7 +16,7 @@ from django.utils import timezone
 
 from .._errors import PermanentError, error_text, log
 from .._http.encoding import to_json
-from .._tasks.base import AnyTask, definition_of
+from .._tasks.base import AnyTask, client_of
 from .._tasks.task import Task
 from .._tasks.task_handlers import handler_of, record_of
 from .._types import Around, RunningJob, is_real, postponement_of
@@ -151,8 +151,8 @@ def span_subject_of(route: Route, payload: object) -> str:
 def record_for(route: Route, plain: AnyTask, around: Around | None) -> QueueWork:
     """In a worker, async tasks share one event loop, and so can share clients."""
     record = record_of(plain, around)
-    core = definition_of(plain).core
-    in_loop = handler_of(Task(core, route.name, partial(_run_async, route), {}), around)
+    client = client_of(plain)
+    in_loop = handler_of(Task(client, route.name, partial(_run_async, route), {}), around)
 
     def handle(payload: object, job: RunningJob) -> object:
         task = _task_of(route, payload)
