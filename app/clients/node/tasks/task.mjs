@@ -1,12 +1,11 @@
 // A task: a queue's name, payload type and options, with the calls of that queue.
-import { addJobs, listJobs } from '../client/calls.mjs';
+import { addJobs } from '../client/calls.mjs';
 import { warnOfPool } from '../client/database.mjs';
 import { headersOf } from '../client/headers.mjs';
 import { checkHandlers, checkOptions } from '../client/input.mjs';
 import { itemOf, JOB_OPTIONS, splitJob, timerOf } from '../client/items.mjs';
 import {
     cancelWaitingJobs,
-    countJobs,
     isQueuePaused,
     listWorkers,
 } from '../client/queue_calls.mjs';
@@ -14,6 +13,7 @@ import { ignoreTransactions, refuseTransactions } from '../client/transaction_gu
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
 import { pathOf } from '../http/paths.mjs';
+import { countAllJobs, findJob, listAllJobs, namesOf } from './former_names.mjs';
 import { checkPayload, parsePayload } from './schema.mjs';
 import { definitionOf, scheduleOf } from './task_options.mjs';
 import { TaskQueue } from './task_queue.mjs';
@@ -86,6 +86,7 @@ export class Task {
     #client;
     #options;
     #definition;
+    #names;
 
     /**
      * Applications call `jobs.define()` instead.
@@ -95,6 +96,7 @@ export class Task {
      */
     constructor(client, name, options) {
         this.#definition = definitionOf(name, options);
+        this.#names = namesOf(name, options.formerNames ?? []);
         this.#client = client;
         this.#options = { ...options };
         /**
@@ -129,6 +131,7 @@ export class Task {
             priority: priority ?? 0,
             handler: this.#withSchema(handler),
             definition: this.#definition,
+            formerQueues: this.#names.slice(1),
         };
     }
 
@@ -214,7 +217,7 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     async get(id) {
-        const job = await this.#client.jobs.get(this.name, id);
+        const { job } = await findJob(this.#client.jobs, this.#names, id);
         return job && taskJobOf(job);
     }
 
@@ -229,7 +232,7 @@ export class Task {
      * if (job?.state === 'completed') console.log(job.result);
      */
     async wait(id, seconds) {
-        const job = await this.#client.jobs.wait(this.name, id, seconds);
+        const job = await this.#inQueueOf(id, (queue) => this.#client.jobs.wait(queue, id, seconds));
         return job && taskJobOf(job);
     }
 
@@ -245,9 +248,8 @@ export class Task {
      */
     async list(options = {}) {
         checkOptions(options, 'state', 'limit', 'after');
-        const page = await listJobs(this.#client.parts(), this.name, options);
-        const jobs = page.jobs.map((job) => taskJobOf({ ...job, queue: this.name }));
-        return { jobs, nextAfter: page.nextAfter };
+        const { jobs, nextAfter } = await listAllJobs(this.#client.parts(), this.#names, options);
+        return { jobs: jobs.map(taskJobOf), nextAfter };
     }
 
     /**
@@ -259,7 +261,7 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     move(id, when) {
-        return this.#client.jobs.move(this.name, id, when);
+        return this.#inQueueOf(id, (queue) => this.#client.jobs.move(queue, id, when));
     }
 
     /**
@@ -269,7 +271,7 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     cancel(id) {
-        return this.#client.jobs.cancel(this.name, id);
+        return this.#inQueueOf(id, (queue) => this.#client.jobs.cancel(queue, id));
     }
 
     /**
@@ -280,7 +282,7 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     retry(id) {
-        return this.#client.jobs.retry(this.name, id);
+        return this.#inQueueOf(id, (queue) => this.#client.jobs.retry(queue, id));
     }
 
     /**
@@ -298,6 +300,7 @@ export class Task {
         const schedule = scheduleOf(copy, options);
         await this.#check(copy);
         await this.#request('PUT', pathOf('schedules', this.name, key), schedule);
+        for (const queue of this.#names.slice(1)) await this.#client.jobs.unschedule(queue, key);
     }
 
     /**
@@ -306,8 +309,9 @@ export class Task {
      * @returns {Promise<boolean>} False if there was no such schedule.
      * @throws `QueenError` if the broker refuses the request.
      */
-    unschedule(key) {
-        return this.#client.jobs.unschedule(this.name, key);
+    async unschedule(key) {
+        const deleted = await this.#inAllQueues((queue) => this.#client.jobs.unschedule(queue, key));
+        return deleted.some(Boolean);
     }
 
     /**
@@ -315,16 +319,16 @@ export class Task {
      * @throws `Error` if the queue is protected, and the token is not an admin's.
      * @throws `QueenError` if the broker refuses the request.
      */
-    pause() {
-        return this.#setPaused(true);
+    async pause() {
+        await this.#inAllQueues((queue) => this.#setPaused(queue, true));
     }
 
     /**
      * Lets workers get this task's jobs again after `pause`.
      * @throws The errors of `pause`.
      */
-    resume() {
-        return this.#setPaused(false);
+    async resume() {
+        await this.#inAllQueues((queue) => this.#setPaused(queue, false));
     }
 
     /**
@@ -333,8 +337,9 @@ export class Task {
      *     `resume` does not lift that pause.
      * @throws `QueenError` if the broker refuses the request.
      */
-    isPaused() {
-        return isQueuePaused(this.#client.parts(), this.name);
+    async isPaused() {
+        const paused = await this.#inAllQueues((queue) => isQueuePaused(this.#client.parts(), queue));
+        return paused.some(Boolean);
     }
 
     /**
@@ -345,7 +350,7 @@ export class Task {
      * const { ready, running, dead } = await mail.counts();
      */
     counts() {
-        return countJobs(this.#client.parts(), this.name);
+        return countAllJobs(this.#client.parts(), this.#names);
     }
 
     /**
@@ -368,18 +373,42 @@ export class Task {
     async clear(...none) {
         // A filter that was ignored would cancel more than the caller wants.
         if (none.length > 0) throw new TypeError('clear takes no arguments');
-        return cancelWaitingJobs(this.#client.parts(), this.name);
+        const counts = await this.#inAllQueues((queue) => cancelWaitingJobs(this.#client.parts(), queue));
+        return counts.reduce((sum, count) => sum + count);
     }
 
-    /** @param {boolean} paused */
-    async #setPaused(paused) {
-        const { options } = await this.#request('POST', 'configure', {
-            queue: this.name,
-            options: { paused },
-        });
+    /**
+     * Makes the call for the queue that has the job. Only a renamed task must look for it.
+     * @template Result
+     * @param {string} id
+     * @param {(queue: string) => Promise<Result>} call
+     * @returns {Promise<Result>}
+     */
+    async #inQueueOf(id, call) {
+        if (this.#names.length === 1) return call(this.name);
+        const { queue } = await findJob(this.#client.jobs, this.#names, id);
+        return call(queue);
+    }
+
+    /**
+     * @template Result
+     * @param {(queue: string) => Promise<Result>} call
+     * @returns {Promise<Result[]>}
+     */
+    #inAllQueues(call) {
+        return Promise.all(this.#names.map((queue) => call(queue)));
+    }
+
+    /**
+     * @param {string} queue
+     * @param {boolean} paused
+     */
+    async #setPaused(queue, paused) {
+        const body = { queue, options: { paused } };
+        const { options } = await this.#request('POST', 'configure', body, queue);
         if (Boolean(options.paused) !== paused) {
             throw new Error(
-                `the queue ${this.name} is protected, so only an admin can pause or resume it`,
+                `the queue ${queue} is protected, so only an admin can pause or resume it`,
             );
         }
     }
@@ -408,9 +437,10 @@ export class Task {
      * @param {string} method
      * @param {string} path
      * @param {object} body
+     * @param {string} [queue]
      */
-    #request(method, path, body) {
-        return this.#withQueue(this.#client.parts(), (broker) =>
+    #request(method, path, body, queue = this.name) {
+        return this.#withQueue(this.#client.parts(), queue, (broker) =>
             broker.request(method, path, body),
         );
     }
@@ -418,13 +448,14 @@ export class Task {
     /**
      * @template Result
      * @param {Connection} connection
+     * @param {string} name
      * @param {(broker: Broker) => Promise<Result>} call
      * @returns {Promise<Result>}
      */
-    async #withQueue(connection, call) {
+    async #withQueue(connection, name, call) {
         const kind = this.#options.encryptionEnabled ? 'encrypted' : 'plain';
         const caller = await connection.callers.forTask(kind);
-        const queue = new TaskQueue(caller, this.name, this.#definition.options);
+        const queue = new TaskQueue(caller, name, this.#definition.options);
         return queue.use(() => call(caller.broker));
     }
 
@@ -463,7 +494,7 @@ export class Task {
             await addAllInTransaction(tx, this.name, items);
             return items.map((item) => ({ id: item.transactionId, duplicate: false }));
         }
-        return this.#withQueue(parts, (broker) => addJobs(broker, this.name, items));
+        return this.#withQueue(parts, this.name, (broker) => addJobs(broker, this.name, items));
     }
 }
 

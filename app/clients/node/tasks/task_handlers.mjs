@@ -9,7 +9,7 @@ import { inSpan } from './tracing.mjs';
 
 /**
  * What a task's `handle` returns.
- * @typedef {QueueWork} TaskHandler
+ * @typedef {QueueWork & { formerQueues?: string[] }} TaskHandler
  */
 
 /**
@@ -54,7 +54,7 @@ export function workOf(work, given) {
     const isValidAround = around == null || typeof around === 'function';
     if (!isValidAround) throw new TypeError('around must be a function that takes job and run');
 
-    const records = work.map((record) => wrap(record, /** @type {Around} */ (around)));
+    const records = work.map((record) => wrap(record, /** @type {Around} */ (around))).flatMap(withFormerQueues);
     return [records, { contain, holdSlots, ...options }];
 }
 
@@ -72,6 +72,16 @@ function isLoneTaskHandler(work) {
  */
 function isListOfTaskHandlers(work) {
     return Array.isArray(work) && work.length > 0 && work.every((record) => record?.handler);
+}
+
+/**
+ * A former queue gets the task's options, but loses its schedules, which would fire twice.
+ * @param {TaskHandler} record
+ * @returns {QueueWork[]}
+ */
+function withFormerQueues({ formerQueues = [], ...record }) {
+    const definition = { ...record.definition, schedules: {} };
+    return [record, ...formerQueues.map((queue) => ({ ...record, queue, definition }))];
 }
 
 /**

@@ -62,6 +62,8 @@ const WORKER_OPTIONS = {
  * @property {Schema<Input, Output>} [schema] Checks the payload when the job is added, and again
  *     before it runs. The handler gets the schema's output.
  * @property {Record<string, Schedule<Input>>} [schedules] Recurring jobs, by key.
+ * @property {readonly string[]} [formerNames] The names that the task had before. Workers also
+ *     serve their queues, and the ids of their jobs keep working.
  * @property {number} [timeoutSeconds] When an attempt fails; the worker's limit by default.
  * @property {number} [concurrency] Limits the running jobs in each worker.
  * @property {number} [priority] A worker serves higher priorities first; 0 by default.
@@ -110,7 +112,8 @@ export function definitionOf(name, options) {
         throw new TypeError("a task needs the name of its queue, as in jobs.define('mail')");
     }
     checkNames(name);
-    checkOptions(options, 'schema', 'schedules', ...Object.keys(WORKER_OPTIONS), ...QUEUE_OPTIONS);
+    const ownOptions = ['schema', 'schedules', 'formerNames', ...Object.keys(WORKER_OPTIONS)];
+    checkOptions(options, ...ownOptions, ...QUEUE_OPTIONS);
     const isOtherSchema = options.schema != null && !options.schema['~standard']?.validate;
     if (isOtherSchema) {
         throw new TypeError('schema must be a Standard Schema, as in Zod 3.24 or later');

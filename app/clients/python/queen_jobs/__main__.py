@@ -37,12 +37,14 @@ def main() -> None:
     given = parser.parse_args()
     try:
         tasks = _tasks_of(given.target)
-        async_queues = {task.name for task in tasks if is_async(task.function)}
+        async_tasks = {task.name for task in tasks if is_async(task.function)}
+        owners = {queue: task.name for task in tasks for queue in definition_of(task).names}
         work(
             definition_of(tasks[0]).core,
             lambda around: work_of(tasks, around),
             given,
-            has_async_task=lambda queue: queue in async_queues,
+            has_async_task=lambda queue: owners[queue] in async_tasks,
+            names_of=lambda queue: [owners[queue], queue],
         )
     except CannotWork as error:
         sys.exit(f"queen_jobs: {error}")

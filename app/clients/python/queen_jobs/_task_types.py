@@ -74,6 +74,8 @@ class TaskOptions(QueueOptions, total=False):
     schema: type[Any]
     """A pydantic model."""
     schedules: Mapping[str, Schedule]
+    former_names: Sequence[str]
+    """Workers also serve the queues of these names, and the ids of their jobs keep working."""
 
 
 class Time(TypedDict, total=False):

@@ -27,9 +27,10 @@ from .._task_types import (
     TaskWorker,
     Time,
 )
-from .._types import Added, State, Transaction
+from .._types import Added, Job, State, Transaction
 from .._typing import Unpack
 from .base import BaseTask, P, R, T
+from .former_names import count_all_jobs, list_all_jobs
 from .task_job import task_job_of
 from .task_queue import TaskQueue
 from .tracing import trace_headers
@@ -165,7 +166,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        job = await _answer_of(self._client.get(self.name, id))
+        _, job = await self._find(id)
         return task_job_of(self._definition, job) if job else None
 
     @ignoring_tx
@@ -189,7 +190,7 @@ class AsyncTask(BaseTask[T, P, R]):
             if job and job["state"] == "completed":
                 print(job["result"])
         """
-        job = await _answer_of(self._client.wait(self.name, id, seconds))
+        job = await _answer_of(self._client.wait(await self._queue_of(id), id, seconds))
         return task_job_of(self._definition, job) if job else None
 
     @ignoring_tx
@@ -208,9 +209,8 @@ class AsyncTask(BaseTask[T, P, R]):
             OSError: The broker did not answer.
         """
         caller = await self._core.callers.current()
-        page = await queue_calls.list_jobs(caller, self.name, state=state, limit=limit, after=after)
-        jobs = [task_job_of(self._definition, job) for job in page["jobs"]]
-        return {"jobs": jobs, "next_after": page["nextAfter"]}
+        jobs, next_after = await list_all_jobs(caller, self._definition.names, state, limit, after)
+        return {"jobs": [task_job_of(self._definition, job) for job in jobs], "next_after": next_after}
 
     async def move(self, id: str, **time: Unpack[Time]) -> bool:
         """Gives a scheduled, held or retrying job another time.
@@ -228,7 +228,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await _answer_of(self._client.move(self.name, id, **time))
+        return await _answer_of(self._client.move(await self._queue_of(id), id, **time))
 
     async def cancel(self, id: str) -> bool:
         """Cancels a job, even if it is running.
@@ -243,7 +243,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await _answer_of(self._client.cancel(self.name, id))
+        return await _answer_of(self._client.cancel(await self._queue_of(id), id))
 
     async def retry(self, id: str) -> bool:
         """Runs a dead job again, with all its retries.
@@ -260,7 +260,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await _answer_of(self._client.retry(self.name, id))
+        return await _answer_of(self._client.retry(await self._queue_of(id), id))
 
     async def schedule(self, key: str, payload: T, **options: Unpack[Recurrence]) -> None:
         """Adds a job at recurring times, until `unschedule`.
@@ -290,6 +290,8 @@ class AsyncTask(BaseTask[T, P, R]):
             path_of("schedules", self.name, key),
             self._definition.schedule_of({"payload": payload, **options}),
         )
+        for queue in self._definition.names[1:]:
+            await _answer_of(self._client.unschedule(queue, key))
 
     async def unschedule(self, key: str) -> bool:
         """Removes a schedule.
@@ -304,7 +306,9 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await _answer_of(self._client.unschedule(self.name, key))
+        names = self._definition.names
+        deleted = [await _answer_of(self._client.unschedule(queue, key)) for queue in names]
+        return any(deleted)
 
     async def pause(self) -> None:
         """Stops the delivery of this task's jobs to all workers, until `resume`.
@@ -338,7 +342,9 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await queue_calls.is_queue_paused(await self._core.callers.current(), self.name)
+        caller = await self._core.callers.current()
+        paused = [await queue_calls.is_queue_paused(caller, name) for name in self._definition.names]
+        return any(paused)
 
     @ignoring_tx
     async def counts(self) -> TaskCounts:
@@ -348,7 +354,7 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await queue_calls.count_jobs(await self._core.callers.current(), self.name)
+        return await count_all_jobs(await self._core.callers.current(), self._definition.names)
 
     @ignoring_tx
     async def workers(self) -> builtins.list[TaskWorker]:
@@ -375,25 +381,44 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await queue_calls.cancel_waiting_jobs(await self._core.callers.current(), self.name)
+        caller = await self._core.callers.current()
+        names = self._definition.names
+        return sum([await queue_calls.cancel_waiting_jobs(caller, name) for name in names])
+
+    async def _find(self, id: str) -> tuple[str, Job | None]:
+        """Returns the job and its queue, which is the task's own if none has the job."""
+        for queue in self._definition.names:
+            job: Job | None = await _answer_of(self._client.get(queue, id))
+            if job:
+                return queue, job
+        return self.name, None
+
+    async def _queue_of(self, id: str) -> str:
+        """Only a renamed task must look for the job."""
+        if len(self._definition.names) == 1:
+            return self.name
+        queue, _ = await self._find(id)
+        return queue
 
     async def _set_paused(self, paused: bool) -> None:
-        answer = await self._request(
-            "POST", "configure", {"queue": self.name, "options": {"paused": paused}}
-        )
-        if bool(answer["options"].get("paused")) != paused:
-            raise RuntimeError(
-                f"the queue {self.name} is protected, so only an admin can pause or resume it"
-            )
+        for queue in self._definition.names:
+            body = {"queue": queue, "options": {"paused": paused}}
+            answer = await self._request("POST", "configure", body, queue)
+            if bool(answer["options"].get("paused")) != paused:
+                raise RuntimeError(
+                    f"the queue {queue} is protected, so only an admin can pause or resume it"
+                )
 
-    async def _request(self, method: str, path: str, body: object) -> Any:
+    async def _request(self, method: str, path: str, body: object, queue: str | None = None) -> Any:
         copy = _copy_of(body)
-        return await self._with_queue(lambda broker: broker.request(method, path, copy))
+        return await self._with_queue(
+            queue or self.name, lambda broker: broker.request(method, path, copy)
+        )
 
-    async def _with_queue(self, call: Callable[[Broker], Awaitable[Answer]]) -> Answer:
+    async def _with_queue(self, queue: str, call: Callable[[Broker], Awaitable[Answer]]) -> Answer:
         is_encrypted = self.options.get("encryption_enabled")
         caller = await self._core.callers.current("encrypted" if is_encrypted else "plain")
-        return await TaskQueue(caller, self.name, self._definition.queue_options).use(call)
+        return await TaskQueue(caller, queue, self._definition.queue_options).use(call)
 
     def _item_of(
         self,
@@ -416,7 +441,7 @@ class AsyncTask(BaseTask[T, P, R]):
             raise TypeError(f"the task {self.name} is encrypted, so it cannot take tx")
         if tx is None or self._core.is_fake:
             push = Push(self.name, items)
-            return await self._with_queue(lambda broker: store(broker, push))
+            return await self._with_queue(self.name, lambda broker: store(broker, push))
         await self._core.execute(tx, add_statement(self.name, items), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
 

@@ -14,6 +14,7 @@ from .._task_types import (
     Schedule,
     TaskOptions,
 )
+from .former_names import names_of
 from .schema import Schema
 
 RANGES = {
@@ -32,6 +33,7 @@ class Definition:
         given = _checked(options)
         self.core = core
         self.name = name_of(name)
+        self.names = names_of(self.name, given.get("former_names", ()))
         self.takes_job = names_job(function)
         self.schema = Schema(given["schema"]) if "schema" in given else None
         self.queue_options = camel_case(

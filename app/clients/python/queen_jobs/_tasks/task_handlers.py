@@ -5,6 +5,7 @@ A span wraps `around`, which wraps the schema's check and the function.
 
 import inspect
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from .._errors import PermanentError
@@ -34,7 +35,15 @@ def work_of(given: Work, around: Around | None) -> list[QueueWork]:
         )
     if around is not None and not callable(around):
         raise TypeError("around must be a function that takes job and run")
-    return records_of([record_of(task, around) for task in tasks])
+    return records_of([record for task in tasks for record in _records_of(task, around)])
+
+
+def _records_of(task: AnyTask, around: Around | None) -> list[QueueWork]:
+    """A former queue gets the task's options, but loses its schedules, which would fire twice."""
+    record = record_of(task, around)
+    definition = definition_of(task)
+    former: dict[str, object] = {"options": definition.queue_options, "schedules": {}}
+    return [record, *(replace(record, queue=name, definition=former) for name in definition.names[1:])]
 
 
 def record_of(task: AnyTask, around: Around | None) -> QueueWork:

@@ -15,7 +15,7 @@ from .._http.encoding import to_json
 from .._jobs import core_of
 from ._framework import DjangoTask
 from ._queues import Queues
-from ._results import ENQUEUED_AT, TaskResult, new_result, time_of, update
+from ._results import ENQUEUED_AT, RUN_AFTER, TaskResult, new_result, time_of, update
 from ._routes import digest_of
 from ._task import call_options_of
 
@@ -86,11 +86,12 @@ class Call:
         run_at = self._result.task.run_after
         if run_at and is_naive(run_at):
             run_at = make_aware(run_at, get_default_timezone())
+        headers = {**self._headers, RUN_AFTER: run_at.isoformat()} if run_at else self._headers
         job_id = self._target.add(
             self._payload,
             id=self._job_id,
             run_at=run_at,
-            headers=self._headers,
+            headers=headers,
             **self._options,
             **transaction,
         )

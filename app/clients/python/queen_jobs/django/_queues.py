@@ -8,7 +8,7 @@ from .._jobs import FakeJobs, Jobs
 from .._tasks.task import Task
 from .._tasks.tracing import span_subjects
 from ._framework import DjangoTask
-from ._registry import belongs_to, paths_of
+from ._registry import belongs_to, find_task, former_paths_of, paths_of
 from ._routes import Route
 from ._running import run_plain, span_subject_of
 from ._settings import Options, check_settings, configuring, route_options_of
@@ -56,7 +56,9 @@ class Queues:
 
     def _define(self, route: Route) -> None:
         if self.by_name.get(route.name, route) != route:
-            raise ValueError(f"two queues would be named {route.name}; rename one of QUEUES")
+            is_former = route.former_path or self.by_name[route.name].former_path
+            advice = "check former_names" if is_former else "rename one of QUEUES"
+            raise ValueError(f"two queues would be named {route.name}; {advice}")
         define = self.jobs.task(route.name, **route_options_of(route, self.options))
         define(partial(run_plain, route))
         span_subjects[route.name] = partial(span_subject_of, route)
@@ -64,5 +66,8 @@ class Queues:
 
     def _own_routes(self) -> list[Route]:
         """A task has one in each Django queue, where `using` or another release may send it."""
-        paths = paths_of(self.alias)
-        return [Route(self.alias, each.queue, path) for each in self.shared for path in paths]
+        names: list[tuple[str, str | None]] = []
+        for path in paths_of(self.alias):
+            with configuring(path):
+                names += [(path, former) for former in (None, *former_paths_of(find_task(path)))]
+        return [Route(self.alias, each.queue, *name) for each in self.shared for name in names]

@@ -4,10 +4,14 @@ A payload can neither import a module nor name a function that is no task.
 """
 
 # mypy: disable-error-code="misc"
+from collections.abc import Mapping
+from typing import Any
+
 from .._errors import log
+from .._tasks.former_names import names_of
 from ._discovery import discover, globals_of, is_in_worker_import, worker_imports
-from ._framework import DjangoTask
-from ._task import Task
+from ._framework import DjangoTask, task_backends
+from ._task import Task, options_of
 
 ADVICE = "the tasks.py of an installed app must define or import it"
 
@@ -38,13 +42,29 @@ def paths_of(alias: str) -> list[str]:
     return [path for path in sorted(declared) if belongs_to(alias, declared[path])]
 
 
+def own_options_of(task: DjangoTask, backend_options: Mapping[str, Any]) -> dict[str, Any]:
+    """The settings take precedence, because the task may be another package's."""
+    return {**options_of(task), **backend_options.get("TASK_OPTIONS", {}).get(task.module_path, {})}
+
+
+def former_paths_of(task: DjangoTask) -> list[str]:
+    given = own_options_of(task, task.get_backend().options).get("former_names")
+    return names_of(task.module_path, () if given is None else given)[1:]
+
+
 def look_up(path: str) -> DjangoTask | None:
     if path not in declared:
         discover()
     module, _, name = path.rpartition(".")
     task = declared.get(path) or globals_of(module).get(name)  # It may have another backend.
     is_task = issubclass(type(task), DjangoTask)  # isinstance would evaluate a lazy object.
-    return task if is_task else None
+    return task if is_task else _renamed_from(path)
+
+
+def _renamed_from(path: str) -> DjangoTask | None:
+    """A payload in a shared queue has the path that its task had at the call."""
+    ours = [task for task in list(declared.values()) if isinstance(task, Task) and task.backend in task_backends]
+    return next((task for task in ours if path in former_paths_of(task)), None)
 
 
 def find_task(path: str) -> DjangoTask:

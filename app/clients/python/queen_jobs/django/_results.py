@@ -27,6 +27,8 @@ ERROR_CLASS = re.compile(r"^((?:\w+\.)+\w+|[A-Z]\w*)(?::|$)", re.MULTILINE)
 WORKER_ID = "queen"  # Django counts attempts by their workers' ids, which the broker does not keep.
 # A job's header. The broker's own time is later, and changes when a delayed job becomes ready.
 ENQUEUED_AT = "django-enqueued-at"
+# A job's header. The broker forgets the time when the job is due, and a retry has another.
+RUN_AFTER = "django-run-after"
 
 
 class TaskResult(DjangoResult):
@@ -75,12 +77,17 @@ def update(result: TaskResult, **fields: object) -> TaskResult:
     return result
 
 
-def result_of_payload(route: Route, job_id: str, payload: object) -> TaskResult:
+def result_of_payload(
+    route: Route, job_id: str, payload: object, headers: Mapping[str, str]
+) -> TaskResult:
     """An unknown task is no permanent error, because a newer worker may have it."""
     path = route.path_in(payload)
     match payload:
         case {"args": list(args), "kwargs": dict(kwargs)} if path:
-            return new_result(_task_in(route, path), route.result_id(job_id), args, kwargs)
+            task = _task_in(route, path)
+            if RUN_AFTER in headers:
+                task = task.using(run_after=time_of(headers[RUN_AFTER]))
+            return new_result(task, route.result_id(job_id), args, kwargs)
     form = json.dumps(route.payload_of("path", [], {}))
     raise PermanentError(f"the payload of a Django task must be {form}")
 
@@ -98,7 +105,7 @@ def result_of_job(route: Route, job: Mapping[str, Any]) -> TaskResult:
     starts = [each["started_at"] for each in (*history, job) if each.get("started_at")]
     attempts = 1 if job["attempts"] is None else job["attempts"]
     return update(
-        result_of_payload(route, job["id"], job["payload"]),
+        result_of_payload(route, job["id"], job["payload"], job["headers"]),
         status=TaskResultStatus(STATUSES.get(job["state"], "READY")),
         _return_value=job["result"],
         enqueued_at=time_of(job["headers"].get(ENQUEUED_AT) or job.get("created_at")),

@@ -23,12 +23,13 @@ class Route:
     alias: str  # The backend's.
     queue: str  # Django's.
     path: str | None = None  # The task's. In a shared queue, each payload names its task.
+    former_path: str | None = None  # If the queue is from before the task was renamed.
 
     @cached_property
     def name(self) -> str:
         if not self.path:
             return self.queue
-        name = f"{self.queue}.{self.path}"
+        name = f"{self.queue}.{self.former_path or self.path}"
         if len(name.encode()) <= MAX_NAME_BYTES:
             return name
         suffix = f"-{digest_of(name)}"

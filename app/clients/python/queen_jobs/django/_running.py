@@ -45,7 +45,7 @@ class _Run:
         self._job = job
         now = timezone.now()
         self.result = update(
-            result_of_payload(route, job.id, job.payload),
+            result_of_payload(route, job.id, job.payload, job.headers),
             status=TaskResultStatus.RUNNING,
             enqueued_at=time_of(job.headers.get(ENQUEUED_AT)),
             started_at=now,

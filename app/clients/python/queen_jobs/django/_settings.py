@@ -11,9 +11,8 @@ from django.db import connections
 
 from .._checks import check_names
 from .._http.credentials import Token
-from ._registry import find_task
+from ._registry import find_task, own_options_of
 from ._routes import Route
-from ._task import options_of
 
 
 class Options(TypedDict, total=False):
@@ -41,6 +40,8 @@ def check_settings(queues: Collection[str], options: Options) -> None:
     for queue in options.get("QUEUE_OPTIONS", {}):
         if queue not in queues:
             raise ValueError(f"QUEUE_OPTIONS names {queue!r}, which is not in QUEUES")
+        if "former_names" in options["QUEUE_OPTIONS"][queue]:
+            raise ValueError("former_names is an option of a task, and not of QUEUE_OPTIONS")
     database = options.get("DATABASE")
     if database and database not in connections:
         raise ValueError(f"DATABASE must be a name in DATABASES, not {database!r}")
@@ -50,11 +51,6 @@ def check_settings(queues: Collection[str], options: Options) -> None:
         raise TypeError("TASK_OPTIONS must be a dict by the path of each task")
     if options.get("TASK_OPTIONS") and not options.get("QUEUE_PER_TASK"):
         raise ValueError("TASK_OPTIONS needs QUEUE_PER_TASK")
-
-
-def own_options_of(path: str, options: Options) -> dict[str, Any]:
-    """The settings take precedence, because the task may be another package's."""
-    return {**options_of(find_task(path)), **options.get("TASK_OPTIONS", {}).get(path, {})}
 
 
 def route_options_of(route: Route, options: Options) -> dict[str, Any]:
@@ -87,8 +83,10 @@ def _given_for(route: Route, options: Options) -> dict[str, Any]:
     queue_options = dict(options.get("QUEUE_OPTIONS", {}).get(route.queue, {}))
     if not route.path:
         return queue_options
-    own = own_options_of(route.path, options)
-    is_declared_queue = route.queue == find_task(route.path).queue_name
+    task = find_task(route.path)
+    own = own_options_of(task, options)
+    own.pop("former_names", None)  # Each has routes of its own.
+    is_declared_queue = route.queue == task.queue_name and not route.former_path
     schedules = own.get("schedules", {}) if is_declared_queue else {}
     return {**queue_options, **own, "schedules": schedules}
 

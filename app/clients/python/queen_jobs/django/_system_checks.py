@@ -9,9 +9,9 @@ from django.core import checks
 
 from .._worker.work_options import MAX_QUEUES
 from ._queues import Queues
-from ._registry import ADVICE, find_task, paths_of
+from ._registry import ADVICE, find_task, own_options_of, paths_of
 from ._routes import Route
-from ._settings import lacks_timezone, own_options_of
+from ._settings import lacks_timezone
 
 LIMITS = ("concurrency", "max_concurrency", "rate_limit", "max_size")
 UTC_NAMES = (None, "UTC", "Etc/UTC", "GMT")
@@ -52,14 +52,16 @@ def _of_limits(queues: Queues, route: Route) -> Iterator[checks.Warning]:
 
 
 def _of_schedule(queues: Queues, key: str, schedule: Any) -> Iterator[checks.Warning]:
-    path = find_task(schedule["payload"]["task"]).module_path
+    task = find_task(schedule["payload"]["task"])
+    path = task.module_path
     if lacks_timezone(schedule) and settings.TIME_ZONE not in UTC_NAMES:
         yield checks.Warning(
             f"The schedule {key} runs in UTC, although TIME_ZONE is {settings.TIME_ZONE}.",
             hint='Give it a "timezone", or set QUEUE_PER_TASK.',
             id="queen_jobs.W002",
         )
-    if queues.is_per_task and own_options_of(path, queues.options):
+    lacking = own_options_of(task, queues.options).keys() - {"former_names"}
+    if queues.is_per_task and lacking:
         yield checks.Warning(
             f"The schedule {key} is in QUEUE_OPTIONS, so its jobs lack the options of {path}.",
             hint="Move it to the task's option schedules.",

@@ -1,8 +1,10 @@
 """manage.py queen_worker"""
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
+import os
 from argparse import ArgumentParser, Namespace
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
@@ -11,6 +13,7 @@ from django.db.backends.signals import connection_created
 
 from queen_jobs._execution.signature import is_async
 from queen_jobs._jobs import core_of
+from queen_jobs._processes.channel import VARIABLE
 from queen_jobs._processes.command import CannotWork, add_arguments, work
 from queen_jobs._types import Around, RunningJob
 from queen_jobs._worker.work_options import QueueWork
@@ -20,6 +23,7 @@ from queen_jobs.django._framework import task_backends
 from queen_jobs.django._queues import Queues
 from queen_jobs.django._registry import declared
 from queen_jobs.django._running import record_for, report_lost
+from queen_jobs.django._stranded import watch_for_stranded_jobs
 
 CHECK_CLIENT = """select set_config('client_connection_check_interval', '1s', false)
     where current_setting('client_connection_check_interval', true) = '0'"""
@@ -74,13 +78,17 @@ def _work(queues: Queues, given: Namespace) -> None:
         report_lost(queues.by_name[job.queue], error, job)
 
     def names_of(name: str) -> list[str]:
-        return [queues.by_name[name].queue, name]
+        route = queues.by_name[name]
+        return [route.queue, replace(route, former_path=None).name, name]
 
     def has_async_task(name: str) -> bool:
         """Any task can be sent to a shared queue."""
         path = queues.by_name[name].path
         return path in async_paths if path else bool(async_paths)
 
+    is_parent = VARIABLE not in os.environ
+    if is_parent and queues.is_per_task:
+        watch_for_stranded_jobs(queues)
     async_paths = {path for path, task in declared.items() if is_async(task.func)}
     work(
         core_of(queues.jobs),

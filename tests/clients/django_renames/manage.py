@@ -1,0 +1,4 @@
+"""The project of library_renames.test.mjs."""
+from django.core.management import execute_from_command_line
+
+execute_from_command_line()
