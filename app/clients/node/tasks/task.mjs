@@ -4,11 +4,7 @@ import { warnOfPool } from '../client/database.mjs';
 import { headersOf } from '../client/headers.mjs';
 import { checkHandlers, checkOptions } from '../client/input.mjs';
 import { itemOf, JOB_OPTIONS, splitJob, timerOf } from '../client/items.mjs';
-import {
-    cancelWaitingJobs,
-    isQueuePaused,
-    listWorkers,
-} from '../client/queue_calls.mjs';
+import { cancelWaitingJobs, isQueuePaused, listWorkers } from '../client/queue_calls.mjs';
 import { ignoreTransactions, refuseTransactions } from '../client/transaction_guard.mjs';
 import { addAllInTransaction } from '../client/transactions.mjs';
 import { toJson } from '../http/json.mjs';
@@ -232,7 +228,9 @@ export class Task {
      * if (job?.state === 'completed') console.log(job.result);
      */
     async wait(id, seconds) {
-        const job = await this.#inQueueOf(id, (queue) => this.#client.jobs.wait(queue, id, seconds));
+        const job = await this.#inQueueOf(id, (queue) =>
+            this.#client.jobs.wait(queue, id, seconds),
+        );
         return job && taskJobOf(job);
     }
 
@@ -310,7 +308,9 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     async unschedule(key) {
-        const deleted = await this.#inAllQueues((queue) => this.#client.jobs.unschedule(queue, key));
+        const deleted = await this.#inAllQueues((queue) =>
+            this.#client.jobs.unschedule(queue, key),
+        );
         return deleted.some(Boolean);
     }
 
@@ -338,7 +338,9 @@ export class Task {
      * @throws `QueenError` if the broker refuses the request.
      */
     async isPaused() {
-        const paused = await this.#inAllQueues((queue) => isQueuePaused(this.#client.parts(), queue));
+        const paused = await this.#inAllQueues((queue) =>
+            isQueuePaused(this.#client.parts(), queue),
+        );
         return paused.some(Boolean);
     }
 
@@ -373,7 +375,9 @@ export class Task {
     async clear(...none) {
         // A filter that was ignored would cancel more than the caller wants.
         if (none.length > 0) throw new TypeError('clear takes no arguments');
-        const counts = await this.#inAllQueues((queue) => cancelWaitingJobs(this.#client.parts(), queue));
+        const counts = await this.#inAllQueues((queue) =>
+            cancelWaitingJobs(this.#client.parts(), queue),
+        );
         return counts.reduce((sum, count) => sum + count);
     }
 

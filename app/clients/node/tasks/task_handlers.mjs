@@ -54,7 +54,9 @@ export function workOf(work, given) {
     const isValidAround = around == null || typeof around === 'function';
     if (!isValidAround) throw new TypeError('around must be a function that takes job and run');
 
-    const records = work.map((record) => wrap(record, /** @type {Around} */ (around))).flatMap(withFormerQueues);
+    const records = work
+        .map((record) => wrap(record, /** @type {Around} */ (around)))
+        .flatMap(withFormerQueues);
     return [records, { contain, holdSlots, ...options }];
 }
 

@@ -210,7 +210,10 @@ class AsyncTask(BaseTask[T, P, R]):
         """
         caller = await self._core.callers.current()
         jobs, next_after = await list_all_jobs(caller, self._definition.names, state, limit, after)
-        return {"jobs": [task_job_of(self._definition, job) for job in jobs], "next_after": next_after}
+        return {
+            "jobs": [task_job_of(self._definition, job) for job in jobs],
+            "next_after": next_after,
+        }
 
     async def move(self, id: str, **time: Unpack[Time]) -> bool:
         """Gives a scheduled, held or retrying job another time.
@@ -343,7 +346,9 @@ class AsyncTask(BaseTask[T, P, R]):
             OSError: The broker did not answer.
         """
         caller = await self._core.callers.current()
-        paused = [await queue_calls.is_queue_paused(caller, name) for name in self._definition.names]
+        paused = [
+            await queue_calls.is_queue_paused(caller, name) for name in self._definition.names
+        ]
         return any(paused)
 
     @ignoring_tx

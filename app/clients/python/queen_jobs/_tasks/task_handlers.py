@@ -43,7 +43,10 @@ def _records_of(task: AnyTask, around: Around | None) -> list[QueueWork]:
     record = record_of(task, around)
     definition = definition_of(task)
     former: dict[str, object] = {"options": definition.queue_options, "schedules": {}}
-    return [record, *(replace(record, queue=name, definition=former) for name in definition.names[1:])]
+    return [
+        record,
+        *(replace(record, queue=name, definition=former) for name in definition.names[1:]),
+    ]
 
 
 def record_of(task: AnyTask, around: Around | None) -> QueueWork:

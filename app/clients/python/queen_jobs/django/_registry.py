@@ -63,8 +63,11 @@ def look_up(path: str) -> DjangoTask | None:
 
 def _renamed_from(path: str) -> DjangoTask | None:
     """A payload in a shared queue has the path that its task had at the call."""
-    ours = [task for task in list(declared.values()) if isinstance(task, Task) and task.backend in task_backends]
-    return next((task for task in ours if path in former_paths_of(task)), None)
+    for task in list(declared.values()):
+        is_ours = isinstance(task, Task) and task.backend in task_backends
+        if is_ours and path in former_paths_of(task):
+            return task
+    return None
 
 
 def find_task(path: str) -> DjangoTask:
