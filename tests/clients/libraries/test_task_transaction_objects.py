@@ -123,15 +123,15 @@ class TransactionObjects(TaskCase):
         self.check(write, ASYNC)
 
 
-class OtherCalls(TaskCase):
+class OtherWrites(TaskCase):
     def calls_of(self, jobs):
         task = jobs.task(self.task().name)(echo)
-        yield from (task.list, task.pause, task.resume)
+        yield from (task.pause, task.resume)
         yield partial(jobs.create_queue, task.name)
         yield partial(jobs.add, task.name, 1)
         yield partial(jobs.add_many, task.name, [{"payload": 1}])
         for owner, start in (task, ["id"]), (jobs, [task.name, "id"]):
-            for call in owner.cancel, owner.retry, owner.get, owner.wait, owner.unschedule:
+            for call in owner.cancel, owner.retry, owner.unschedule:
                 yield partial(call, *start)
             yield partial(owner.move, *start, delay_seconds=1)
             yield partial(owner.debounce, *start, 1, delay_seconds=1)
