@@ -254,8 +254,11 @@ tags:
     description: |
       - `POST /api/v1/consumer-groups/:group/queues/:queue/pause` and `resume` work for any group name, also `__QUEUE_MODE__` and one that has never popped.
         A repeat answers `changed: false`. The pause outlasts the deletion of the group.
-      - A seek does not register a group. The group's first pop keeps the position.
-      - A changed `subscriptionTimestamp` applies when the group's cursors are next created, after a deletion with `deleteMetadata=false`.
+      - A seek subscribes a group that the queue does not have, and warns, because the name may be misspelt. The group gets all that is pushed afterwards, even if its first pop says `new`.
+        After a seek of one partition, that pop chooses where the other existing partitions start, and retention there waits for the group only from then on. `subscriptionMode` is null until that pop.
+      - A changed `subscriptionTimestamp` moves no cursor. It applies when the group's cursors are next created: after a deletion with `deleteMetadata=false`, or in a queue that gets the group's labels.
+        The answer warns if the group has cursors, or has no subscription.
+      - The deletion of a group ends its subscriptions by namespace or task. They outlast `deleteMetadata=false`, and a deletion from one queue, which warns about it.
       - If PostgreSQL's clock is set back, no group skips a message. Leases, retry pauses, delays, rate limits and timers end later by the length of the step.
       - In a queue with more than 500 partitions, a new group finds its old messages in steps, and receives the first ones meanwhile.
         If it starts from a past time, its `pending` is too low until the last step.
@@ -777,6 +780,9 @@ paths:
       summary: Lease messages by namespace or task
       description: |
         At least one of namespace and task is required. Higher priorities are served first, and then the partition that has waited longest.
+
+        The group's first pop subscribes it to these labels, until the group is deleted. A queue that gets them later has the group at once, also for lag and retention.
+        There the group starts where that first pop said, so `new` means since that pop. The subscription covers only the queues that the pop's token may use.
 
         A waiting poll follows new queues and changed labels. It reads idle queues and their labels as seldom as a pop of a list does.
         So its cost does not grow with the idle queues, up to 4,000 of them. A pop without `wait` reads them all.

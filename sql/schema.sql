@@ -76,7 +76,9 @@ create index queues_task on queues (task);
 create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_changed after insert or update on queues for each row execute function log_wakeup_add_v1();
+create constraint trigger queue_created_with_labels after insert on queues deferrable initially deferred for each row when (new.namespace <> '' or new.task <> '') execute function queue_labelled_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
+create constraint trigger queue_relabelled after update on queues deferrable initially deferred for each row when (new.namespace <> old.namespace or new.task <> old.task) execute function queue_labelled_v1();
 create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
 create trigger sqs_queue_deleted after delete on queues for each row execute function sqs_queue_deleted_v1();
 
@@ -193,13 +195,31 @@ create table queen.consumer_groups_metadata (
     subscription_mode text not null,
     subscription_timestamp timestamptz not null,        -- 1970-01-01 in mode all
     created_at timestamptz not null default now(),
-    conflation boolean default false,                   -- NULL = a position registered the group, and its first pop will choose
+    conflation boolean default false,                   -- NULL = the group's first pop will choose
     epoch bigint default nextval('log_groups_id_seq'),  -- where mode new starts; NULL = subscription_timestamp decides
     by_sqs boolean,                                     -- true = an SQS receive has registered the group
+    by_labels boolean,                                  -- true = it came with the queue's labels, and no pop has followed
+    sought_from timestamptz,                            -- a seek made it, and no pop has followed; where mode new would start
     primary key (queue_id, consumer_group),
     foreign key (queue_id) references queues(id) on delete cascade,
     check (subscription_mode = any (array['all', 'new', 'timestamp']))
 );
+
+-- A group that pops by namespace or task. Each queue that gets these labels registers it.
+create table queen.label_subscriptions (
+    key bytea not null,       -- label_subscription_key_v1
+    tenant text not null,
+    namespace text not null,  -- '' = any
+    task text not null,       -- '' = any
+    consumer_group text not null,
+    claim jsonb,              -- the queues claim of the pop's token; NULL = all queues
+    subscription_mode text not null,
+    subscription_timestamp timestamptz not null,
+    epoch bigint,             -- this and the two before it: as in consumer_groups_metadata
+    primary key (key)
+);
+create index label_subscriptions_group on label_subscriptions (tenant, consumer_group);
+create index label_subscriptions_labels on label_subscriptions (tenant, namespace, task);
 
 -- A group that has a subscription or a cursor in a queue. Its row lock serialises the creation of cursors.
 -- A cursor that is not made yet stands before the first segment that reaches cursors_epoch or cursors_from.

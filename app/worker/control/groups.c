@@ -1,6 +1,7 @@
 /* Consumer groups (contract 2, section 2). SQL decides; this parses, and wakes parked pops. */
 #include "worker/control/groups.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
@@ -23,26 +24,37 @@ PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1,
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(subscription_statement, "group_subscription",
-             "select answer, (answer::json ->> 'rowsUpdated')::bigint"
-             " from queen.group_subscription_v1($1, $2) as answer",
+             "select answer, (answer::json ->> 'rowsUpdated')::bigint, placement.*"
+             " from queen.group_subscription_v1($1, $2) as answer,"
+             " queen.group_placement_v1($1) as placement",
              PG_TEXT, PG_TEXT);
+enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_EXISTS, SUBSCRIPTION_IS_PLACED };
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
-             "select * from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4, $5)", PG_TEXT,
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
-enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED };
+             "select seek.*, queen.group_is_known_v1($1, $2)"
+             " from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4, $5) as seek",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED, SEEK_GROUP_WAS_KNOWN };
 
 PG_STATEMENT(preview_statement, "group_seek_preview",
              "select queen.group_seek_preview_v1("
              "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2, $3,"
-             " queen.time_parameter_v1('timestamp', $4))",
+             " queen.time_parameter_v1('timestamp', $4)), queen.group_is_known_v1($1, $2)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+enum { PREVIEW_ANSWER, PREVIEW_GROUP_IS_KNOWN };
 
 PG_STATEMENT(delete_statement, "group_delete",
-             "select * from queen.group_delete_v3($1, nullif($2, ''), $3 <> 0, $4 <> 0)", PG_TEXT,
-             PG_TEXT, PG_INT4, PG_INT4);
-enum { DELETE_CURSORS, DELETE_SUBSCRIPTIONS, DELETE_SKIPPED, DELETE_REDELIVERED };
+             "select removal.*, $2 <> '' and $3 <> 0 and queen.group_follows_labels_v1($1, $2)"
+             " from queen.group_delete_v3($1, nullif($2, ''), $3 <> 0, $4 <> 0) as removal",
+             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+enum {
+    DELETE_CURSORS,
+    DELETE_SUBSCRIPTIONS,
+    DELETE_SKIPPED,
+    DELETE_REDELIVERED,
+    DELETE_KEEPS_LABELS
+};
 
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP, IDS };
@@ -81,8 +93,17 @@ void group_handle_detail(const struct route_call *c)
 
 static int subscription_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    audit_done(call->audit, pg_get_int8(r, 0, 1));
-    buf_put_slice(body, pg_get_bytes(r, 0, 0));
+    audit_done(call->audit, pg_get_int8(r, 0, SUBSCRIPTION_ROWS));
+    if (!pg_get_bool(r, 0, SUBSCRIPTION_EXISTS))
+        request_warn(call->r,
+                     "consumer group \"%.*s\" has no subscription, so nothing was changed; check "
+                     "its name, or send subscriptionFrom with its first pop",
+                     INPUT_QUOTE(call->text[GROUP]));
+    else if (pg_get_bool(r, 0, SUBSCRIPTION_IS_PLACED))
+        request_warn(call->r,
+                     "the new start time moves no cursor that exists; to move the group, "
+                     "seek it with POST /api/v1/consumer-groups/:group/queues/:queue/seek");
+    buf_put_slice(body, pg_get_bytes(r, 0, SUBSCRIPTION_ANSWER));
     return 200;
 }
 
@@ -136,6 +157,15 @@ static int seek_render_missing(const struct admin_call *call, struct buf *body)
     return 404;
 }
 
+/* verb: what the seek has done, or would do. */
+static void seek_warn_new_group(const struct admin_call *call, const char *verb)
+{
+    request_warn(call->r,
+                 "the queue had no consumer group \"%.*s\", so this seek %s it; retention waits "
+                 "for every group, so if the name is misspelt, delete that group",
+                 INPUT_QUOTE(call->text[GROUP]), verb);
+}
+
 static int seek_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
@@ -144,6 +174,8 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     if (cursors == 0)
         return seek_render_missing(call, body);
     audit_done(call->audit, cursors);
+    if (!pg_get_bool(r, 0, SEEK_GROUP_WAS_KNOWN))
+        seek_warn_new_group(call, "created");
     wake_send(call->w, table_hash(call->text[QUEUE], none),
               partition.n > 0 ? table_hash(partition, none) : 0,
               table_hash(call->text[GROUP], none));
@@ -173,9 +205,11 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
 
 static int preview_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    if (pg_is_null(r, 0, 0))
+    if (pg_is_null(r, 0, PREVIEW_ANSWER))
         return seek_render_missing(call, body);
-    buf_put_slice(body, pg_get_bytes(r, 0, 0));
+    if (!pg_get_bool(r, 0, PREVIEW_GROUP_IS_KNOWN))
+        seek_warn_new_group(call, "would create");
+    buf_put_slice(body, pg_get_bytes(r, 0, PREVIEW_ANSWER));
     return 200;
 }
 
@@ -250,6 +284,10 @@ static int delete_render(struct admin_call *call, const PGresult *r, struct buf 
     const struct slice none = {0};
     audit_number(call->audit, "subscriptions", pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS));
     audit_done(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
+    if (pg_get_bool(r, 0, DELETE_KEEPS_LABELS))
+        request_warn(call->r,
+                     "the group stays subscribed to this queue's namespace or task, and joins new "
+                     "queues there; to end that, send DELETE /api/v1/consumer-groups/:group");
     /* Its parked pops are first contacts now. */
     wake_send(call->w, call->text[QUEUE].n > 0 ? table_hash(call->text[QUEUE], none) : 0, 0,
               table_hash(call->text[GROUP], none));

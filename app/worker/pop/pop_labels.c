@@ -1,4 +1,5 @@
-/* Asks for the queues of a namespace or task. pop_doubts.c says when. */
+/* Asks for the queues of a namespace or task, and subscribes the group to those labels.
+ * pop_doubts.c says when. */
 #include "worker/pop/pop_labels.h"
 
 #include "base/logger.h"
@@ -10,8 +11,8 @@
 enum { LABELS_MAX_QUEUES = 4000 };
 
 PG_STATEMENT(resolve_statement, "labelled",
-             "select name, rank from queen.pop_labelled_queues_v1($1, $2, $3)", PG_TEXT, PG_TEXT,
-             PG_INT4);
+             "select name, rank from queen.pop_labels_resolve_v1($1, $2, $3, $4, $5, $6)", PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4);
 
 struct resolution {
     struct pg_job job;
@@ -24,6 +25,9 @@ static void resolution_build(struct pg_job *job, struct pg_params *params)
     const struct pop_call *call = TABLE_OWNER(job, struct resolution, job)->call;
     pg_param_text(params, call->namespace);
     pg_param_text(params, call->task);
+    pg_param_text(params, call->at.group);
+    pg_param_text(params, call->mode);
+    pg_param_text(params, call->from);
     pg_param_int4(params, LABELS_MAX_QUEUES + 1);
 }
 

@@ -1,7 +1,8 @@
 -- group_delete_v3: forgets a group, on one queue or everywhere, in one commit. Its next pop is a first contact.
 --
 -- Parameters: p_queue     NULL = every queue
---             p_metadata  its subscriptions too; else they place the cursors that its next pop makes
+--             p_metadata  its subscriptions too; else they place the cursors that its next pop makes.
+--                         Those to labels end only if it is deleted everywhere.
 --             p_counts    skipped and redelivered are wanted
 --             p_small     a queue with more partitions is large
 -- Returns:    cursors  how many it had, including those not made yet; subscriptions  how many were deleted
@@ -9,10 +10,12 @@
 -- Algorithm:  the group's row goes or gets a new id. That detaches it from its cursors, its work list and its totals.
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup deletes the others.
 --             No push waits. Dead letters stay.
--- Tables:     queues (update), log_catalog (read), consumer_groups_metadata, log_walks (delete), log_groups (update, delete),
+-- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
+--             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
 --             log_cursors_drop_v1 and log_cleanup_begin_v2
--- Locks, in order: the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by id; its
+-- Locks, in order: its label_subscriptions FOR UPDATE ascending by key;
+--             the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by id; its
 --             listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v3(p_group text, p_queue text, p_metadata boolean, p_counts boolean,
                                                  p_small int default 5000, out cursors bigint, out subscriptions bigint,
@@ -31,6 +34,14 @@ declare
     v_effect record;
 begin
     select 0, 0, 0, 0 into cursors, subscriptions, skipped, redelivered;
+    if p_queue is null and p_metadata then
+        delete from queen.label_subscriptions subscription
+        where subscription.key in (
+            select held.key from queen.label_subscriptions held
+            where held.key in (select * from queen.scope_label_subscriptions_v1(p_group))
+            order by held.key for update);
+        get diagnostics subscriptions = row_count;
+    end if;
     v_queues := array(select q.id from queen.queues q
                       where (p_queue is null or q.name = p_queue) and queen.scope_has_v1(q.name)
                         and exists (select from queen.log_groups g where g.queue_id = q.id and g.consumer_group = p_group)

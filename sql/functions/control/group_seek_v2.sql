@@ -9,11 +9,11 @@
 -- Returns:    cursors  their number; 0 = no such queue or partition
 --             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
 -- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the target.
---             No subscription is recorded. See cursor_reset_v1.
+--             A new group is subscribed. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains work.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers (insert, update),
---             log_work (insert), those of job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
--- Locks, in order: the queues row KEY SHARE; the log_groups row FOR NO KEY UPDATE; those of log_cursors_make_v1;
+--             log_work (insert), those of group_seek_subscribe_v1, job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
+-- Locks, in order: the queues row KEY SHARE; those of group_seek_subscribe_v1 and log_cursors_make_v1;
 --             log_consumers FOR UPDATE ascending by partition_id. No push waits for these.
 create or replace function queen.group_seek_v2(p_group text, p_queue text, p_partition text,
                                                p_to_end boolean, p_timestamp text, p_ids text default '',
@@ -37,10 +37,7 @@ begin
     if cursors = 0 then
         return;
     end if;
-    while v_group.id is null loop
-        insert into queen.log_groups (queue_id, consumer_group) values (v_queue, p_group) on conflict do nothing;
-        select * into v_group from queen.log_groups g where g.queue_id = v_queue and g.consumer_group = p_group for no key update;
-    end loop;
+    v_group := queen.group_seek_subscribe_v1(v_queue, p_group, case when p_partition is null then v_moment end);
     -- Missing cursors are made at the target, so their moves are counted first.
     select coalesce(array_agg(u.id) filter (where m.skipped is null or m.skipped + m.redelivered > 0 or v_group.cursors_from is null), '{}'),
            coalesce(sum(m.skipped), 0), coalesce(sum(m.redelivered), 0)

@@ -2,7 +2,7 @@
 --
 -- Algorithm:  a push or a poll can create a deleted job queue again as an ordered one. The group of
 --             a library worker that was running at that time is no such reader.
--- Tables:     queue_fetches, log_groups, those of library_workers_of_v1 (read)
+-- Tables:     queue_fetches, those of queue_readers_v1 and library_workers_of_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_is_read_in_order_v1(p_queue queen.queues)
 returns boolean
@@ -14,8 +14,8 @@ begin
     end if;
     return exists (select from queen.queue_fetches f where f.queue_id = p_queue.id)
         or exists (
-            select from queen.log_groups g
-            where g.queue_id = p_queue.id and not exists (
+            select from queen.queue_readers_v1(p_queue.id) as g
+            where not exists (
                 select from queen.library_workers_of_v1(p_queue.id, g.consumer_group) as w
                 where p_queue.unconfigured and p_queue.created_at between w.started_at and w.seen_at));
 end

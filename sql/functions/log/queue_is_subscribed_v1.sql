@@ -1,6 +1,6 @@
 -- queue_is_subscribed_v1: whether some group has a position in every partition of a queue. Always one row.
 --
--- A group that only a seek has made is not subscribed, nor is one that was removed without its subscription and has not popped since.
+-- A group that only a seek has made has no such position before its first pop, nor has one that was removed without its subscription and has not popped since.
 -- Tables:     log_groups (read)
 -- Locks:      none
 create or replace function queen.queue_is_subscribed_v1(p_queue_id uuid)

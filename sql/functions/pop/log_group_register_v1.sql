@@ -12,7 +12,7 @@
 --             waits for pushes that are creating partitions and holds off new ones: a partition is either
 --             seeded, or its creator sees the group. Then records, then the first step of seeding.
 --             No push waits in a large queue: later steps find a partition that is being created.
---             A record that positions_prepare_v1 wrote has no policy yet, and only gets that. One whose cursors
+--             An earlier record has no policy yet, and gets that (subscriptions/README.md). One whose cursors
 --             were deleted is only seeded again, and waits for no lock.
 -- Tables:     consumer_groups_metadata (insert, update), queues (read), those of log_consumers_seed_v1
 -- Locks, in order: advisory (try), queues FOR UPDATE (large ones FOR NO KEY UPDATE) ascending by id, those of log_consumers_seed_v1.
@@ -63,8 +63,8 @@ begin
         v_alive := v_alive || case when found then v_id end;
     end loop;
 
-    insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
-                                                subscription_timestamp, epoch, conflation, by_sqs)
+    insert into queen.consumer_groups_metadata as earlier (queue_id, consumer_group, subscription_mode,
+                                                           subscription_timestamp, epoch, conflation, by_sqs)
     select distinct on (u.queue_id, u.consumer_group) u.queue_id, u.consumer_group, s.mode,
            case when n.from_now then clock_timestamp() else s.moment end, case when n.from_now then queen.log_epoch_begin_v1() end,
            coalesce(u.conflate, false) and u.consumer_group <> '__QUEUE_MODE__',
@@ -78,8 +78,21 @@ begin
     cross join lateral (select s.mode = 'new' and q.created_at not between s.moment and clock_timestamp() as from_now) as n
     where u.queue_id = any (v_alive)
     order by u.queue_id, u.consumer_group, u.ord
-    on conflict (queue_id, consumer_group) do update set conflation = excluded.conflation
-    where consumer_groups_metadata.conflation is null;
+    on conflict (queue_id, consumer_group) do update
+    set conflation = excluded.conflation, by_labels = null, sought_from = null,
+        by_sqs = case when queen.subscription_awaits_pop_v1(earlier) then excluded.by_sqs end,
+        created_at = case when queen.subscription_awaits_pop_v1(earlier) then excluded.created_at
+                          else earlier.created_at end,
+        (subscription_mode, subscription_timestamp, epoch) = (
+            select earlier.subscription_mode, earlier.subscription_timestamp, earlier.epoch
+            where earlier.sought_from is null
+            union all -- after a seek the pop chooses, and what has followed the seek is new
+            select 'new', earlier.sought_from, earlier.epoch
+            where earlier.sought_from is not null and excluded.subscription_mode = 'new'
+            union all
+            select excluded.subscription_mode, excluded.subscription_timestamp, excluded.epoch
+            where earlier.sought_from is not null and excluded.subscription_mode <> 'new')
+    where earlier.conflation is null;
 
     perform queen.log_consumers_seed_v1(array_agg(u.id), array_agg(u.name))
     from unnest(v_queue_ids, v_groups) as u (id, name)

@@ -5,12 +5,13 @@
 --             p_skipped  names of queues to leave out, unless no other is left
 -- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ.
 --             With p_queues, an empty result has a row for each of them where something is pending, with its place as claim.
--- Algorithm:  registers the group on each matching queue, then claims as log_pop_multi_v1 does, from the
+-- Algorithm:  registers the group on each matching queue, and subscribes it to the labels for later ones.
+--             Then it claims as log_pop_multi_v1 does, from the
 --             partitions of all of them, by priority, then oldest claimable first. Each queue is served by the group's
 --             policy there; when all of them conflate, the number of partitions is the only limit.
 --             If it loses the turn in the limited queues that it chose, it searches the unlimited ones.
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
--- Locks, in order: those of log_group_register_v1 and job_pop_v2, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
+-- Locks, in order: those of log_group_register_v1, label_subscribe_v1 and job_pop_v2, then log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_discover_v1(p_namespace text, p_task text, p_group text,
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
@@ -73,6 +74,23 @@ begin
                                          array_fill(p_sub_from, array[cardinality(v_ids)]),
                                          array_fill(p_conflate, array[cardinality(v_ids)])) as r,
              unnest(v_ids, r.registered, r.conflation) as u (id, registered, conflation);
+    end if;
+    -- A queue that came before a new subscription is registered by the next call: this one must not
+    -- wait for a queue any more.
+    if queen.label_subscribe_v1(p_namespace, p_task, p_group, p_sub_mode, p_sub_from) then
+        if exists (select from queen.pop_labelled_queues_v1(p_namespace, p_task, null) as labelled
+                   join queen.queues queue using (name)
+                   where not exists (select from queen.group_metadata_v1(queue.id, p_group))) then
+            select 0, v_conflation, false, false
+            into v_row.retry_after_ms, v_row.conflation, v_row.held, v_row.blocked;
+            for v_claim in 1 .. coalesce(cardinality(p_queues), 1) loop
+                v_row.claim := v_claim;
+                return next v_row;
+            end loop;
+            return;
+        end if;
+    end if;
+    if v_ids is not null then
         v_job_id := case when v_has_jobs then queen.job_turn_v1(v_known, null, p_group) end;
         if v_job_id is not null then
             for v_row in select * from queen.job_pop_v2(v_job_id, null, p_group, true, '{1}', v_pops) loop

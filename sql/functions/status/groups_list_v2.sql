@@ -61,7 +61,7 @@ begin
         select queen.seconds_since_v1(least(min(l.oldest), case when t.lags_at_rest then queen.queue_idle_oldest_v1(t.queue_id) end)) as age
         from queen.log_active_v1(t.queue_id) as x, queen.cursor_lag_v1(x.id, t.consumer_group) as l
         where t.lag > 0) as a
-    left join lateral queen.group_metadata_v1(t.queue_id, t.consumer_group) as m on true
+    left join lateral queen.group_metadata_v1(t.queue_id, t.consumer_group) as m on m.sought_from is null -- else no pop has chosen the start
     cross join lateral json_build_object(
                'name', t.consumer_group, 'topics', json_build_array(t.queue), 'queueName', t.queue,
                'members', t.cursors, 'partitionCursors', t.cursors, 'partitionsWithLag', t.lagging,

@@ -24,6 +24,7 @@ as $$
                                         unnest(x.unfinished_in || x.replayed_for) as g (id)),
                  (select max(x.cursors_epoch) from (select * from queen.log_groups limit p_rows) as x),
                  (select max(x.epoch) from (select * from queen.consumer_groups_metadata limit p_rows) as x),
+                 (select max(x.epoch) from (select * from queen.label_subscriptions limit p_rows) as x),
                  (select max(x.cleared_before) from (select * from queen.queues limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_work limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_wakeups limit p_rows) as x),

@@ -5,7 +5,7 @@
 -- Algorithm:  the outbox, timers and schedules go first, because they would create a queue again. A step deletes one
 --             kind of data and at most one queue, so it keeps the lock order.
 -- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces, stream_queries, ephemeral queues,
---             workers (delete), those of flows_tenant_delete_v1
+--             label_subscriptions, workers (delete), those of flows_tenant_delete_v1
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(p_tenant uuid, out kind text, out deleted bigint)
 language plpgsql
@@ -65,6 +65,7 @@ begin
     get diagnostics deleted = row_count;
     if deleted = 0 then
         perform queen.flows_tenant_delete_v1(c_tenant);
+        delete from queen.label_subscriptions s where s.tenant = c_tenant;
         delete from queen.workers w where w.tenant = c_tenant;
         delete from queen.defining_workers w where w.tenant = c_tenant;
         perform queen.await_standby_v1();

@@ -22,7 +22,8 @@ begin
              where s.stuck and s.queue = (select q.name from queen.queues q where q.id = p_group.queue_id))),
         (select max(t.active_at) from queen.log_totals_v1(p_group.queue_id, nullif(p_group.id, 0)) as t),
         (select m.created_at from queen.consumer_groups_metadata m
-         where m.queue_id = p_group.queue_id and m.consumer_group = p_group.consumer_group));
+         where m.queue_id = p_group.queue_id and m.consumer_group = p_group.consumer_group
+           and not queen.subscription_awaits_pop_v1(m)));
     if v_at > p_enough or p_group.consumer_group is null then
         return v_at;
     end if;

@@ -3,6 +3,7 @@ import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
 import { FLOW_KEY_WEIGHTS, JOB_WEIGHTS } from './jobs/walk.mjs';
 import { KINDS } from './lists/queues.mjs';
 import { LIST_WEIGHTS } from './lists/walk.mjs';
+import { SUBSCRIPTION_WEIGHTS } from './subscriptions/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
 const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
@@ -94,7 +95,15 @@ const LIST_CASES = {
     'namespace woken': onEitherHost([...WAKING_CHANGES, 'relabel']),
 };
 
+const SUBSCRIPTION_CASES = {
+    step: Object.keys(SUBSCRIPTION_WEIGHTS),
+    'first pop with new': ['after a push', 'after configure', 'after a new label', 'after a seek'],
+    'first pop with all': ['after a seek'],
+    'group deleted': ['with its labels'],
+};
+
 const named = (cases) => Object.entries(cases).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
 export const REQUIRED_CASES = named(CASES);
 export const REQUIRED_JOB_CASES = [...named(JOB_CASES), ...REQUIRED_PAIRS];
 export const REQUIRED_LIST_CASES = named(LIST_CASES);
+export const REQUIRED_SUBSCRIPTION_CASES = named(SUBSCRIPTION_CASES);

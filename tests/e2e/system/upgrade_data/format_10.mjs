@@ -40,6 +40,14 @@ export const FORMAT_10 = {
         };
     },
 
+    async 'a group that only a seek has made'() {
+        const queue = 'only-sought';
+        await queen.push(queue, ['before']);
+        await post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { toEnd: true });
+        await queen.push(queue, ['after'], 'later');
+        return () => take(queue, ['after'], { consumerGroup: 'g', subscriptionMode: 'new' });
+    },
+
     async 'a job that was given back unstarted'() {
         const queue = 'given-back';
         await queen.configure(queue, { profile: 'jobs' });
