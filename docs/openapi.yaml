@@ -257,7 +257,7 @@ tags:
       - A seek subscribes a group that the queue does not have, and warns, because the name may be misspelt. The group gets all that is pushed afterwards, even if its first pop says `new`.
         After a seek of one partition, that pop chooses where the other existing partitions start, and retention there waits for the group only from then on. `subscriptionMode` is null until that pop.
       - A changed `subscriptionTimestamp` moves no cursor. It applies when the group's cursors are next created: after a deletion with `deleteMetadata=false`, or in a queue that gets the group's labels.
-        The answer warns if the group has cursors, or has no subscription.
+        The answer warns if the group has cursors. `rowsUpdated` counts the group's queues, and is 0 for an unknown group.
       - The deletion of a group ends its subscriptions by namespace or task. They outlast `deleteMetadata=false`, and a deletion from one queue, which warns about it.
       - If PostgreSQL's clock is set back, no group skips a message. Leases, retry pauses, delays, rate limits and timers end later by the length of the step.
       - In a queue with more than 500 partitions, a new group finds its old messages in steps, and receives the first ones meanwhile.

@@ -63,7 +63,7 @@ select is((queen.group_seek_v2('g', 'q', null, true, '')).cursors, 2::bigint, 'a
 select is(pg_temp.cursor('q') || ', ' || pg_temp.cursor('q', p_partition => 'p2'), 'committed 2, committed 1', 'to the end');
 select is((queen.group_seek_v2('new', 'q', null, false, '2000-01-01')).cursors, 2::bigint, 'cursors are made');
 select is(pg_temp.cursor('q', 'new'), 'committed -1', 'and placed');
-select is((select count(*) from queen.consumer_groups_metadata where consumer_group = 'new'), 0::bigint, 'no subscription');
+select is((select count(*) from queen.consumer_groups_metadata where consumer_group = 'new'), 1::bigint, 'the seek has subscribed the group');
 select is(pg_temp.push('q', 'p', '{d}'), 'queued 3', 'a younger segment');
 select is((queen.group_seek_v2('g', 'q', 'p', false, (clock_timestamp() - interval '30 minutes')::text)).cursors, 1::bigint, 'between two segments');
 select is(pg_temp.cursor('q'), 'committed 2', 'just before the younger');
@@ -83,7 +83,7 @@ select is(left(pg_temp.raises($$ select queen.group_subscription_v1('g', 'x') $$
 
 -- delete
 select is(pg_temp.delete_group('nobody', null, true)::text, '(0,0)', 'unknown group');
-select is(pg_temp.delete_group('new', 'q', true)::text, '(2,0)', 'a group without subscription');
+select is(pg_temp.delete_group('new', 'q', true)::text, '(2,1)', 'a group that a seek has made');
 select is(pg_temp.delete_group('g', 'other', true)::text, '(0,0)', 'not on that queue');
 select queen.group_subscription_v1('g', (clock_timestamp() - interval '30 minutes')::text);
 select is(pg_temp.delete_group('g', null, false)::text, '(2,0)', 'its subscription stays');

@@ -24,11 +24,10 @@ PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1,
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(subscription_statement, "group_subscription",
-             "select answer, (answer::json ->> 'rowsUpdated')::bigint, placement.*"
-             " from queen.group_subscription_v1($1, $2) as answer,"
-             " queen.group_placement_v1($1) as placement",
+             "select answer, (answer::json ->> 'rowsUpdated')::bigint, queen.group_is_placed_v1($1)"
+             " from queen.group_subscription_v1($1, $2) as answer",
              PG_TEXT, PG_TEXT);
-enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_EXISTS, SUBSCRIPTION_IS_PLACED };
+enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_IS_PLACED };
 
 /* An empty partition is every partition, an empty time the end. */
 PG_STATEMENT(seek_statement, "group_seek",
@@ -94,12 +93,7 @@ void group_handle_detail(const struct route_call *c)
 static int subscription_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     audit_done(call->audit, pg_get_int8(r, 0, SUBSCRIPTION_ROWS));
-    if (!pg_get_bool(r, 0, SUBSCRIPTION_EXISTS))
-        request_warn(call->r,
-                     "consumer group \"%.*s\" has no subscription, so nothing was changed; check "
-                     "its name, or send subscriptionFrom with its first pop",
-                     INPUT_QUOTE(call->text[GROUP]));
-    else if (pg_get_bool(r, 0, SUBSCRIPTION_IS_PLACED))
+    if (pg_get_bool(r, 0, SUBSCRIPTION_IS_PLACED))
         request_warn(call->r,
                      "the new start time moves no cursor that exists; to move the group, "
                      "seek it with POST /api/v1/consumer-groups/:group/queues/:queue/seek");

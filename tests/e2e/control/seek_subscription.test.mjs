@@ -85,7 +85,6 @@ describe('a group that a seek has made', { concurrency: 4 }, () => {
 
     it('is told when a new start time moves nothing', async () => {
         const queue = await filled(), group = unique('g');
-        assert.match(warningOf(await changeStart(group)), /has no subscription, so nothing was changed; .*subscriptionFrom/);
         await drain(queue, group, 'new');
         assert.match(warningOf(await changeStart(group)), /moves no cursor that exists; to move the group, seek it/);
         await c.queen.request('DELETE', `/api/v1/consumer-groups/${group}?deleteMetadata=false`);
