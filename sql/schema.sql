@@ -218,7 +218,7 @@ create table queen.label_subscriptions (
     epoch bigint,             -- this and the two before it: as in consumer_groups_metadata
     primary key (key)
 );
-create index label_subscriptions_group on label_subscriptions (tenant, consumer_group);
+create index label_subscriptions_group on label_subscriptions (consumer_group);
 create index label_subscriptions_labels on label_subscriptions (tenant, namespace, task);
 
 -- A group that has a subscription or a cursor in a queue. Its row lock serialises the creation of cursors.

@@ -11,7 +11,7 @@ create table queen.label_subscriptions (
     epoch bigint
 );
 create index label_subscriptions_labels on queen.label_subscriptions (tenant, namespace, task);
-create index label_subscriptions_group on queen.label_subscriptions (tenant, consumer_group);
+create index label_subscriptions_group on queen.label_subscriptions (consumer_group);
 
 alter table queen.consumer_groups_metadata
     add column by_labels boolean,

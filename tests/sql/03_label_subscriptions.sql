@@ -1,0 +1,45 @@
+-- What subscriptions by labels cost, and that they go with their tenant.
+begin;
+\ir helpers.psql
+select no_plan();
+set constraints all immediate;
+
+create function pg_temp.subscribe_others(p_from int, p_to int) returns void language sql as $$
+    select queen.label_subscribe_v1(labels.namespace, labels.task, 'g' || n, 'new', '')
+    from generate_series(p_from, p_to) as n,
+         lateral (values ('other' || n, ''), ('', 'other' || n), ('n', 'other' || n))
+             as labels (namespace, task) $$;
+-- The subscriptions that a statement reads.
+create function pg_temp.reads(p_sql text) returns bigint language plpgsql as $$
+declare
+    c_count constant text := $q$select seq_tup_read + idx_tup_fetch from pg_stat_xact_user_tables
+                                where relname = 'label_subscriptions'$q$;
+    v_before bigint;
+    v_after bigint;
+begin
+    execute c_count into v_before;
+    execute p_sql;
+    execute c_count into v_after;
+    return v_after - v_before;
+end $$;
+create function pg_temp.costs(p_queue text) returns bigint[] language sql as $$
+    select array[
+        pg_temp.reads(format($q$select pg_temp.push(%L, 'p', '{a}')$q$, p_queue)),
+        pg_temp.reads(format($q$select pg_temp.push(%L, 'later', '{b}')$q$, p_queue)),
+        pg_temp.reads($q$select queen.log_pop_discover_v1('n', '', 'g', 1, 1, 60, 'w', true, 'new', '')$q$),
+        pg_temp.reads($q$select pg_temp.delete_group('nobody', null, true)$q$)] $$;
+
+select queen.label_subscribe_v1('n', '', 'g', 'new', ''), pg_temp.subscribe_others(1, 2) \g /dev/null
+select is(pg_temp.costs('n.few'), '{2,0,1,0}', 'only a new queue and a pop by labels read a subscription');
+select pg_temp.subscribe_others(3, 300) \g /dev/null
+select is(pg_temp.costs('n.many'), '{2,0,1,0}', 'and none of other labels');
+
+\set gone 11111111-1111-4111-8111-111111111111
+select set_config('queen.scope', :'gone', true) \g /dev/null
+select ok(queen.label_subscribe_v1('n', '', 'g', 'new', ''), 'another tenant has its own subscription');
+select queen.tenant_delete_step_v2(:'gone') \g /dev/null
+select is(array(select distinct tenant from queen.label_subscriptions), array[queen.tenant_default_v1()],
+          'which is deleted with it');
+
+select * from finish();
+rollback;
