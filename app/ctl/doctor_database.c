@@ -9,6 +9,7 @@
 #include "ctl/stored_keys.h"
 #include "pg/capacity.h"
 #include "pg/limit.h"
+#include "pg/pooler_mode.h"
 #include "pg/session.h"
 #include "pg/sql.h"
 #include "schema_version.h"
@@ -232,39 +233,23 @@ static void schema_check(struct findings *f, PGconn *pg)
         finding(f, SEVERITY_OK, "version %" PRId64, version);
 }
 
-/* The server process that runs a statement now; 0 on failure. */
-static int64_t backend_pid(PGconn *pg)
-{
-    int64_t pid;
-    return sql_number(pg, "select pg_backend_pid()", &pid, NULL) ? pid : 0;
-}
-
-static bool is_pooled(PGconn *pg)
-{
-    return backend_pid(pg) != PQbackendPID(pg);
-}
-
-/* In transaction mode, a client's server process changes, or another client gets the same one. */
 static void pooler_check(struct findings *f, PGconn *pg, const struct settings *s)
 {
     struct err err;
+    enum pooler_mode mode;
     f->check = "pooler";
-    if (!is_pooled(pg)) {
-        finding(f, SEVERITY_OK, "none");
-        return;
-    }
-    PGconn *other = ctl_connect(s, &err);
-    int64_t pid = backend_pid(pg);
-    if (other == NULL)
-        finding(f, SEVERITY_WARNING, "a second connection failed. Enlarge the pool. %s", err.text);
-    else if (backend_pid(pg) != pid || backend_pid(other) == pid)
+    if (!pooler_mode_find(pg, s, &mode, &err))
+        finding(f, SEVERITY_WARNING, "%s", err.text);
+    else if (mode == POOLER_SHARES)
         finding(f, SEVERITY_WARNING,
                 "transaction mode: a poll sees another host's push up to %" PRId64
                 " ms late. Use session mode if that matters.",
                 s->fallback_poll_ms);
+    else if (mode == POOLER_FULL)
+        finding(f, SEVERITY_WARNING,
+                "a second connection failed. Enlarge the pool. " PG_POOL_IS_FULL);
     else
-        finding(f, SEVERITY_OK, "session mode");
-    PQfinish(other);
+        finding(f, SEVERITY_OK, "%s", mode == POOLER_NONE ? "none" : "session mode");
 }
 
 /* The instance works with fewer than its most, but requests then wait for a connection. */
@@ -320,13 +305,16 @@ static void backup_check(struct findings *f, PGconn *pg, const struct settings *
     const struct query_check readable = {"backup", SEVERITY_WARNING, unreadable_sql, fine};
     struct pg_tools tools;
     struct err err;
+    enum pooler_mode mode;
     f->check = readable.name;
     if (!pg_environment_check(s->database_url, &err) ||
-        !pg_tools_find(pg, s->run_dir, true, &tools, &err)) {
+        !pg_tools_find(pg, s->run_dir, true, &tools, &err) ||
+        !pooler_mode_find(pg, s, &mode, &err)) {
         finding(f, SEVERITY_WARNING, "%s", err.text);
-    } else if (is_pooled(pg)) {
+    } else if (mode == POOLER_SHARES) {
         finding(f, SEVERITY_WARNING,
-                "queen backup refuses a pooler. Run it with the address of the server itself in "
+                "queen backup refuses a pooler that shares its sessions. Run it with the address "
+                "of the server itself in "
                 "QUEEN_DATABASE_URL.");
     } else {
         (void)snprintf(fine, sizeof fine, "queen backup can use pg_dump %d in %s",

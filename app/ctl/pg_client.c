@@ -3,20 +3,22 @@
 #include "ctl/ctl.h"
 #include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
+#include "pg/pooler_mode.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-/* pg_dump clears search_path for its session, which a pooler would pass on to other clients. */
-static bool connection_is_direct(PGconn *pg, struct err *err)
+/* pg_dump clears search_path for its session, which a pool could pass on to other clients. */
+static bool session_is_own(PGconn *pg, const struct settings *settings, struct err *err)
 {
-    int64_t pid;
-    return sql_number(pg, "select pg_backend_pid()", &pid, err) &&
-           (pid == PQbackendPID(pg) ||
-            err_set(err, "the database's address is a pooler's: for this command, set "
-                         "QUEEN_DATABASE_URL to the server itself"));
+    enum pooler_mode mode;
+    return pooler_mode_find(pg, settings, &mode, err) &&
+           (mode != POOLER_SHARES ||
+            err_set(err, "the database's address is a pooler's, which shares its sessions: for "
+                         "this command, set QUEEN_DATABASE_URL to the server itself or to a pool "
+                         "in session mode"));
 }
 
 static bool tools_print(const PGconn *pg, const char *run_dir, bool for_backup, struct err *err)
@@ -39,7 +41,7 @@ int pg_client_command(const struct settings *settings, int argc, char **argv)
         return CTL_USAGE;
     /* Of several servers, this finds the one that takes writes. */
     PGconn *pg = ctl_connect(settings, &err);
-    bool found = pg != NULL && connection_is_direct(pg, &err) &&
+    bool found = pg != NULL && session_is_own(pg, settings, &err) &&
                  pg_environment_export(pg, settings->database_url, &err) &&
                  (!lists || tools_print(pg, settings->run_dir, for_backup, &err));
     PQfinish(pg);

@@ -342,7 +342,7 @@ void connection_hear(struct connection *c)
 {
     PGnotify *heard;
     while ((heard = PQnotifies(c->pg)) != NULL) {
-        if (c->lane != NULL && heard->be_pid != PQbackendPID(c->pg))
+        if (c->lane != NULL && heard->be_pid != c->session.backend)
             lane_notified(c->lane, heard->extra);
         PQfreemem(heard);
     }

@@ -5,13 +5,7 @@
 #include "base/table.h"
 #include "pg/connection.h"
 
-enum {
-    /* Two probes on one lane expose a pool that rotates its sessions. A third on the other lane
-     * exposes one that reuses the last. */
-    ROUND = 3,
-    PROBES = 16 * ROUND, /* other clients may hide that in a few rounds */
-    PROBE_TIMEOUT_MS = 5000,
-};
+enum { PROBE_TIMEOUT_MS = 5000 };
 
 static enum { MODE_UNKNOWN, MODE_KEEPS, MODE_SHARES } mode;
 static unsigned trial, finished_trial; /* a listener that connects again may find another mode */
@@ -49,7 +43,7 @@ enum session_listening pooler_listening(void)
 static void probe_send(struct pooler_probe *probe)
 {
     probe->job.deadline_ms = clock_mono_ms() + PROBE_TIMEOUT_MS;
-    pg_lane_submit(probe->lanes[++probe->sent % ROUND == 0], &probe->job);
+    pg_lane_submit(probe->lanes[++probe->sent % POOLER_ROUND == 0], &probe->job);
 }
 
 /* The round after the verdict carries the LISTEN of each lane. */
@@ -58,11 +52,11 @@ static void probe_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct pooler_probe *probe = TABLE_OWNER(job, struct pooler_probe, job);
     if (outcome->status != PG_DONE || probe->trial != trial || mode == MODE_SHARES)
         return;
-    if (probe->sent == PROBES) {
+    if (probe->sent == POOLER_PROBES) {
         mode = MODE_KEEPS;
         has_listened = true;
     }
-    if (probe->sent < PROBES + ROUND)
+    if (probe->sent < POOLER_PROBES + POOLER_ROUND)
         probe_send(probe);
     else
         finished_trial = trial;

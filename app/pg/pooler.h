@@ -12,6 +12,13 @@
 
 struct connection;
 
+enum {
+    /* Two probes on one connection expose a pool that rotates its sessions. A third on another
+     * exposes one that reuses the last. */
+    POOLER_ROUND = 3,
+    POOLER_PROBES = 16 * POOLER_ROUND, /* other clients may hide that in a few rounds */
+};
+
 /* Zero at first, but for two different lanes. It must outlive them. */
 struct pooler_probe {
     struct pg_lane *lanes[2];
