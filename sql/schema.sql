@@ -422,7 +422,7 @@ create table queen.flow_jobs (
     primary key (message_id)
 );
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
-create index flow_jobs_failed_ids on flow_jobs (md5((key || queue) || coalesce(job_id, timer_key))) where state = 'failed';
+create index flow_jobs_failed_by_id on flow_jobs (hashtextextended((key || queue) || coalesce(job_id, timer_key), 0::bigint)) where state = 'failed';
 create index flow_jobs_failures on flow_jobs (uuid_hash(message_id)) where watch = 'failed';
 create index flow_jobs_final on flow_jobs (queue, key) where state = 'held' and after = 'completed';
 create index flow_jobs_held_keys on flow_jobs (queue, key, kind, due_at) where state = 'held' and kind > 0;
@@ -694,6 +694,7 @@ create table queen.log_dlq (
     rewound_for bigint,                  -- log_groups.id of the group that will get this job again (functions/jobs/README.md)
     primary key (id)
 );
+create index log_dlq_address on log_dlq (partition_id, sha256(transaction_id));
 create index log_dlq_failed on log_dlq (failed_at desc);
 create index log_dlq_group on log_dlq (consumer_group, queue_id, failed_at desc, sort_id);
 create index log_dlq_offset on log_dlq (partition_id, "offset");
@@ -702,7 +703,6 @@ create index log_dlq_queue on log_dlq (queue_id, failed_at desc, sort_id) includ
 create index log_dlq_reason on log_dlq (reason, queue_id, failed_at desc, sort_id);
 create index log_dlq_replayable on log_dlq (queue_id, partition_id, "offset", failed_at, consumer_group, reason) where payload is not null;
 create index log_dlq_rewound on log_dlq (rewound_for, partition_id, "offset") where rewound_for is not null;
-create index log_dlq_transaction on log_dlq (partition_id, md5(transaction_id));
 create index log_dlq_unreadable on log_dlq (queue_id, "offset") where payload is null;
 create trigger log_dlq_deleted after delete on log_dlq referencing old table as changed for each statement execute function log_dlq_changed_v1();
 create trigger log_dlq_inserted after insert on log_dlq referencing new table as changed for each statement execute function log_dlq_changed_v1();
@@ -730,8 +730,8 @@ create table queen.dlq_receipts (
     primary key (id),
     foreign key (partition_id, copy_offset) references dlq_copies(partition_id, "offset") on delete cascade
 );
+create index dlq_receipts_address on dlq_receipts (sha256(transaction_id), partition_id);
 create index dlq_receipts_copy on dlq_receipts (partition_id, copy_offset);
-create index dlq_receipts_transaction on dlq_receipts (md5(transaction_id), partition_id);
 
 -- An event that a consumer recorded about a message. The message need not exist.
 create table queen.message_traces (
@@ -746,8 +746,8 @@ create table queen.message_traces (
     tenant uuid not null default '00000000-0000-0000-0000-000000000001',  -- a trace can outlast its partition
     primary key (id)
 );
+create index message_traces_address on message_traces (partition_id, sha256(transaction_id), created_at);
 create index message_traces_created on message_traces (created_at);
-create index message_traces_message on message_traces (partition_id, md5(transaction_id), created_at);
 
 -- The names under which a trace is found.
 create table queen.message_trace_names (

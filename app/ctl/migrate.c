@@ -1,13 +1,14 @@
 /* queenctl migrate: brings the schema to the state of this release. Safe to run any number of
  * times, by any number of hosts at once: every step is one transaction that takes an
- * advisory lock and then looks what is left to do. Nothing outlives a transaction, so it also works
- * behind a pooler. */
+ * advisory lock and then looks what is left to do. No lock outlives a transaction, so it also works
+ * behind a pooler. Only concurrent changes of indexes run between steps (migrate_indexes.h). */
 #include "ctl/ctl.h"
 
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
 #include "ctl/migrate_functions.h"
 #include "ctl/migrate_hosts.h"
+#include "ctl/migrate_indexes.h"
 #include "ctl/migrate_locks.h"
 #include "ctl/migrate_privileges.h"
 #include "ctl/migrate_retries.h"
@@ -128,13 +129,26 @@ static bool migrations_compare(PGconn *pg, struct migration *known, size_t count
     return fits;
 }
 
+/* The functions before such a migration would do wrong on its tables. */
+#define WITH_FUNCTIONS "-- commits with the functions\n"
+/* Such a migration drops what the functions before it use. */
+#define AFTER_FUNCTIONS "-- follows the functions\n"
+/* Such a migration has only the statements that migrate_indexes.h describes. */
+#define CONCURRENTLY "-- changes indexes concurrently\n"
+
+static bool migration_is_marked(const struct migration *m, const char *mark)
+{
+    return strstr(m->text, mark) != NULL;
+}
+
 static bool migration_apply(PGconn *pg, struct migration *m, struct err *err)
 {
     m->applied = true;
     char number[16];
     (void)snprintf(number, sizeof number, "%d", m->number);
     const char *params[] = {number, m->name, m->checksum};
-    bool done = sql_run(pg, m->text, 0, NULL, err) &&
+    bool done = (migration_is_marked(m, CONCURRENTLY) ? indexes_finish(pg, m->text, err)
+                                                      : sql_run(pg, m->text, 0, NULL, err)) &&
                 sql_run(pg,
                         "insert into queen.schema_migrations (number, name, checksum)"
                         " values ($1, $2, $3)",
@@ -207,6 +221,7 @@ struct progress {
     bool ahead;         /* the database has migrations of a newer release */
     bool newer;         /* it has functions of a newer release */
     struct locks locks;
+    struct indexes indexes;
     struct buf warnings; /* the server's in this step, each ended by a NUL */
 };
 
@@ -225,16 +240,6 @@ static void warnings_log(const struct buf *warnings)
         logger_warn("migrate", "%s", warnings->p + at);
 }
 
-/* The functions before such a migration would do wrong on its tables. */
-#define WITH_FUNCTIONS "-- commits with the functions\n"
-/* Such a migration drops what the functions before it use. */
-#define AFTER_FUNCTIONS "-- follows the functions\n"
-
-static bool migration_is_marked(const struct migration *m, const char *mark)
-{
-    return strncmp(m->text, mark, strlen(mark)) == 0;
-}
-
 /* The first missing migration before or after the functions, or NULL. */
 static struct migration *migration_next(struct progress *p, bool after_functions)
 {
@@ -249,6 +254,20 @@ static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
 {
     p->hosts_checked = p->hosts_checked || hosts_check_releases(pg, err);
     return p->hosts_checked;
+}
+
+/* Chooses a concurrent statement of the missing migrations from first to last that are on the same
+ * side of the functions. With one, the step ends and applies nothing. */
+static bool step_choose_index(PGconn *pg, struct progress *p, const struct migration *first,
+                              const struct migration *last, struct err *err)
+{
+    bool after_functions = migration_is_marked(first, AFTER_FUNCTIONS);
+    for (const struct migration *m = first; m <= last; m++)
+        if (m->text != NULL && migration_is_marked(m, CONCURRENTLY) &&
+            migration_is_marked(m, AFTER_FUNCTIONS) == after_functions &&
+            !indexes_choose(pg, m->text, &p->indexes, err))
+            return err_prefix(err, "%s", m->name);
+    return true;
 }
 
 /* A call that began before the functions were replaced still runs their old text, and would fail
@@ -287,8 +306,12 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
     p->finished = m == NULL && plan->obsolete == 0;
     if (p->finished)
         return true;
-    return change_is_allowed(pg, p, err) && running_calls_await(pg, err) &&
-           (m != NULL ? migration_apply(pg, m, err) : functions_drop_obsolete(pg, plan, err));
+    if (!change_is_allowed(pg, p, err) || !running_calls_await(pg, err))
+        return false;
+    if (m == NULL)
+        return functions_drop_obsolete(pg, plan, err);
+    return step_choose_index(pg, p, m, m, err) &&
+           (p->indexes.chosen.n > 0 || migration_apply(pg, m, err));
 }
 
 /* Applies the first missing migration or, when there is none, the functions. A migration that needs
@@ -298,8 +321,12 @@ static bool step_change(PGconn *pg, struct progress *p, struct err *err)
 {
     struct migration *first = migration_next(p, false);
     bool with_functions = first != NULL && migration_is_marked(first, WITH_FUNCTIONS);
-    if (first != NULL && !change_is_allowed(pg, p, err))
+    const struct migration *last = with_functions ? &p->known[p->count - 1] : first;
+    if (first != NULL &&
+        (!change_is_allowed(pg, p, err) || !step_choose_index(pg, p, first, last, err)))
         return false;
+    if (p->indexes.chosen.n > 0)
+        return true;
     /* Released migrations of this kind cancel any statement that holds a table they still need. */
     if (with_functions && !locks_take_all(pg, err))
         return false;
@@ -338,8 +365,10 @@ static bool step_run(PGconn *pg, struct progress *p, struct err *err)
             m->applied = false;
         p->functions = functions;
         buf_clear(&p->warnings);
+        buf_clear(&p->indexes.chosen);
         if (locks_limit(pg, &p->locks, err) && step_apply(pg, p, err) &&
-            sql_run(pg, "commit", 0, NULL, err))
+            sql_run(pg, "commit", 0, NULL, err) &&
+            indexes_run_chosen(pg, &p->indexes, &p->locks, err))
             return true;
         if (!p->locks.refused || !locks_give_way(pg, &p->locks, err))
             break;
@@ -398,9 +427,11 @@ static bool sequences_repair(PGconn *pg, struct err *err)
     return done || err_prefix(err, "cannot check the sequences");
 }
 
-static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
+static bool migrate_all(PGconn *pg, const struct settings *settings, bool allow_newer,
+                        struct err *err)
 {
     static struct progress p;
+    p.indexes.settings = settings;
     size_t migrated = 0;
     bool schema_is_new = false; /* then the summary says enough */
     if (!migrations_known(p.known, &p.count, err) || !locks_watch(pg, &p.locks, err))
@@ -412,6 +443,7 @@ static bool migrate_all(PGconn *pg, bool allow_newer, struct err *err)
         if (done)
             warnings_log(&p.warnings);
         buf_free(&p.warnings);
+        buf_free(&p.indexes.chosen);
         locks_reset(&p.locks);
         if (!done)
             return false;
@@ -441,7 +473,8 @@ int migrate_run(const struct settings *settings, bool allow_newer)
 {
     struct err err;
     PGconn *pg = ctl_connect_patiently(settings, &err);
-    bool done = pg != NULL && encoding_check(pg, &err) && migrate_all(pg, allow_newer, &err);
+    bool done =
+        pg != NULL && encoding_check(pg, &err) && migrate_all(pg, settings, allow_newer, &err);
     if (done)
         doctor_warn_at_start(pg, settings);
     PQfinish(pg);

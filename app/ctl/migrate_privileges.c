@@ -67,7 +67,7 @@ static const char tables_close_sql[] =
     "  from (" PRIVILEGES_WRITERS ") as w, (select * from " RELATIONS ") as r,"
     "   unnest(case r.relkind when 'S' then '{usage,select,update}'"
     "    else '{select,insert,update,delete}' end::text[]) as privilege,"
-    "   makeaclitem(w.role, r.relowner, upper(privilege), false) as item"
+    "   makeaclitem(w.role, r.relowner, upper(privilege collate \"C\"), false) as item"
     "  where pg_has_role(r.relowner, 'usage')"
     " loop"
     "  if v.is_new and v.is_due then"

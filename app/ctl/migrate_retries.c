@@ -20,7 +20,7 @@
 
 /* For a message whose own partition is gone: an offset that no push reaches, and that JavaScript
  * can still hold. */
-#define FAR_OFFSET "(1::bigint << 52) + ('x' || left(md5(origin), 13))::bit(52)::bigint"
+#define FAR_OFFSET "(1::bigint << 52) + (hashtextextended(origin, 0) & ((1::bigint << 52) - 1))"
 
 static const char released_sql[] =
     "select count(*) from queen.schema_functions where name = 'retry_schedule_v1.sql'";

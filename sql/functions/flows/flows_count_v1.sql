@@ -59,7 +59,8 @@ begin
     into v_wakeups, v_refills
     from (select c.queue, greatest(c.due_at, p_now), c.message_id, c.key, null::uuid from counted c where c.may_move
           union all
-          select '', date_bin(c_idle, p_now, 'epoch') + 2 * c_idle, md5(c.key)::uuid, c.key, null
+          select '', date_bin(c_idle, p_now, 'epoch') + 2 * c_idle,
+                 left(encode(sha256(convert_to(c.key, 'UTF8')), 'hex'), 32)::uuid, c.key, null
           from counted c where queen.flow_key_is_idle_v1(c.new)
           union all
           select c.queue, greatest(c.check_at, p_now), c.id, c.key, c.message_id

@@ -31,7 +31,8 @@ begin
     from (select * from queen.dlq_receipts x where x.id = p_id
           union all
           select * from queen.dlq_receipts x
-          where x.partition_id = queen.job_partition_v1(p_partition_id) and md5(x.transaction_id) = md5(p_txn) and x.transaction_id = p_txn) as r
+          where x.partition_id = queen.job_partition_v1(p_partition_id)
+            and sha256(x.transaction_id) = sha256(p_txn) and x.transaction_id = p_txn) as r
     cross join lateral queen.partition_names_v1(r.partition_id) as n
     order by r.id desc limit 1;
 end

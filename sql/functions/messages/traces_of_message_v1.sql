@@ -14,7 +14,8 @@ as $$
     with page as materialized (
         select t.*
         from queen.message_traces t
-        where t.partition_id = p_partition_id and md5(t.transaction_id) = md5(p_txn) and t.transaction_id = p_txn
+        where t.partition_id = p_partition_id
+          and sha256(t.transaction_id) = sha256(p_txn) and t.transaction_id = p_txn
           and t.tenant = queen.scope_tenant_v1()::uuid
           and (queen.scope_queues_v1() is null or queen.scope_owns_v1(p_partition_id))
         order by t.created_at, t.id
