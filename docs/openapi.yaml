@@ -246,7 +246,7 @@ tags:
 
       | Parameter | Effect |
       |---|---|
-      | `search` | Keeps names that contain the text, ignoring case (of ASCII letters only, if the database has the C locale). |
+      | `search` | Keeps names that contain the text, in any letter case. A database with the encoding `SQL_ASCII` folds only ASCII letters. |
       | `sort=pending` | Puts the largest backlog first. This reads every selected partition. |
       | `count=true` | Adds `total`, and to queues and partitions their message counts and `oldestSeconds`. `consumer-groups` then answers `{groups, total}`. |
       | `queue`, `consumerGroup` | Select by exact name: partitions by queue, groups by either. |

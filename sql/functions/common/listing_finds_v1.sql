@@ -3,5 +3,5 @@ create or replace function queen.listing_finds_v1(p_name text, p_search text)
 returns boolean
 language sql immutable
 as $$
-    select p_search = '' or strpos(lower(p_name), lower(p_search)) > 0;
+    select p_search = '' or strpos(queen.text_fold_v1(p_name), queen.text_fold_v1(p_search)) > 0;
 $$;
