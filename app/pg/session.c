@@ -9,7 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COLUMN_SERVER, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED, COLUMN_BACKEND };
+/* The set-up of a pooled transaction has only the first two. */
+enum { COLUMN_SERVER, COLUMN_BACKEND, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
+
+#define SERVER_AND_BACKEND                                                                         \
+    "(extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pg_backend_pid()"
 
 static const struct settings *queue_defaults;
 static bool creates_job_queues;
@@ -26,15 +30,15 @@ void session_use_queue_defaults(const struct settings *settings)
 }
 
 /* settings_load() admits only fixed words, so the texts need no quoting. */
-static void session_sql_defaults(struct buf *sql, const struct settings *s)
+static void session_sql_defaults(struct buf *sql, const struct settings *s, const char *local)
 {
     if (*s->default_enforce != '\0')
-        buf_printf(sql, ", set_config('queen.enforce', '%s', pooled)", s->default_enforce);
+        buf_printf(sql, ", set_config('queen.enforce', '%s', %s)", s->default_enforce, local);
     if (strcmp(s->default_retry_scope, "message") == 0)
-        BUF_PUT_LITERAL(sql, ", set_config('queen.retry_scope', 'message', pooled)");
+        buf_printf(sql, ", set_config('queen.retry_scope', 'message', %s)", local);
     if (s->default_max_deliveries > 0)
-        buf_printf(sql, ", set_config('queen.max_deliveries', '%d', pooled)",
-                   (int)s->default_max_deliveries);
+        buf_printf(sql, ", set_config('queen.max_deliveries', '%d', %s)",
+                   (int)s->default_max_deliveries, local);
 }
 
 bool session_commit_level_is_explicit(const PGconn *pg)
@@ -43,37 +47,70 @@ bool session_commit_level_is_explicit(const PGconn *pg)
     return options != NULL && strstr(options, "synchronous_commit") != NULL;
 }
 
-/* Appends the set-up statement and a NUL.
- *
- * pooled: a pooler gives its clients process ids of its own.
- * client_min_messages: the warning about a cancelled wait for standbys must get through.
+/* array_nulls: our functions write '{null}'.
+ * bytea_output, IntervalStyle, extra_float_digits: values travel as text, also within JSON.
  * DateStyle: bookmarks keep times as text, which the server cannot read back in every style.
- * idle_session_timeout: a lane keeps its first connection, however quiet it is.
+ * plpgsql.extra_errors: its checks refuse `select into` of the first of several rows.
+ * standard_conforming_strings: released migrations and functions have backslashes in plain strings.
+ */
+void session_sql_formats(struct buf *sql, const char *local)
+{
+    static const char *const formats[][2] = {
+        {"array_nulls", "on"},
+        {"bytea_output", "hex"},
+        {"DateStyle", "ISO"},
+        {"extra_float_digits", "1"},
+        {"IntervalStyle", "postgres"},
+        {"plpgsql.extra_errors", "none"},
+        {"standard_conforming_strings", "on"},
+        {"TimeZone", "UTC"},
+    };
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
+        buf_printf(sql, "%sset_config('%s', '%s', %s)", i > 0 ? ", " : "", formats[i][0],
+                   formats[i][1], local);
+}
+
+/* Appends the settings, each after a comma. local: the SQL for whether they end with the
+ * transaction.
+ *
+ * client_min_messages: the warning about a cancelled wait for standbys must get through.
  * jit: compiling costs more than any of our statements takes.
  * queen.jobs: the functions of 0.7.0 deliver no jobs without it, and a host may start on them.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
+static void session_sql_settings(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms,
+                                 const char *local)
+{
+    BUF_PUT_LITERAL(sql, ", ");
+    session_sql_formats(sql, local);
+    buf_printf(sql, ", set_config('client_min_messages', 'warning', %s)", local);
+    buf_printf(sql, ", set_config('jit', 'off', %s)", local);
+    buf_printf(sql, ", set_config('queen.jobs', 'on', %s)", local);
+    buf_printf(sql, ", set_config('lock_timeout', '%u', %s)", lock_timeout_ms, local);
+    if (!session_commit_level_is_explicit(pg))
+        buf_printf(sql,
+                   ", case when current_setting('synchronous_commit') in ('off', 'on')"
+                   " then set_config('synchronous_commit', 'on', %s) end",
+                   local);
+    if (creates_job_queues)
+        buf_printf(sql, ", set_config('queen.profile', 'jobs', %s)", local);
+    if (queue_defaults != NULL)
+        session_sql_defaults(sql, queue_defaults, local);
+}
+
+/* Appends the set-up statement of a new connection, and a NUL.
+ *
+ * pooled: a pooler gives its clients process ids of its own.
+ * idle_session_timeout: a lane keeps its first connection, however quiet it is. */
 static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms, bool extra)
 {
     buf_printf(sql,
-               "select (extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pooled,"
+               "select " SERVER_AND_BACKEND ", pooled,"
                " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
-               " not pooled and %s < %d, pg_backend_pid(),"
-               " set_config('TimeZone', 'UTC', pooled), set_config('jit', 'off', pooled),"
-               " set_config('DateStyle', 'ISO', pooled),"
-               " set_config('client_min_messages', 'warning', pooled),"
+               " not pooled and %s < %d,"
                " set_config('default_transaction_isolation', 'read committed', pooled),"
-               " set_config('idle_session_timeout', '0', pooled),"
-               " set_config('queen.jobs', 'on', pooled),"
-               " set_config('lock_timeout', '%u', pooled)",
-               extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS,
-               lock_timeout_ms);
-    if (!session_commit_level_is_explicit(pg))
-        BUF_PUT_LITERAL(sql, ", case when current_setting('synchronous_commit') in ('off', 'on')"
-                             " then set_config('synchronous_commit', 'on', pooled) end");
-    if (creates_job_queues)
-        BUF_PUT_LITERAL(sql, ", set_config('queen.profile', 'jobs', pooled)");
-    if (queue_defaults != NULL)
-        session_sql_defaults(sql, queue_defaults);
+               " set_config('idle_session_timeout', '0', pooled)",
+               extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS);
+    session_sql_settings(sql, pg, lock_timeout_ms, "pooled");
     buf_printf(sql, " from (select pg_backend_pid() <> %d as pooled) s", PQbackendPID(pg));
     buf_putc(sql, '\0');
 }
@@ -115,7 +152,9 @@ bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *chann
                          enum session_listening listening)
 {
     struct buf sql = {0};
-    session_sql(&sql, pg, lock_timeout_ms, false);
+    BUF_PUT_LITERAL(&sql, "select " SERVER_AND_BACKEND);
+    session_sql_settings(&sql, pg, lock_timeout_ms, "true");
+    buf_putc(&sql, '\0');
     bool accepted = PQenterPipelineMode(pg) == 1 &&
                     pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
                     pipeline_listen(pg, channel, listening) && pipeline_add(pg, sql.p);
@@ -123,11 +162,18 @@ bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *chann
     return accepted;
 }
 
-struct session session_read(const PGresult *rows)
+struct session session_read_pooled(const PGresult *rows)
 {
     return (struct session){.server = strtoll(PQgetvalue(rows, 0, COLUMN_SERVER), NULL, 10),
                             .backend = (int)strtol(PQgetvalue(rows, 0, COLUMN_BACKEND), NULL, 10),
-                            .pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't',
-                            .read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't',
-                            .crowded = *PQgetvalue(rows, 0, COLUMN_CROWDED) == 't'};
+                            .pooled = true};
+}
+
+struct session session_read(const PGresult *rows)
+{
+    struct session session = session_read_pooled(rows);
+    session.pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't';
+    session.read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't';
+    session.crowded = *PQgetvalue(rows, 0, COLUMN_CROWDED) == 't';
+    return session;
 }

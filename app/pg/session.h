@@ -5,6 +5,7 @@
 #ifndef PG_SESSION_H
 #define PG_SESSION_H
 
+#include "base/buf.h"
 #include "base/settings.h"
 
 #include <libpq-fe.h>
@@ -39,11 +40,16 @@ enum session_listening {
 };
 
 /* Starts a pipeline with the set-up of one transaction. The caller adds its statement and a sync.
- * The first result with rows is for session_read(). */
+ * The first result with rows is for session_read_pooled(). */
 bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel,
                          enum session_listening listening);
 
 struct session session_read(const PGresult *rows);
+struct session session_read_pooled(const PGresult *rows);
+
+/* Appends a list of set_config() calls for the settings that decide how the server reads SQL and
+ * writes values. local: the SQL for whether they end with the transaction. */
+void session_sql_formats(struct buf *sql, const char *local);
 
 /* Whether the connection string's `options` choose synchronous_commit. We then leave it alone. */
 bool session_commit_level_is_explicit(const PGconn *pg);

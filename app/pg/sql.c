@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/blocking.h"
+#include "pg/session.h"
 
 #include <stdlib.h>
 
@@ -53,15 +54,19 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
 
 bool sql_begin(PGconn *pg, struct err *err)
 {
-    return sql_run(pg,
-                   "begin isolation level read committed; set local statement_timeout = 0;"
-                   " set local idle_in_transaction_session_timeout = '15s';"
-                   " set local tcp_user_timeout = '15s'; set local jit = off;"
-                   " select set_config('transaction_timeout', '0', true)" /* PostgreSQL 17 */
-                   " where current_setting('transaction_timeout', true) is not null;"
-                   " select set_config('synchronous_commit', 'on', true)"
-                   " where current_setting('synchronous_commit') = 'off'",
-                   0, NULL, err);
+    struct buf sql = {0};
+    BUF_PUT_LITERAL(&sql, "begin isolation level read committed; set local statement_timeout = 0;"
+                          " set local idle_in_transaction_session_timeout = '15s';"
+                          " set local tcp_user_timeout = '15s'; set local jit = off;"
+                          " select set_config('transaction_timeout', '0', true)" /* PostgreSQL 17 */
+                          " where current_setting('transaction_timeout', true) is not null;"
+                          " select set_config('synchronous_commit', 'on', true)"
+                          " where current_setting('synchronous_commit') = 'off'; select ");
+    session_sql_formats(&sql, "true");
+    buf_putc(&sql, '\0');
+    bool begun = sql_run(pg, sql.p, 0, NULL, err);
+    buf_free(&sql);
+    return begun;
 }
 
 bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err)

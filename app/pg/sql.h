@@ -19,9 +19,9 @@ bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, 
 MUST_CHECK PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
                               struct err *err);
 
-/* Begins a transaction that is READ COMMITTED, durable and free to take long, whatever the
- * database's defaults are. Every write of queenctl belongs in one. PostgreSQL ends it if the
- * program is silent for 15 s, so that a frozen one loses its locks. */
+/* Begins a transaction that is READ COMMITTED, durable, free to take long and has the formats of
+ * session.h, whatever the database's defaults are. Every write of queenctl belongs in one.
+ * PostgreSQL ends it if the program is silent for 15 s, so that a frozen one loses its locks. */
 MUST_CHECK bool sql_begin(PGconn *pg, struct err *err);
 
 /* Runs a query for one integer. NULL or no row gives 0. */

@@ -240,7 +240,7 @@ static bool pipeline_note(struct connection *c, const PGresult *r)
     if (c->setup_pending && status == PGRES_COMMAND_OK)
         return true;
     if (c->setup_pending && status == PGRES_TUPLES_OK) {
-        struct session session = session_read(r);
+        struct session session = session_read_pooled(r);
         pooler_note_transaction(c, session.backend);
         c->session.server = session.server; /* a pooler outlives its server */
         c->setup_pending = false;

@@ -9,7 +9,7 @@ returns boolean
 language plpgsql immutable
 as $$
 begin
-    if position('\x28b52ffd2000010000'::bytea in p_blob) > 0 then
+    if position(e'\\x28b52ffd2000010000'::bytea in p_blob) > 0 then
         raise exception 'autoAck of encrypted messages needs a lease' using errcode = 'QE001';
     end if;
     return true;

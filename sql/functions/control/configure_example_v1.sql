@@ -16,9 +16,9 @@ begin
         return format(', such as %s', greatest(p_low, 30));
     end if;
     -- Letter case counts, because M could mean months. Three decimal places could be thousands.
-    if p_text ~ '^([0-9]{1,6}(\.[0-9]{1,2})? ?(ms|s|secs?|seconds?|m|mins?|minutes?|h|hr|hours?|d|days?|w|weeks?) ?){1,4}$' then
+    if p_text ~ e'^([0-9]{1,6}(\\.[0-9]{1,2})? ?(ms|s|secs?|seconds?|m|mins?|minutes?|h|hr|hours?|d|days?|w|weeks?) ?){1,4}$' then
         begin
-            v_count := extract(epoch from regexp_replace(p_text, '([a-z])([0-9])', '\1 \2', 'g')::interval) * c_per_second;
+            v_count := extract(epoch from regexp_replace(p_text, '([a-z])([0-9])', e'\\1 \\2', 'g')::interval) * c_per_second;
         exception when data_exception then
             v_count := null; -- a unit stands twice
         end;

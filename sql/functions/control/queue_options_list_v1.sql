@@ -12,7 +12,7 @@ as $$
         json_build_object(
             'name', o.option, 'type', o.type,
             'default', coalesce(case o.type when 'integer' then to_jsonb(setting::int)
-                                            when 'choices' then to_jsonb(array_remove(regexp_split_to_array(setting, '[,\s]+'), ''))
+                                            when 'choices' then to_jsonb(array_remove(regexp_split_to_array(setting, e'[,\\s]+'), ''))
                                             else to_jsonb(setting) end, o.unset_value, o.default_value)),
         json_strip_nulls(json_build_object(
             'min', o.low, 'max', o.high, 'unit', o.unit, 'pattern', o.pattern, 'choices', o.choices, 'fields', o.fields,

@@ -52,7 +52,7 @@ begin
     from unnest(v_seqs) as u (seq)
     cross join lateral (select substr(x.payload, 1, 9) as head from queen.ephemeral_messages x
                         where x.queue_id = c_id and x.seq = u.seq limit 1) as m
-    where substr(m.head, 1, 1) = '\x01' and substr(m.head, 2) <> all (p_key_ids)
+    where substr(m.head, 1, 1) = e'\\x01' and substr(m.head, 2) <> all (p_key_ids)
     limit 1;
     if found then
         return next;

@@ -14,7 +14,7 @@ language sql stable
 as $$
     select p_job.group_id, p_job."offset", p_job.leased_at, case when p_outcome = 'expired' then p_job.due_at else p_now end,
            p_job.attempts, p_job.failures, queen.job_attempt_hash_v1(coalesce(p_job.hash, p_hash)), p_outcome, left(p_error, 2000),
-           case when p_queue.encryption_enabled and substr(p_result, 1, 1) <> '\x01' and queen.encryption_key_seen_v1() then '' else p_result end,
+           case when p_queue.encryption_enabled and substr(p_result, 1, 1) <> e'\\x01' and queen.encryption_key_seen_v1() then '' else p_result end,
            coalesce(p_job.created_at,
                     (select h.created_at from queen.log_head_v1(p_job.partition_id, p_job."offset") as h where h.base_offset <= p_job."offset")),
            p_job.copied_at

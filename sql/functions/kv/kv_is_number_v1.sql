@@ -4,5 +4,5 @@ create or replace function queen.kv_is_number_v1(p_value text)
 returns boolean
 language sql immutable
 as $$
-    select length(p_value) <= 4000 and p_value ~ '^-?[0-9]+(\.[0-9]+)?([eE][+-]?[0-9]{1,3})?$';
+    select length(p_value) <= 4000 and p_value ~ e'^-?[0-9]+(\\.[0-9]+)?([eE][+-]?[0-9]{1,3})?$';
 $$;

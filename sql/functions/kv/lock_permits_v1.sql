@@ -20,7 +20,7 @@ as $$
                             order by k.key desc, k.generation desc limit 1) as x
     )
     select substring(k.key from '#([0-9]{1,4})$')::int,
-           coalesce(substring(k.value from '^\{"owner":("(?:[^"\\]|\\.)*")'), 'null'),
+           coalesce(substring(k.value from e'^\\{"owner":("(?:[^"\\\\]|\\\\.)*")'), 'null'),
            k.version, k.created_at, k.expires_at, k.updated_at
     from keys k
     where queen.kv_is_live_v1(k.deleted, k.expires_at, p_now) and k.key ~ '^[^#]*#[0-9]{1,4}$';

@@ -11,12 +11,12 @@ language plpgsql immutable
 as $$
 declare
     v_parts text[] := string_to_array(regexp_replace(queen.dlq_line_v1(p_error) collate "C",
-        '\m(?:(?:HTTP|HTTP Error|HTTPError:|status|status code|exit code|by signal) [0-9]{1,3}|[A-Z]\w*(?:Error|Exception))\M',
+        e'\\m(?:(?:HTTP|HTTP Error|HTTPError:|status|status code|exit code|by signal) [0-9]{1,3}|[A-Z]\\w*(?:Error|Exception))\\M',
         E'\n\\&\n', 'g'), E'\n');
 begin
     for i in 1 .. coalesce(cardinality(v_parts), 0) by 2 loop
         v_parts[i] := regexp_replace(v_parts[i] collate "C",
-            '[\w.+-]+@[\w-]+(?:\.[\w-]+)+|[\w-]*[0-9](?:[\w-]|[.,:+][0-9])*', '<*>', 'g');
+            e'[\\w.+-]+@[\\w-]+(?:\\.[\\w-]+)+|[\\w-]*[0-9](?:[\\w-]|[.,:+][0-9])*', '<*>', 'g');
     end loop;
     return coalesce(nullif(btrim(left(array_to_string(v_parts, ''), 120), E' \t\r'), ''), '(no reason)');
 end

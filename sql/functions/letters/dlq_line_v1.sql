@@ -9,7 +9,7 @@ as $$
     select coalesce(
         case when split_part(left(p_error, 1000), E'\n', 1) like '%Traceback (most recent call last):%' then
             left(split_part(p_error, 'Traceback (most', 1)
-                 || substr(substring(split_part(p_error, E'\n  File "', -1) collate "C" from '\n\w[^\n]*'), 2), 1000)
+                 || substr(substring(split_part(p_error, E'\n  File "', -1) collate "C" from e'\\n\\w[^\\n]*'), 2), 1000)
         end,
         split_part(left(p_error, 1000), E'\n', 1));
 $$;

@@ -3,5 +3,5 @@ create or replace function queen.push_digest_v1(p_partition text, p_key text)
 returns bytea
 language sql stable
 as $$
-    select sha256(convert_to(p_partition, 'UTF8') || '\x00'::bytea || convert_to(p_key, 'UTF8'));
+    select sha256(convert_to(p_partition, 'UTF8') || e'\\x00'::bytea || convert_to(p_key, 'UTF8'));
 $$;

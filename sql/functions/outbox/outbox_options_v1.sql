@@ -22,7 +22,7 @@ begin
     select min(case when o.key <> all (c_names)
                         then format('the option "%s" is unknown; the options are %s', left(o.key, 64),
                                     array_to_string(c_names, ', '))
-                    when o.key = 'delaySeconds' and c_delay !~ '^-?[0-9]+(\.[0-9]+)?$'
+                    when o.key = 'delaySeconds' and c_delay !~ e'^-?[0-9]+(\\.[0-9]+)?$'
                         then format('delaySeconds must be a number, found %s', left(o.value::text, 64))
                     when o.key = 'jobQueue' and t.type <> 'boolean'
                         then format('jobQueue must be a boolean, found %s', t.type)

@@ -7,9 +7,9 @@ language plpgsql stable strict
 set timezone = 'UTC' set datestyle = 'ISO, MDY'
 as $$
 begin
-    if p_text ~ '^[0-9]{9,10}(\.[0-9]+)?$' then
+    if p_text ~ e'^[0-9]{9,10}(\\.[0-9]+)?$' then
         return to_timestamp(p_text::float8);
-    elsif p_text ~ '^[0-9]{12,13}(\.[0-9]+)?$' then
+    elsif p_text ~ e'^[0-9]{12,13}(\\.[0-9]+)?$' then
         return to_timestamp(p_text::float8 / 1000);
     end if;
     return p_text::timestamptz;

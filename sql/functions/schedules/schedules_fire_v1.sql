@@ -22,7 +22,7 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
-    c_envelope constant bytea := '\x01'; -- app/log/cipher.h
+    c_envelope constant bytea := e'\\x01'; -- app/log/cipher.h
     c_need_key constant int[] := array(select n + 1 from queen.queues_need_key_among_v1(p_queues) as n);
     c_generation constant bigint := queen.generation_now_v1();
     v_ordinals int[];

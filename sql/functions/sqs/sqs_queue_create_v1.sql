@@ -20,7 +20,7 @@ declare
 begin
     select * into v_queue from queen.queues q where q.name = p_queue;
     if not found then
-        if c_name !~ '^[A-Za-z0-9_-]+(\.fifo)?$' or length(c_name) > 80 then
+        if c_name !~ e'^[A-Za-z0-9_-]+(\\.fifo)?$' or length(c_name) > 80 then
             raise exception 'QueueName must have 1 to 80 letters, digits, hyphens or underscores, including .fifo at the end for a FIFO queue'
                 using errcode = '22Q03';
         elsif c_fifo <> queen.sqs_attribute_value_v1('FifoQueue', coalesce(p_attributes ->> 'FifoQueue', 'false'))::boolean then

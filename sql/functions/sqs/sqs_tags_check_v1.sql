@@ -17,7 +17,7 @@ begin
             raise exception 'a tag key must have 1 to 128 characters, found %', length(v_tag.key) using errcode = '22Q03';
         elsif v_tag.type <> 'string' or length(v_tag.value) > 256 then
             raise exception 'the tag "%" must be a string of up to 256 characters', left(v_tag.key, 40) using errcode = '22Q03';
-        elsif v_tag.key || v_tag.value ~ '[\x01-\x1f\ufffe\uffff]' then
+        elsif v_tag.key || v_tag.value ~ e'[\\x01-\\x1f\\ufffe\\uffff]' then
             raise exception 'a tag must not contain a control character' using errcode = '22Q03';
         end if;
     end loop;

@@ -18,7 +18,7 @@ begin
     if p_group = '__QUEUE_MODE__' then
         return;
     end if;
-    if p_sub_from ~ '^\s*\d{4}-\d\d-\d\d' then
+    if p_sub_from ~ e'^\\s*\\d{4}-\\d\\d-\\d\\d' then
         begin
             moment := p_sub_from::timestamptz;
             mode := 'timestamp';
@@ -27,7 +27,7 @@ begin
             null;
         end;
     end if;
-    if p_sub_from ~ '^now-\d{1,9}$' then
+    if p_sub_from ~ e'^now-\\d{1,9}$' then
         mode := 'new';
         moment := clock_timestamp() - substr(p_sub_from, 5)::int * interval '1 millisecond';
     elsif p_sub_from = 'now' or p_sub_mode = 'new' then
