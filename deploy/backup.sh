@@ -129,6 +129,7 @@ END
 }
 
 note_omitted_from_backup() {
+    local encoding
     local psql=("${ON_DATABASE[@]}" "$tools/psql")
     other_tables "${psql[@]}" |
         note_names "the backup has only the schema queen, and omits these tables" || return
@@ -154,6 +155,7 @@ backup_conclude() {
 }
 
 backup() {
+    local encoding
     [[ ! -e $archive || -f $archive ]] || die "$archive is not a regular file: name one, such as /var/backups/queen.dump"
     place_find "$place" || die "no instance in $place"
     prepare_tools backup_conclude
@@ -164,10 +166,12 @@ backup() {
         ! cluster_is_needed || start_cluster "$place" || die "the private PostgreSQL does not start"
     fi
     find_tools backup
+    # pg_dump would otherwise use the database's client_encoding, which may lack some characters.
+    encoding=$("${ON_DATABASE[@]}" "$tools/psql" "${PSQL_OPTIONS[@]}" -c 'show server_encoding') || die "the backup cannot begin"
     open_partial
     echo "writing the backup"
     report_progress 'MB written'
-    run_tool "${ON_DATABASE[@]}" "$tools/pg_dump" --no-password --format=custom --schema=queen >&6 || die "pg_dump failed"
+    run_tool "${ON_DATABASE[@]}" "$tools/pg_dump" --no-password --format=custom --schema=queen --encoding="$encoding" >&6 || die "pg_dump failed"
     end_children
     echo "verifying it"
     check_archive "$partial" || die "the schema queen of this database is not Queen's"

@@ -10,9 +10,12 @@ replaced=queen_replaced_${EPOCHREALTIME//[!0-9]/}
 stage=loading  # then committing, then restored
 BASE_COPY=.tmp # in the run directory: hidden, because every restore deletes it, and short for the socket
 OMITS_TABLES="the restore loads only the schema queen, and omits these tables of the backup"
+# A backup of 1.0.0 or earlier has these. A server in FIPS mode cannot build them, and queenctl migrate would drop them.
+MD5_INDEXES='log_dlq_transaction|dlq_receipts_transaction|message_traces_message|flow_jobs_failed_ids'
 
 # The lock is that of queenctl migrate. A statement must not go on after its client has been killed.
 BEGIN_SQL="set client_min_messages = warning; set statement_timeout = 0; set client_connection_check_interval = 1000;
+set standard_conforming_strings = on; set array_nulls = on; set quote_all_identifiers = off;
 select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
 begin isolation level read committed; select pg_advisory_xact_lock(x'717565656e63746c'::bigint);"
 
@@ -42,10 +45,18 @@ open_archive() {
     report_progress "of $(($(stat -c %s "$archive") / 1000000)) MB read"
 }
 
+# restore_listed LIST OPTION...: prints the script for some lines of the table of contents. The archive is on stdin.
+# The list goes through a pipe, because Queen's user cannot open the file.
+restore_listed() {
+    # shellcheck disable=SC2016
+    as_user bash -c 'exec "$0" --file=- --use-list=<(cat <&3) "$@"' "$tools/pg_restore" "${@:2}" 3<"$1"
+}
+
 # archive_sql OPTION...: prints the schema queen of the archive on stdin. The script of pg_restore 17 or later begins with
 # a setting that older servers refuse. A row of data may have the same text, so only the beginning is filtered.
 archive_sql() {
-    as_user "$tools/pg_restore" --file=- --schema=queen "$@" | {
+    grep -Ev "^[0-9]+; 1259 [0-9]+ INDEX queen ($MD5_INDEXES) " "$work/contents" >"$work/load.list"
+    restore_listed "$work/load.list" --schema=queen "$@" | {
         sed -u '/^SET transaction_timeout = /d; /^SET client_encoding = /q' && cat
     }
 }
@@ -140,8 +151,7 @@ END
 grants_sql() {
     grep -E '^[0-9]+; [0-9]+ [0-9]+ ((DEFAULT )?ACL queen|ACL - SCHEMA queen) ' "$work/contents" >"$work/grants.list" || true
     echo "select set_config('queen.grants', \$queen_grants\$"
-    # shellcheck disable=SC2016
-    as_user bash -c '"$0" --file=- --use-list=<(cat <&3)' "$tools/pg_restore" <"$archive" 3<"$work/grants.list" |
+    restore_listed "$work/grants.list" <"$archive" |
         sed -En 's/^(ALTER DEFAULT PRIVILEGES) FOR ROLE ("([^"]|"")*"|\S+)/\1/p; /^(GRANT|REVOKE) /p' || return
     cat <<'END'
 $queen_grants$, true);
