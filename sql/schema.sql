@@ -560,8 +560,8 @@ create index log_work_shelf on log_work (group_id, shelved_until, "position") wh
 
 -- One row for each recent change, other than a push, that may have made messages ready (log_recent_changes_v1).
 create table queen.log_wakeups (
-    queue_id uuid not null,
-    group_id bigint not null default 0,  -- log_groups.id; 0 or a removed group = all groups
+    queue_id uuid not null,              -- or the first 16 bytes of the key of a worker that stops
+    group_id bigint not null default 0,  -- log_groups.id; 0 or a removed group = all groups; -1 = that worker
     changed_at timestamptz not null default clock_timestamp()
 );
 create index log_wakeups_time on log_wakeups (changed_at);

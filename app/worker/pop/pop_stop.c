@@ -5,9 +5,30 @@
 #include "worker/pop/pop.h"
 #include "worker/wait/wake.h"
 
+#include <openssl/sha.h>
+
+/* The hash of the name that log_recent_changes_v1 reports: the start of worker_key_v1, as a UUID. */
 uint64_t pop_stop_key(const struct request *r, struct slice worker_id)
 {
-    return table_hash(scope_text(scope_of(r)), worker_id);
+    char name[UUID_TEXT_SIZE];
+    struct slice scope = scope_text(scope_of(r));
+    if (scope.n == 0) {
+        uuid_format(&scope_default_tenant, name);
+        scope = (struct slice){name, sizeof name};
+    }
+    struct buf text = {0};
+    buf_put_slice(&text, scope);
+    buf_putc(&text, '\n');
+    buf_put_slice(&text, worker_id);
+    unsigned char worker_key[SHA256_DIGEST_LENGTH];
+    if (SHA256((const unsigned char *)text.p, text.n, worker_key) == NULL)
+        die("libcrypto cannot compute SHA256");
+    buf_free(&text);
+
+    struct uuid start;
+    memcpy(start.bytes, worker_key, sizeof start.bytes);
+    uuid_format(&start, name);
+    return table_hash((struct slice){name, sizeof name}, (struct slice){0});
 }
 
 /* A wake-up for every queue also arrives here, and ends nothing. */

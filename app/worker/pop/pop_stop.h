@@ -1,7 +1,7 @@
 /* Ends the polls of a client that is stopping. It cannot hang up, because an answer with jobs may
  * be on its way. So its polls name it with workerId, and its heartbeat brings their deadlines
- * forward. That is a wake-up, which reaches every host but may be lost or overtake a poll. The
- * client therefore repeats the heartbeat until its polls are answered. */
+ * forward. That is a wake-up. A host that misses it learns of it from log_recent_changes_v1. It may
+ * overtake a poll, so the client repeats the heartbeat until its polls are answered. */
 #ifndef WORKER_POP_STOP_H
 #define WORKER_POP_STOP_H
 

@@ -3,6 +3,7 @@
 -- Parameters: p_mark     what the last call returned; NULL = there was none
 --             p_limited  also the groups that have got room under maxConcurrency
 -- Returns:    a first row with only the next mark. Then a row for each finding, where a NULL queue or group means all.
+--             queue: may also stand for a worker that stops (app/worker/pop/pop_stop.h)
 --             only_pushed: it tells of new messages, which make no room under a limit
 --             digest: calls overlap, and a finding with a digest that the last call had is no news
 -- Algorithm:  a write is stamped before its commit, which may be any time later. So the mark has the time of the call,
@@ -19,6 +20,7 @@ as $$
 declare
     c_overlap constant interval := '2 seconds'; -- last_write_at lags by up to a second
     c_longest constant interval := '2 minutes'; -- log_wakeups_purge_v1 keeps more
+    c_stop constant bigint := -1; -- the group_id of a worker's stop in log_wakeups
     c_now constant timestamptz := clock_timestamp();
     c_last constant timestamptz := coalesce((p_mark ->> 'at')::timestamptz, '-infinity');
     v_open jsonb;
@@ -51,7 +53,10 @@ begin
                  bit_xor(distinct uuid_hash_extended(x.queue_id, x.group_id # hashtextextended(x.changed_at::text, 0)))
           from queen.log_wakeups x where x.changed_at >= v_since
           group by x.queue_id, x.group_id) as c (queue_id, group_id, digest)
-    cross join lateral (select x.name from queen.queues x where x.id = c.queue_id limit 1) as q;
+    cross join lateral (select x.name from queen.queues x where x.id = c.queue_id
+                        union all
+                        select c.queue_id::text where c.group_id = c_stop
+                        limit 1) as q;
     if p_limited then
         return query select r.queue, r.consumer_group, false, digest, mark
                      from queen.log_recent_room_v1(v_since) as r where r.consumer_group is not null;

@@ -6,7 +6,7 @@
 -- Algorithm:  a stopped worker keeps its row for a while, so that a delayed heartbeat cannot list it again.
 --             A worker reserves its bytes before it writes them. It keeps its largest reservation, which covers a
 --             power of two of leases, so few heartbeats read the tenant's other workers.
--- Tables:     workers, worker_queues, worker_leases (insert, update, delete)
+-- Tables:     workers, worker_queues, worker_leases (insert, update, delete), log_wakeups (insert)
 -- Locks:      the worker's row; then those of workers_trim_v1
 create or replace function queen.worker_beat_v2(p_id text, p_kind text, p_host text, p_state text, p_pid int,
                                                 p_concurrency int, p_running int, p_queues text[], p_groups text[],
@@ -19,6 +19,7 @@ declare
     c_worker_bytes constant int := 1000;
     c_entry_bytes constant int := 300; -- of a lease, or of a queue without its names, with the indexes
     c_name_copies constant int := 3;   -- in the row, and in the half-filled pages of its index
+    c_stop constant bigint := -1;      -- as in log_recent_changes_v1
     c_now constant timestamptz := clock_timestamp();
     c_tenant constant text := queen.scope_tenant_v1();
     c_key constant bytea := queen.worker_key_v1(p_id);
@@ -31,6 +32,11 @@ declare
     v_old queen.workers;
 begin
     set local synchronous_commit = off;
+    -- This ends the worker's polls on hosts that miss the wake-up.
+    if p_state <> 'working' then
+        insert into queen.log_wakeups (queue_id, group_id)
+        values (encode(substr(c_key, 1, 16), 'hex')::uuid, c_stop);
+    end if;
     select array_agg(d.queue order by d.place), array_agg(d.name order by d.place),
            array_agg(d.stuck order by d.place),
            c_worker_bytes + sum(c_entry_bytes + c_name_copies * octet_length(d.queue || d.name))

@@ -10,7 +10,8 @@ const settings = { workers: 2, env: { QUEEN_POP_MAX_TIMEOUT_MS: `${PATIENCE_MS}`
 
 describe("a stopping worker's heartbeat", () => {
     const near = useQueen(settings);
-    const far = useFarHost(near, settings);
+    // Its keeper looks rarely, so only a wake-up ends a poll there.
+    const far = useFarHost(near, { ...settings, env: { ...settings.env, QUEEN_FALLBACK_POLL_MS: '60000' } });
 
     /* Its `answer` appears when the poll ends. */
     function startPoll({ queen }, queue, workerId) {
