@@ -7,7 +7,7 @@
 
 #include <openssl/sha.h>
 
-/* The hash of the name that log_recent_changes_v1 reports: the start of worker_key_v1, as a UUID. */
+/* Hashes the name that log_recent_changes_v1 reports: the start of worker_key_v1, as a UUID. */
 uint64_t pop_stop_key(const struct request *r, struct slice worker_id)
 {
     char name[UUID_TEXT_SIZE];
