@@ -36,9 +36,13 @@ static void call_tried(struct pg_job *job, const struct pg_outcome *outcome)
             return;
         }
     }
-    const struct pg_outcome locked = {.status = PG_NOT_SENT,
-                                      .text = "a row was still locked at the deadline"};
-    call->done(job, job->blocked ? &locked : outcome);
+    /* Only the deadline has ended the tries, so the last refusal is no fault of the statement. */
+    bool ran_out = outcome->status == PG_REFUSED && pg_outcome_may_pass(outcome) && !gives_up &&
+                   !pg_outcome_is_disk_full(outcome);
+    const struct pg_outcome unavailable = {
+        .status = PG_NOT_SENT,
+        .text = job->blocked ? "a row was still locked at the deadline" : outcome->text};
+    call->done(job, ran_out || job->blocked ? &unavailable : outcome);
 }
 
 void pg_call_init(struct pg_call *call, struct loop *loop, struct pg_lane *lane,

@@ -131,7 +131,7 @@ static void replay_fail(struct admin_call *admin, const struct pg_outcome *outco
         BUF_PUT_LITERAL(&body, ",\"dlqRowRemoved\":false,\"message\":\"Nothing was replayed: the "
                                "dead-letter row is untouched\"}");
     }
-    if (passing && !unknown)
+    if (passing || unknown)
         request_answer(admin->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
     else
         request_answer(admin->r, 500, NULL, (struct slice){0}, &body);
