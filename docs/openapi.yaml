@@ -822,7 +822,10 @@ paths:
         - By default, the retry budget (`retryLimit`) belongs to the batch, not to each message. With `retryMode` `later`, each message has its own, and the cursor passes a failed one.
         - `leaseReleased` is true on each successful item of the call that released the lease. `dlq` is true only on the message that became a dead letter.
         - Repeating the call that released a cursor's last lease gives the same answer.
-        - If the flusher dies, the worker commits the ack itself. `outcome_unknown` means that PostgreSQL is unreachable, or that another consumer has held the lease since.
+        - A completed item that follows a nack in its partition succeeds with `"redelivers":true`, because its message comes again. Stop at the first failure.
+        - If the flusher dies, the worker commits the ack itself. 503 `outcome_unknown` means that PostgreSQL did not answer, or that another consumer has held the lease since.
+        - A batch that is unfinished at `QUEEN_REQUEST_TIMEOUT_MS` gets 200. The `error` of each unfinished item starts with `timeout` or `outcome_unknown`: send those items again.
+        - If an ack is refused because its lease belongs to another `consumerGroup`, a warning names that group.
         - A delivered message can be acknowledged at any age. If retention deletes it while it is leased, a copy is kept for its ack until at most 15 minutes after the lease.
         - An empty `consumerGroup` gets 400.
 
@@ -836,6 +839,13 @@ paths:
         | `a a` | `a`, `a` | The batch is complete. A repeat would look the same, so acknowledge such a batch in one call. |
 
         Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
+
+        **A nack without a `leaseId`** also acts on an open message that nobody holds. So a repeated `failed` uses another retry.
+
+        - In an ordered partition, `dlq` also completes the messages before it, and warns of that.
+        - While a failed message waits to come again in order, `failed` and `retry` count only for it and for the first open message. Any other gets a warning, and comes again with them.
+        - A message that has stepped aside under `retryMode` `later` takes a nack only while it is delivered.
+        - `failed` or a delay for a job that was never delivered is `unresolvable` if 1,000 or more such jobs precede it.
       tags: [Messaging]
       x-access: read-write
       parameters:
@@ -955,6 +965,8 @@ paths:
 
         - With status 200, the `error` of a rollback starts with `QTXN transaction rolled back:`, or with `QDUP` for a duplicate, and then explains it.
         - An ack uses its own `leaseId`, which must be live. Without one, it uses the partition's live lease if `requiredLeases` or another ack names it.
+        - Stop at a batch's first failure, and leave out the later acks and their results. A completed ack after a nack in its partition commits, but its message comes again.
+          Its result then has `"redelivers":true`, and the transaction gets a warning.
         - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
           The exception is a batch such as `a a`, where a repeat is taken for the second message's step.
         - The steps and plain acks of one batch may arrive in any order. A message's step still commits, once, after a later message was acked or dead-lettered.
@@ -966,6 +978,7 @@ paths:
           and its lease is in `requiredLeases` alone.
         - A transaction that names no lease tolerates acks of settled messages, so its repeat commits again. Acks of an `autoAck` pop are also tolerated beside a live lease.
         - A push of a `transactionId` that is already stored rolls the transaction back as `duplicate`. After a lost answer, this shows that the first try committed.
+          If an acked message is still open, as after a seek back, the `error` and a warning say so. Then ack that message without the push, or it blocks its partition.
 
         ## Links
 
@@ -1107,6 +1120,7 @@ paths:
                         flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
                         error: {type: [string, 'null']}
                         dlq: {type: boolean}
+                        redelivers: {type: boolean, description: 'Only if true: the message was completed after a nack in its partition, and comes again.'}
                         op: {type: string}
                         found: {type: boolean}
                         applied: {type: boolean}
@@ -1488,6 +1502,7 @@ paths:
         |---|---|
         | `maintenance` | is held by pop maintenance |
         | `paused`, `group_paused` | is held because the queue or the group is paused |
+        | `duplicate_step` | is in a batch whose lease expired after its transaction was rolled back as a `duplicate` |
         | `crash_loop` | is in a batch whose leases keep expiring |
         | `leased` | is with a consumer until `leasedUntil` |
         | `retry_pause` | failed, and waits until `pausedUntil` |
@@ -1503,7 +1518,7 @@ paths:
 
         `head` has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
 
-        `lastError` has the `error` of the last nack that gave one, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
+        `lastError` has the `error` of the last nack that gave one, or a note on a duplicate step, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
         not encrypted. It is null again once that message is settled, or after a seek. Until then, the message's detail lists it in `lastErrors`.
 
         ## Crash loops
@@ -1932,7 +1947,7 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides no_worker, expired_unread, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
@@ -6270,6 +6285,7 @@ components:
               leaseReleased: {type: boolean}
               dlq: {type: boolean}
               noop: {type: boolean}
+              redelivers: {type: boolean, description: 'Only if true: the message was completed after a nack in its partition, and comes again.'}
               conflated: {type: integer}
         - type: object
           required: [count, success, failed, error]

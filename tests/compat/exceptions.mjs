@@ -483,6 +483,18 @@ const SCRIPTED_DEFINITIONS = [{
     corrects: "A running worker undid a deploy script's definition, which is the same request as that of a package of 0.9.0 before its first heartbeat.",
 }];
 
+// A walk shows such a nack only by a later answer, so the error may be about any step.
+const SINCE_FLOWS = ['6036d3ea', '0395f1c3', '9f7c862c'];
+const UNHELD_NACKS = MODEL_SETTINGS.flatMap((settings) => [
+    { releases: SECOND, file: 'queue_model', test: settings },
+    { releases: [...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, ...SINCE_FLOWS], file: 'system/queue_model', test: settings },
+    { releases: [...FIFTH, ...SIXTH, ...SEVENTH], file: 'system/queue_model', test: `agrees with the server: ${settings}` },
+    ...['', ' on flows'].map((kind) => ({ releases: SINCE_FLOWS, file: 'system/job_model', test: `agrees with the server${kind}: ${settings}` })),
+]).map((exception) => ({
+    ...exception, error: 'seed […] the model expects […]', sometimes: true,
+    corrects: 'A nack without a lease id changed nothing if nobody held its message, and why called a duplicate step a crash loop.',
+}));
+
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -508,5 +520,5 @@ const ENDLESS_CUTS = [
 
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
-    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
+    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
 ];

@@ -65,6 +65,13 @@ async function allowNewFields(tree) {
     fs.writeFileSync(file, JSON.stringify(YAML.parse(fs.readFileSync(file, 'utf8')), open));
 }
 
+/* The same for the released check of an ack's result, which still needs its own fields first and in order. */
+function allowNewAckFields(tree) {
+    for (const file of ['tests/lib/queen.mjs', 'tests/e2e/lib/queen.mjs'].map((name) => path.join(tree, name)).filter(fs.existsSync)) {
+        fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('Object.keys(result), ACK_KEYS', 'Object.keys(result).slice(0, ACK_KEYS.length), ACK_KEYS'));
+    }
+}
+
 async function runRelease(release, names, next) {
     const tree = fs.mkdtempSync(path.join(os.tmpdir(), `queen-${release}-`));
     try {
@@ -79,6 +86,7 @@ async function runRelease(release, names, next) {
         const selected = wanted.length > 0
             ? tests.filter((test) => wanted.includes(shortName(test)))
             : selectTests(tests, { checkout, release, tree }, { ...SELECTION, next });
+        allowNewAckFields(tree); // after the selection, which would take it for a changed helper
         console.log(`== ${release}: ${selected.length} of its ${tests.length} files run`);
         await judgeFiles(release, selected.map((test) => path.join(tree, test)));
     } finally {

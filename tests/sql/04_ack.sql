@@ -180,9 +180,12 @@ select is(pg_temp.cursor('ll1'), 'committed 3', 'past it');
 
 -- Lease-less without a lease
 select is(pg_temp.ack('ll1', '', 'f:completed'), 'done acked=2', 'nothing leased: unbounded above the cursor');
-select is(pg_temp.ack('ll1', '', 'h:failed'), 'done', 'a signal where nothing is leased changes nothing');
-select is(pg_temp.ack('ll1', '', 'g:completed h:dlq i:completed'), 'done acked=1', 'but still clamps');
-select is(pg_temp.cursor('ll1'), 'committed 6', 'nothing charged');
+select is(pg_temp.ack('ll1', '', 'h:failed'), 'done released', 'a signal acts where nothing is leased');
+select is(pg_temp.cursor('ll1'), 'committed 5 retries 1', 'and is charged');
+select is(pg_temp.ack('ll1', '', 'g:completed h:dlq i:completed'), 'done dlq@7 acked=1 dlqHashes=h', 'dlq clamps, and hands the poison over');
+select is(pg_temp.file('ll1', '', 8), 'invalid or expired lease', 'no other message can be filed');
+select is(pg_temp.file('ll1', '', 7), 'done', 'filed without a batch');
+select is(pg_temp.cursor('ll1'), 'committed 7', 'past the poison');
 select is(pg_temp.ack('ll1', '', 'a:completed b:failed ghost:retry'), 'done noopHashes=a staleHashes=b unresolvedHashes=ghost', 'the lists are the same');
 
 -- The budget of a failed message is not its successor's
@@ -201,10 +204,13 @@ select is(pg_temp.cursor('ll5'), 'committed 2 attempts 1', 'the budget is reset 
 select pg_temp.batch('ll2', 4);
 select pg_temp.expire('ll2');
 select is(pg_temp.ack('ll2', '', 'b:completed'), 'done acked=2', 'what was finished can still be committed');
-select is(pg_temp.ack('ll2', '', 'f:failed'), 'done', 'a signal above the recorded batch changes nothing');
 select is(pg_temp.cursor('ll2'), 'committed 1 leased to 3 by w attempts 1', 'still recorded');
 select is(pg_temp.ack('ll2', '', 'c:failed'), 'done released', 'a signal inside the recorded batch is honoured');
 select is(pg_temp.cursor('ll2'), 'committed 1 retries 1 attempts 1', 'charged');
+select pg_temp.batch('ll6', 4);
+select pg_temp.expire('ll6');
+select is(pg_temp.ack('ll6', '', 'f:failed'), 'done released', 'so is a signal above the recorded batch');
+select is(pg_temp.cursor('ll6'), 'committed -1 retries 1 attempts 1', 'which passes no message');
 select pg_temp.batch('ll3', 4);
 select pg_temp.expire('ll3');
 select is(pg_temp.ack('ll3', '', 'a:completed b:dlq'), 'done dlq@1 acked=1 dlqHashes=b', 'dlq as well');

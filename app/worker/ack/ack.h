@@ -2,12 +2,15 @@
 #ifndef WORKER_ACK_H
 #define WORKER_ACK_H
 
+#include "wire/json.h"
 #include "worker/ack/ack_group.h"
 
 /* Decides a group: fast path if the registry knows the batch, else by hash. */
 void ack_group_start(struct ack_group *g);
 /* log_ack_by_hash_v1, the authoritative procedure. It passes a group of jobs to the next. */
 void ack_hash_start(struct ack_group *g);
+/* Passes on the "warning" in an answer of SQL, if it has one. */
+void ack_warn(struct request *r, struct json_value warning);
 /* job_ack_v1. */
 void ack_job_start(struct ack_group *g);
 /* One positional advance by this worker: no flusher, or it did not answer. */

@@ -79,6 +79,8 @@ static void ack_item_join(struct ack_call *ack, struct table *table, struct ack_
     item->group = ack_group_get(ack, table, &key);
     item->group->has_results |= item->result.p != NULL;
     item->group->all_completed &= item->status == ACK_COMPLETED;
+    /* Without a lease id, SQL would count a repeated failure twice. */
+    item->group->pg.once |= item->status == ACK_FAILED && item->lease_id.n == 0;
     item->group->count++;
 }
 
@@ -158,6 +160,8 @@ static void ack_start_some(struct ack_call *ack)
             ack_group_fail(g, ACK_UNRESOLVABLE);
         else if (!ack_lease_is_plausible(g->lease_text))
             ack_group_fail(g, ACK_INVALID_LEASE);
+        else if (loop_now_ms(ack->w->loop) >= g->pg.job.deadline_ms)
+            ack_group_give_up(g, &(struct pg_outcome){.status = PG_NOT_SENT}, ACK_TIMED_OUT);
         else
             ack_group_start(g);
     }

@@ -68,8 +68,8 @@ static void dead_letter_read_done(struct pg_job *job, const struct pg_outcome *o
     }
     const PGresult *r = outcome->result;
     if (PQntuples(r) > 0) /* otherwise retention took it */
-        dead_letter_read(&g->poison, g->call->w, request_arena(g->call->r),
-                         pg_get_bytes(r, 0, 1), pg_get_int8(r, 0, 0));
+        dead_letter_read(&g->poison, g->call->w, request_arena(g->call->r), pg_get_bytes(r, 0, 1),
+                         pg_get_int8(r, 0, 0));
     g->pg.unsettled = false; /* reading changes nothing; from here on only the filing counts */
     pg_call_run(&g->pg, &file_statement, dead_letter_file_build, dead_letter_file_done);
 }
@@ -109,7 +109,8 @@ void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uu
 
 void ack_dead_letter_start(struct ack_group *g, int64_t offset)
 {
-    g->poison = ack_dead_letter_of(&g->partition_id, g->call->consumer_group, offset, g->items,
-                                   g->count);
+    g->poison =
+        ack_dead_letter_of(&g->partition_id, g->call->consumer_group, offset, g->items, g->count);
+    g->pg.once = false; /* reading and filing can be repeated */
     pg_call_run(&g->pg, &read_statement, dead_letter_read_build, dead_letter_read_done);
 }

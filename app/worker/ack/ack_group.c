@@ -15,7 +15,7 @@ void ack_group_fail(struct ack_group *g, enum ack_error error)
     g->conflated = -1;
     for (size_t i = 0; i < g->count; i++) {
         struct ack_item *item = g->items[i];
-        item->lease_released = item->dlq = item->noop = false;
+        item->lease_released = item->dlq = item->noop = item->redelivers = false;
         item->error = error;
     }
     ack_group_done(g);
@@ -55,16 +55,27 @@ void ack_group_released(struct ack_group *g, bool again)
     wake_released(g->call->w, g->queue, g->call->consumer_group, &g->partition_id, again);
 }
 
+enum ack_error ack_group_failure(struct ack_group *g, const struct pg_call *pg,
+                                 const struct pg_outcome *outcome, enum ack_error refused)
+{
+    bool away = pg_lane_in_outage(pg->lane) || pg_lane_closing(pg->lane);
+    if (outcome->status == PG_REFUSED)
+        logger_error("ack", "%s failed: %s %s", pg->job.statement->name, outcome->sqlstate,
+                     outcome->text);
+    if (pg->unsettled) {
+        bool ended_early = outcome->status == PG_REFUSED ||
+                           (pg->once && loop_now_ms(g->call->w->loop) < pg->job.deadline_ms);
+        if (away || ended_early)
+            g->call->outcome = ACK_CALL_UNKNOWN;
+        return ACK_UNKNOWN_AT_DEADLINE;
+    }
+    if (outcome->status == PG_REFUSED)
+        return refused;
+    return away ? ACK_DATABASE_AWAY : ACK_TIMED_OUT;
+}
+
 void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome,
                        enum ack_error refused)
 {
-    if (g->pg.unsettled) {
-        g->call->outcome = ACK_CALL_UNKNOWN;
-        ack_group_done(g);
-        return;
-    }
-    if (outcome->status == PG_REFUSED)
-        logger_error("ack", "%s failed: %s %s", g->pg.job.statement->name, outcome->sqlstate,
-                     outcome->text);
-    ack_group_fail(g, outcome->status == PG_NOT_SENT ? ACK_DATABASE_AWAY : refused);
+    ack_group_fail(g, ack_group_failure(g, &g->pg, outcome, refused));
 }

@@ -43,6 +43,10 @@ void ack_group_fail(struct ack_group *g, enum ack_error error);
 /* The same after a statement has failed for good. refused: the error if PostgreSQL refused it. */
 void ack_group_give_up(struct ack_group *g, const struct pg_outcome *outcome,
                        enum ack_error refused);
+/* The error of the items whose statement has failed for good. It may make the whole call's outcome
+ * unknown. pg: the statement's call. */
+enum ack_error ack_group_failure(struct ack_group *g, const struct pg_call *pg,
+                                 const struct pg_outcome *outcome, enum ack_error refused);
 /* Every item succeeded. released: the batch is complete, and its lease has ended. */
 void ack_group_committed(struct ack_group *g, bool released);
 /* The same if the ack has also leased the partition to a pop. grant: as in struct verdict_record.

@@ -3,6 +3,7 @@
 #include "worker/ack/ack.h"
 
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "shm/registry.h"
 #include "wire/json.h"
@@ -29,7 +30,7 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 
 struct ack_hash_answer {
     struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated, gaps;
-    struct json_value letters;
+    struct json_value letters, redelivered, warning;
 };
 
 static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct err *err)
@@ -46,7 +47,9 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
                                         {"dlqHashes", &a->dead},
                                         {"conflated", &a->conflated},
                                         {"gaps", &a->gaps},
-                                        {"letters", &a->letters}};
+                                        {"letters", &a->letters},
+                                        {"redeliveredHashes", &a->redelivered},
+                                        {"warning", &a->warning}};
     return json_validate(text, &whole, err) &&
            json_pick(whole, fields, sizeof fields / sizeof *fields, err);
 }
@@ -58,6 +61,7 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
     struct ack_tokens stale = ack_tokens_read(arena, a->stale);
     struct ack_tokens unresolved = ack_tokens_read(arena, a->unresolved);
     struct ack_tokens dead = ack_tokens_read(arena, a->dead);
+    struct ack_tokens redelivered = ack_tokens_read(arena, a->redelivered);
     bool released = a->released.type == JSON_TRUE || a->dlq.type == JSON_TRUE;
     for (size_t i = 0; i < g->count; i++) {
         struct ack_item *item = g->items[i];
@@ -69,8 +73,17 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
             item->noop = item->status == ACK_COMPLETED && ack_tokens_have(&noop, &item->hash);
             item->lease_released = released;
             item->dlq = ack_tokens_have(&dead, &item->hash);
+            item->redelivers =
+                item->status == ACK_COMPLETED && ack_tokens_have(&redelivered, &item->hash);
         }
     }
+}
+
+void ack_warn(struct request *r, struct json_value warning)
+{
+    struct slice text;
+    if (warning.type == JSON_STRING && json_string(warning, request_arena(r), &text, NULL))
+        request_warn(r, "%.*s", SLICE_WHOLE(text));
 }
 
 /* SQL refuses a whole group for one of two reasons. */
@@ -104,6 +117,7 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_restore_start(g->call->w, g->call->r, &g->pg, a.gaps.raw, ack_hash_restored);
         return;
     }
+    ack_warn(g->call->r, a.warning);
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->call->outcome = ACK_CALL_UNKNOWN;

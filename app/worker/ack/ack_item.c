@@ -70,7 +70,10 @@ struct slice ack_error_text(enum ack_error error)
         [ACK_DLQ_REJECTED] = "dlq rejected",
         [ACK_FLUSH_FAILED] = "ack flush failed; lease will expire and redeliver",
         [ACK_DATABASE_FAILED] = "ack failed in the database",
-        [ACK_DATABASE_AWAY] = "database unavailable; if leased, the message redelivers"};
+        [ACK_DATABASE_AWAY] = "database unavailable; if leased, the message redelivers",
+        [ACK_TIMED_OUT] = "timeout: the ack was not applied before the deadline; send it again",
+        [ACK_UNKNOWN_AT_DEADLINE] =
+            "outcome_unknown: the ack may or may not have applied; send it again"};
     return slice_of(texts[error]);
 }
 

@@ -25,6 +25,8 @@ enum ack_error {
     ACK_FLUSH_FAILED,
     ACK_DATABASE_FAILED,
     ACK_DATABASE_AWAY,
+    ACK_TIMED_OUT,           /* the database is up, but the deadline came first */
+    ACK_UNKNOWN_AT_DEADLINE, /* the same, and it may have been applied */
 };
 
 /* Zero at first. Its slices must live as long as the request. */
@@ -40,11 +42,12 @@ struct ack_item {
     int64_t delay_ms;    /* -1 = the queue decides; otherwise from ack_item_set_delay() */
     struct slice result; /* from ack_item_set_result(): as stored; p NULL = none, empty = dropped */
 
-    /* Set by the call. After an error, the three flags are false. */
+    /* Set by the call. After an error, the four flags are false. */
     enum ack_error error;
     bool lease_released; /* the lease no longer holds the partition, or the job */
     bool dlq;            /* the message has a dead letter now */
     bool noop;           /* it was completed before */
+    bool redelivers;     /* it is completed, but comes again because of a nack before it */
     int32_t conflated;   /* undelivered messages that its lease retires too, on the lease's first
                             item; -1 = not conflated */
 

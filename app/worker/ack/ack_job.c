@@ -1,16 +1,18 @@
 /* Acks of jobs that the flusher does not take: job_ack_v1 decides each item by itself. */
 #include "worker/ack/ack.h"
 
+#include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "worker/ack/ack_hash_params.h"
 #include "worker/ack/ack_letters.h"
 
 PG_STATEMENT(job_statement, "ack_jobs",
-             "select ordinal, outcome, queue"
+             "select ordinal, outcome, queue, case when outcome in ('unknown', 'invalid') then"
+             " (select queen.ack_group_warning_v1(queen.job_id_v1($1, $4[1]), $2, array[$3])) end"
              " from queen.job_ack_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
              PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
              PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_BOOL_ARRAY);
-enum { JOB_ORDINAL, JOB_OUTCOME, JOB_QUEUE };
+enum { JOB_ORDINAL, JOB_OUTCOME, JOB_QUEUE, JOB_WARNING };
 
 static void job_build(struct pg_job *job, struct pg_params *params)
 {
@@ -65,6 +67,8 @@ static void job_done(struct pg_job *job, const struct pg_outcome *outcome)
         job_verdict(item, pg_get_bytes(r, row, JOB_OUTCOME));
         if (slice_is(pg_get_bytes(r, row, JOB_OUTCOME), "dying"))
             letters[count++] = item;
+        if (!pg_is_null(r, row, JOB_WARNING))
+            request_warn(g->call->r, "%.*s", SLICE_WHOLE(pg_get_bytes(r, row, JOB_WARNING)));
     }
     if (!pg_is_null(r, 0, JOB_QUEUE))
         g->queue = table_hash(pg_get_bytes(r, 0, JOB_QUEUE), (struct slice){0});

@@ -40,11 +40,9 @@ static void filing_next(struct filing *f);
 
 static void filing_fail(struct filing *f, const struct pg_outcome *outcome)
 {
-    if (outcome->status == PG_REFUSED)
-        logger_error("ack", "%s failed: %s %s", f->pg.job.statement->name, outcome->sqlstate,
-                     outcome->text);
-    if (f->pg.unsettled)
-        f->g->call->outcome = ACK_CALL_UNKNOWN;
+    enum ack_error error = ack_group_failure(f->g, &f->pg, outcome, ACK_DLQ_REJECTED);
+    for (size_t i = 0; i < f->count; i++)
+        f->items[i]->error = error;
     arena_free(&f->arena);
     ack_group_done(f->g);
 }

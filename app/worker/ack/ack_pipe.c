@@ -181,6 +181,15 @@ static struct pop_call *ack_own_pop(const struct ack_call *ack)
     return ack->groups->next == NULL ? ack->rider : NULL;
 }
 
+/* A group that starts late in a large call must not make the call outlast its deadline. */
+static uint64_t ack_verdict_deadline_ms(const struct ack_group *g)
+{
+    const struct worker *w = g->call->w;
+    uint64_t at_ms = loop_now_ms(w->loop) + (uint64_t)w->settings.ack_verdict_timeout_ms;
+    bool waits_longer = w->settings.ack_verdict_timeout_ms >= w->settings.request_timeout_ms;
+    return waits_longer || at_ms < g->pg.job.deadline_ms ? at_ms : g->pg.job.deadline_ms;
+}
+
 bool ack_pipe_send(struct ack_group *g)
 {
     struct worker *w = g->call->w;
@@ -204,8 +213,7 @@ bool ack_pipe_send(struct ack_group *g)
     }
     table_insert(&pipe->tickets, &g->ticket_node, g->ticket);
     g->timer.fire = ack_ticket_late;
-    loop_timer_set(w->loop, &g->timer,
-                   loop_now_ms(w->loop) + (uint64_t)w->settings.ack_verdict_timeout_ms);
+    loop_timer_set(w->loop, &g->timer, ack_verdict_deadline_ms(g));
     WORKER_COUNT(w, ack_fused, g->whole);
     return true;
 }

@@ -27,6 +27,8 @@ static void ack_write_item(struct buf *out, size_t index, const struct ack_item 
     json_write_bool(out, item->dlq);
     BUF_PUT_LITERAL(out, ",\"noop\":");
     json_write_bool(out, item->noop);
+    if (item->redelivers)
+        BUF_PUT_LITERAL(out, ",\"redelivers\":true");
     if (item->conflated >= 0) {
         BUF_PUT_LITERAL(out, ",\"conflated\":");
         buf_put_int(out, item->conflated);

@@ -11,7 +11,8 @@ struct ack_route {
     struct ack_call call;
     struct ack_params params;
     struct pop_next *pop; /* NULL without the field next */
-    int awaited;          /* of the handler's end and the call's end, which come in any order */
+    bool batch;
+    int awaited; /* of the handler's end and the call's end, which come in any order */
 };
 
 static enum pop_next_acks ack_route_kind(const struct ack_call *call)
@@ -30,7 +31,8 @@ static void ack_route_answer(const struct ack_route *route)
     const struct ack_call *call = &route->call;
     struct buf body = {0};
     int status = 200;
-    if (call->outcome == ACK_CALL_UNKNOWN) {
+    if (call->outcome == ACK_CALL_UNKNOWN ||
+        (!route->batch && call->items[0].error == ACK_UNKNOWN_AT_DEADLINE)) {
         status = 503;
         BUF_PUT_LITERAL(&body, "{\"error\":\"outcome_unknown: the ack may or may not have applied; "
                                "send it again\",\"code\":\"outcome_unknown\"}");
@@ -57,8 +59,8 @@ static void ack_handle(const struct route_call *c, bool batch)
 {
     struct err err;
     struct ack_route *route = arena_alloc(request_arena(c->r), sizeof *route);
-    *route = (struct ack_route){.call = {.w = c->w, .r = c->r, .done = ack_route_continue},
-                                .awaited = 2};
+    *route = (struct ack_route){
+        .call = {.w = c->w, .r = c->r, .done = ack_route_continue}, .batch = batch, .awaited = 2};
     struct ack_call *call = &route->call;
     int refused = ack_params_read(call, batch, &route->params, &err);
     if (refused != 0) {

@@ -128,6 +128,8 @@ void transaction_audit_positions(struct transaction *t);
 extern const struct pg_statement transaction_statement;
 enum { TXN_OUTCOME, TXN_STATE, TXN_ERROR, TXN_DETAIL }; /* columns */
 void transaction_build(struct pg_job *job, struct pg_params *params);
+/* Its parameter p_ack_hashes: those of each cursor's acks, joined. */
+void transaction_build_hashes(const struct transaction *t, struct pg_params *params);
 
 /* After the transaction lane exists. */
 void transaction_limiter_start(struct worker *w);
@@ -153,6 +155,9 @@ void transaction_committed(struct transaction *t, struct slice outcome);
  */
 void transaction_refuse(struct transaction *t, const struct txn_refusal *refusal,
                         struct slice detail);
+/* The same for a rollback as duplicate or ack_rejected, after SQL has looked for a cause that the
+ * client can cure. */
+void transaction_diagnose(struct transaction *t, const struct txn_refusal *refusal);
 /* What SQL answered instead of an outcome, as a refusal. */
 void transaction_refused(struct transaction *t, struct slice state, struct slice error,
                          struct slice detail);

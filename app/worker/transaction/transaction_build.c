@@ -35,11 +35,8 @@ const struct pg_statement transaction_statement = {
               /* errors of the nacks, unique keys, members, flows */
               PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_TEXT}};
 
-/* Hashes and status letters of each cursor. */
-static void build_marks(const struct transaction *t, struct pg_params *params)
+void transaction_build_hashes(const struct transaction *t, struct pg_params *params)
 {
-    static const char letters[] = {
-        [ACK_COMPLETED] = 'c', [ACK_FAILED] = 'f', [ACK_RETRY] = 'r', [ACK_DLQ] = 'd'};
     struct buf marks = {0};
     pg_array_begin(params, PG_BYTEA);
     for (size_t at = 0; at < t->cursor_count; at++) {
@@ -50,6 +47,15 @@ static void build_marks(const struct transaction *t, struct pg_params *params)
         pg_array_bytes(params, buf_slice(&marks));
     }
     pg_array_end(params);
+    buf_free(&marks);
+}
+
+/* The status letters of each cursor. */
+static void build_statuses(const struct transaction *t, struct pg_params *params)
+{
+    static const char letters[] = {
+        [ACK_COMPLETED] = 'c', [ACK_FAILED] = 'f', [ACK_RETRY] = 'r', [ACK_DLQ] = 'd'};
+    struct buf marks = {0};
     pg_array_begin(params, PG_TEXT);
     for (size_t at = 0; at < t->cursor_count; at++) {
         const struct txn_cursor *c = t->cursors[at];
@@ -77,7 +83,8 @@ static void build_acks(const struct transaction *t, struct pg_params *params)
     PG_ARRAY_IF(params, PG_INT8, t->cursor_count, c[i]->recognised, c[i]->batch.batch_end);
     PG_ARRAY_IF(params, PG_INT4, t->cursor_count, c[i]->recognised,
                 (int32_t)c[i]->batch.message_count);
-    build_marks(t, params);
+    transaction_build_hashes(t, params);
+    build_statuses(t, params);
 }
 
 static void build_dead_letters(const struct transaction *t, struct pg_params *params)

@@ -1,12 +1,13 @@
 /* What a transaction came to: answers, and what follows a commit. */
 #include "worker/transaction/transaction.h"
 
+#include "fcgi/request_input.h"
 #include "wire/hex.h"
 #include "wire/json_write.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
-#include "worker/push/flow_params.h"
 #include "worker/kv/kv_audit.h"
+#include "worker/push/flow_params.h"
 #include "worker/push/push_delay.h"
 #include "worker/wait/wake.h"
 
@@ -234,7 +235,7 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
         (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
         ack_text(t, detail, error, &refusal.text);
     }
-    transaction_refuse(t, &refusal, (struct slice){0});
+    transaction_diagnose(t, &refusal);
 }
 
 /* The results that no answer has used yet. */
@@ -287,19 +288,28 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
 static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
-    struct json_value element, queue, released, dlq;
-    const struct json_field fields[] = {{"queue", &queue}, {"released", &released}, {"dlq", &dlq}};
+    struct json_value element, queue, released, dlq, redelivered, warning;
+    const struct json_field fields[] = {{"queue", &queue},
+                                        {"released", &released},
+                                        {"dlq", &dlq},
+                                        {"redelivered", &redelivered},
+                                        {"warning", &warning}};
     for (size_t at = 0; at < t->cursor_count; at++) {
         struct txn_cursor *c = t->cursors[at];
         struct slice name;
         struct uuid lease;
         struct err err;
-        if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
+        if (!json_next(it, &element) || !json_pick(element, fields, 5, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
             die("log_transaction_call_v2 does not say what came of cursor %zu", at);
         struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
-        for (size_t i = 0; i < c->count; i++)
-            c->acks[i]->dlq = ack_tokens_have(&dead, &c->acks[i]->hash);
+        struct ack_tokens again = ack_tokens_read(request_arena(t->r), redelivered);
+        for (size_t i = 0; i < c->count; i++) {
+            struct ack_item *ack = c->acks[i];
+            ack->dlq = ack_tokens_have(&dead, &ack->hash);
+            ack->redelivers = ack->status == ACK_COMPLETED && ack_tokens_have(&again, &ack->hash);
+        }
+        ack_warn(t->r, warning);
         ack_dead_letters_filed(w, t->r, &c->partition_id, c->group, c->acks, c->count);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
@@ -309,6 +319,20 @@ static void note_acks(struct transaction *t, struct json_iter *it)
                           !c->all_completed || !t->names_leases);
     }
     WORKER_COUNT(w, ack_items, t->ack_count);
+}
+
+static void warn_of_redelivery(const struct transaction *t)
+{
+    for (size_t i = 0; i < t->entry_count; i++) {
+        if (t->entries[i].push != NULL || !t->entries[i].ack->redelivers)
+            continue;
+        request_warn(t->r,
+                     "operation %zu completes a message after a nack in its partition, so it is "
+                     "delivered again although this transaction has committed. Stop at the first "
+                     "failure, and leave out the later acks and their results",
+                     i);
+        return;
+    }
 }
 
 static bool push_is_repeat(const struct push_item *push)
@@ -335,6 +359,8 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         json_write_string(body, entry->ack->transaction_id);
         BUF_PUT_LITERAL(body, ",\"error\":null,\"dlq\":");
         json_write_bool(body, entry->ack->dlq);
+        if (entry->ack->redelivers)
+            BUF_PUT_LITERAL(body, ",\"redelivers\":true");
     } else {
         buf_put_slice(body, push->link != NULL ? SLICE_LITERAL(",\"type\":\"link\"")
                                                : SLICE_LITERAL(",\"type\":\"push\""));
@@ -444,6 +470,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
 {
     struct buf body = {0};
     note_acks(t, &c->acks);
+    warn_of_redelivery(t);
     note_positions(t);
     WORKER_COUNT(t->w, kv_operations, t->kv.count);
     WORKER_COUNT(t->w, timer_operations, timer_riders(t));

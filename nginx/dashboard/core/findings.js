@@ -52,6 +52,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         flow_blocked: ['bad', `A failed job blocks the key ${flowKey}${amount && amount > 1 ? `, one of ${count(amount, 'blocked key')}` : ''}. ${FLOW_REMEDY}`,
             'Open the flow', 'flow', { key: flowKey, queue: null }],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
+        duplicate_step: ['bad', `A consumer's transaction is rolled back as a duplicate, and blocks ${messages}.`, 'See the remedy'],
         jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors', 'jobs'],
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],

@@ -33,7 +33,7 @@ begin
     if p_signal.status = 'dlq' or (p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and v_dlq_on) then
         update queen.log_consumers c
         set committed = p_new, total_consumed = c.total_consumed + p_new - p_row.committed,
-            handoff_from = p_cursor + 1, batch_retry_count = p_row.batch_retry_count,
+            handoff_from = p_cursor + 1, batch_retry_count = p_row.batch_retry_count, failed_offset = p_row.failed_offset,
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_row.partition_id and c.consumer_group = p_row.consumer_group and c.generation = p_row.generation;
         return p_result || jsonb_build_object('dlq', true, 'off', p_signal.offset, 'dlqHashes', p_signal.hashes);

@@ -8,12 +8,13 @@
 --                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
---             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]}; the lists hold
+--             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]
+--             [,"redeliveredHashes"]}. Either may have a "warning" for the client. The lists hold
 --             32-digit hex tokens. dlq:true keeps the lease and hands the poison at "off" to the
 --             caller, who files it with log_dlq_head_v1. "letters" (job_dying_v1) are to be filed with job_dead_letters_v1.
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
---             cursor. The lowest failed/retry/dlq clamps the cursor below itself. A
---             signal counts only when a batch is recorded on the row (also an expired one) and holds it.
+--             cursor. The lowest failed/retry/dlq clamps the cursor below itself.
+--             If no live lease holds that message, ack_unheld_v1 has the rules.
 --             A completed message of a conflated lease stands for the whole batch ("conflated": how many
 --             others); without the lease's id only its newest one does.
 --             A repeat of the call that released the lease is decided against the span and the cursor
@@ -44,6 +45,7 @@ declare
     v_named bigint;
     v_offsets bigint[];
     v_later jsonb;
+    v_unheld record;
     v_new bigint;
     v_lists jsonb;
     v_dead jsonb;
@@ -66,7 +68,7 @@ begin
         select * into v_row from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     end if;
     if v_row.partition_id is null then
-        return jsonb_build_object('ok', false, 'error', 'consumer not found');
+        return queen.ack_refusal_v1('consumer not found', p_partition_id, p_group, p_worker);
     end if;
     if queen.lease_is_retry_v1(v_row) or v_row.released_signal = 'job' then
         v_off := queen.job_retry_acked_v1(v_row, p_worker, p_hashes);
@@ -82,7 +84,7 @@ begin
         v_repeat := v_row.released_worker = p_worker;
         if v_repeat is not true then
             perform queen.log_late_ack_v1(p_partition_id, p_group, array[p_worker]);
-            return jsonb_build_object('ok', false, 'error', 'invalid or expired lease');
+            return queen.ack_refusal_v1('invalid or expired lease', p_partition_id, p_group, p_worker);
         end if;
         v_cursor := v_row.released_from - 1;
     end if;
@@ -96,6 +98,7 @@ begin
     end if;
 
     if v_repeat then
+        v_lists := v_lists || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_row.released_upto);
         return queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
     end if;
 
@@ -106,21 +109,29 @@ begin
     v_result := jsonb_build_object('ok', true, 'leaseReleased', false, 'dlq', false, 'off', v_new,
                                    'acked', v_new - v_row.committed, 'repeat', false, 'dlqHashes', '[]'::jsonb)
                 || v_lists;
-    if v_signal is not null and (v_row.batch_end is null or v_off > v_row.batch_end) then
-        v_signal := null;    -- nothing is leased there: it changes nothing
-    end if;
     if (v_row.sizing).renew_at < v_now and (v_signal is not null or v_new > v_row.committed) then
         perform queen.log_renew_acked_v1(array[p_partition_id], array[p_group], array[v_row.worker_id]);
     end if;
-    if v_signal is not null then
-        select * into v_queue from queen.log_queue_of_v1(p_partition_id);
+    if v_signal is null then
+        return queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+    end if;
+
+    select * into v_queue from queen.log_queue_of_v1(p_partition_id);
+    if p_worker = '' and not queen.lease_is_live_v1(v_row, v_now) then
+        v_unheld := queen.ack_unheld_v1(v_row, v_queue, (v_signal, v_off, v_dead, v_named), v_new, v_offsets, p_errors, v_now);
+        v_row := v_unheld.cursor;
+        v_signal := v_unheld.status;
+        p_errors := v_unheld.errors;
+        v_result := v_result || jsonb_strip_nulls(jsonb_build_object('warning', v_unheld.warning));
     end if;
     if v_queue.retry_mode = 'later' and not v_row.lease_conflated then
         v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
-        if v_later is not null then
-            return v_result || '{"leaseReleased":true}' || v_later;
-        end if;
     end if;
-    return queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+    if v_later is not null then
+        v_result := v_result || '{"leaseReleased":true}' || v_later;
+    else
+        v_result := queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+    end if;
+    return v_result || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, (v_result ->> 'off')::bigint);
 end
 $$;

@@ -1,6 +1,6 @@
 -- log_dlq_head_v1: files the dead letter that log_ack_by_hash_v1 handed over.
 --
--- Parameters: p_worker   the lease id; '' = lease-less: a batch must still be recorded on the row
+-- Parameters: p_worker   the lease id; '' = lease-less: the row must still record a batch, or the handover
 --             p_off      the poison's offset
 --             p_message_id, p_txn, p_payload  its snapshot; NULL when the frame cannot be read any more
 --             p_error    the reason
@@ -23,6 +23,7 @@ declare
     v_id uuid;
     v_now timestamptz;
     v_first bigint;          -- the first open offset of the batch
+    v_unheld boolean;        -- handed over by an ack without a lease
 begin
     p_partition_id := queen.job_partition_v1(p_partition_id);
     select * into v_row from queen.log_consumers c
@@ -31,15 +32,17 @@ begin
     if not found then
         return jsonb_build_object('ok', false, 'error', 'consumer not found');
     end if;
-    if queen.lease_is_retry_v1(v_row) or queen.job_cursor_is_v1(p_partition_id, p_group) then
+    v_now := clock_timestamp();
+    v_unheld := p_worker = '' and v_row.handoff_from is not null and p_off > v_row.committed
+                and p_off is not distinct from v_row.failed_offset and not queen.lease_is_live_v1(v_row, v_now);
+    if queen.lease_is_retry_v1(v_row) and not v_unheld or queen.job_cursor_is_v1(p_partition_id, p_group) then
         select l.id into v_id from queen.job_dead_letters_v1(p_partition_id, p_group, p_worker, array[p_off], array[p_message_id],
                                                              array[p_txn], array[p_payload], array[p_error]) as l;
         return case when found then jsonb_build_object('ok', true, 'id', v_id)
                     else jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
                                             'filed', queen.job_is_dead_v1(p_partition_id, p_group, p_off)) end;
     end if;
-    v_now := clock_timestamp();
-    if v_row.batch_end is null or p_off > v_row.batch_end or p_off <= v_row.committed
+    if (p_off <= v_row.batch_end or v_unheld) is not true or p_off <= v_row.committed
        or (p_worker <> '' and not queen.lease_is_held_v1(v_row, p_worker, v_now)) then
         return jsonb_build_object('ok', false, 'error', 'invalid or expired lease',
                                   'filed', coalesce((v_row.released_signal = 'dlq'
@@ -52,11 +55,12 @@ begin
         perform queen.log_passed_range_add_v1(p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_first, p_off - 1, '');
     end if;
     v_id := queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload);
+    v_row.batch_end := greatest(v_row.batch_end, p_off);
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
          released_upto, released_signal, released_offset)
-        = (select * from queen.cursor_released_v1(c, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
+        = (select * from queen.cursor_released_v1(v_row, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off)),
         last_change = nextval('queen.log_cursor_changes'),
         last_error = queen.nack_error_v1(c.last_error, p_off),

@@ -17,6 +17,7 @@ begin
     ), completed as (
         insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, reason, hash)
         select p_group_id, p_cursor.partition_id, l.off, 'infinity', clock_timestamp(), 'completed', l.hash from listed l where l.status = 'completed'
+          and l.off not in (select d.off from listed d where d.status = 'dlq')
         on conflict do nothing
     )
     select array_agg(l.off) into offsets from listed l;

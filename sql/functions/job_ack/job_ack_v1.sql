@@ -63,6 +63,7 @@ begin
     perform queen.await_standby_v1();
     if p_worker = '' and v_cursor.committed < any (p_offsets) and queen.job_cursor_is_v1(p_partition_id, p_group) then
         select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
+        v_cursor := queen.job_nack_open_v1(v_queue, v_cursor, v_group_id, p_offsets, p_hashes, p_statuses, p_delays_ms);
         v_listed := queen.job_ack_listed_v1(v_cursor, v_group_id, p_offsets, p_hashes, p_statuses);
     end if;
     perform from (select distinct o from unnest(p_offsets) as o order by o) as u
@@ -75,17 +76,21 @@ begin
     end if;
 
     with items as materialized (
-        select u.*, j.job, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
+        select u.*, u.gives_back and (j.job).leased_at is not null as unstarted, j.job, j.place, (j.job).worker_id, queen.job_renews_v1(j.job, v_now) as renews,
                case when (j.job).due_at is not null and (j.job).reason is null
                         then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
-                    when u.off = any (v_listed) then case when u.status = 'completed' then u.status else 'ignored' end
+                    when u.off = any (v_listed)
+                        then case when u.status = 'completed' then u.status
+                                  when u.status = 'dlq' then 'dying'
+                                  when u.status = 'retry' and u.delay_ms is null then 'ignored' -- it is ready already
+                                  else 'unresolved' end
                     when (u.off <= v_cursor.committed) is not true and (j.job).reason is null
                         then case when p_worker = '' or u.off is null then 'unresolved' else 'invalid' end
                     when u.status = 'completed' then 'noop'
                     when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off) then 'dead'
                     else 'stale' end as outcome
         from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results, p_unstarted)
-             with ordinality as u (off, hash, status, error, delay_ms, result, unstarted, ord)
+             with ordinality as u (off, hash, status, error, delay_ms, result, gives_back, ord)
         left join lateral (select x as job, x.ctid as place from queen.log_jobs x
                            where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.off
                            limit 1) as j on true

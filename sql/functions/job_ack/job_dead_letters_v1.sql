@@ -4,7 +4,7 @@
 --             p_worker  the lease id, which may have expired; '' = any
 --             p_offsets .. p_errors  aligned, as of log_dlq_head_v1. Without a reason of its own, a letter gets the row's last error.
 -- Returns:    a row for each new dead letter. A repeat finds no row, and files nothing.
--- Tables:     log_jobs (delete), those of dlq_insert_v1, job_attempt_add_v1 and job_cursor_settle_v1
+-- Tables:     log_jobs (delete), those of dlq_insert_v1, job_dead_letter_v1, job_attempt_add_v1 and job_cursor_settle_v1
 -- Locks, in order: the cursor FOR UPDATE, log_jobs in the order of p_offsets, which must ascend
 create or replace function queen.job_dead_letters_v1(p_partition_id uuid, p_group text, p_worker text, p_offsets bigint[],
                                                      p_message_ids uuid[], p_txns bytea[], p_payloads bytea[], p_errors text[])
@@ -20,11 +20,26 @@ declare
     c_group_id constant bigint := queen.log_group_id_v1(c_queue.id, p_group);
     c_max constant int := nullif(coalesce(c_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
     v_cursor queen.log_consumers;
+    v_job queen.log_jobs;
 begin
     select * into v_cursor from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     perform from unnest(p_offsets) as u (off),
                  lateral (select from queen.log_jobs x where x.group_id = c_group_id and x.partition_id = p_partition_id and x."offset" = u.off
                           limit 1 for update) as l;
+    if p_worker = '' and queen.job_cursor_is_v1(p_partition_id, p_group) then
+        -- Without a lease id, a job may also wait for a retry, or for its first delivery.
+        for i in 1 .. coalesce(cardinality(p_offsets), 0) loop
+            select * into v_job from queen.job_row_v1(c_group_id, p_partition_id, p_offsets[i]);
+            continue when case when found then v_job.leased_at is not null or v_job.due_at = 'infinity'
+                               else (p_offsets[i] > v_cursor.committed) is not true end;
+            off := p_offsets[i];
+            id := queen.uuid_v7_v1();
+            perform queen.job_dead_letter_v1(v_cursor, c_group_id, v_job, off,
+                                             coalesce(nullif(p_errors[i], c_no_reason), v_job.last_error, c_no_reason),
+                                             p_message_ids[i], p_txns[i], p_payloads[i], id, v_job.created_at);
+            return next;
+        end loop;
+    end if;
     return query
     with removed as (
         delete from queen.log_jobs j

@@ -21,7 +21,7 @@ begin
     cross join lateral queen.log_catalog_v1(queen.job_partition_v1(u.id)) as k
     left join queen.log_groups g on g.queue_id = k.queue_id and g.consumer_group = u.name
     left join lateral queen.job_row_v1(g.id, k.id, u.off) as j
-        on j.blob is not null and j.leased_at is not null
+        on j.blob is not null and (j.leased_at is not null or queen.job_cursor_is_v1(k.id, u.name))
     left join lateral (select x.base_offset, x.end_offset, x.blob from queen.log_segments x
                        where x.partition_id = k.id and x.base_offset <= u.off
                        order by x.base_offset desc limit 1) as s on s.end_offset >= u.off

@@ -17,8 +17,9 @@ as $$
 declare
     c_now constant timestamptz := clock_timestamp();
     c_due constant int := 10000;
+    c_sampled_rows constant int := 100; -- of a group's failing jobs
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
-    c_urgency constant text[] := '{pop_maintenance, push_maintenance, no_worker, crash_loop, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer,
+    c_urgency constant text[] := '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer,
                                    expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
 begin
     return (
@@ -29,6 +30,11 @@ begin
                    case when c.room = 'group_paused' or x.crashing then c.pending
                         else coalesce(nullif(c.crashing_rows, 0), nullif(c.slow_rows, 0), c.pending) end as pending,
                    case when c.consumer_group = any (q.paused_groups) then 'group_paused'
+                        when x.crashing and queen.why_duplicate_step_v1(c.batch_end, c.expiries, c.last_error) then 'duplicate_step'
+                        when c.crashing_rows > 0 and (
+                            select bool_and(queen.why_duplicate_step_v1(r.batch_end, r.expiries, r.last_error))
+                            from queen.why_rows_v1(c.group_id, c.partition_id, c.jobs_floor, c_now, null, c_sampled_rows) as r
+                            where r.batch_end is not null and r.expiries > 1) then 'duplicate_step'
                         when x.crashing or c.crashing_rows > 0 then 'crash_loop'
                         when x.slow or c.slow_rows > 0 then 'slow_consumer'
                         when c.rows_ready_at < t.late

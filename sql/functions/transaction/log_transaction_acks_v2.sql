@@ -4,7 +4,7 @@
 --             p_acks     by place, each (partition, group) once
 --             p_restores as of log_ack_by_hash_v1
 --             p_only_acks  the transaction does nothing else, so it may be repeated like a plain ack
--- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex]}
+-- Returns:    per cursor, in order: {"queue","released":bool,"dlq":[hex][,"redelivered":[hex]][,"warning"]}
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the contract
 --             refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose snapshot was not given;
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
@@ -36,6 +36,7 @@ declare
     v_answer jsonb;
     v_released boolean[];   -- by place, as is the next
     v_dead jsonb[];
+    v_notes jsonb[];        -- by place: the optional members of the result
     v_missing jsonb := '[]';
     v_gaps jsonb[];
     v_jobs boolean[];       -- by place
@@ -87,6 +88,9 @@ begin
         v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
         v_dead[i] := v_answer -> 'dlqHashes';
+        if v_answer ?| '{redeliveredHashes,warning}' then
+            v_notes[i] := jsonb_strip_nulls(jsonb_build_object('redelivered', v_answer -> 'redeliveredHashes', 'warning', v_answer -> 'warning'));
+        end if;
         if v_answer ? 'letters' then
             v_missing := v_missing
                 || queen.transaction_letters_v2(i, v_ack.partition_id, v_ack.consumer_group, v_ack.worker, v_answer -> 'letters', p_snapshots);
@@ -105,7 +109,7 @@ begin
     end if;
 
     select jsonb_agg(jsonb_build_object('queue', coalesce(q.name, ''), 'released', v_released[u.ord], 'dlq', v_dead[u.ord])
-                     order by u.ord)
+                     || coalesce(v_notes[u.ord], '{}') order by u.ord)
     into v_result
     from unnest(p_acks) as u (ord, pid)
     left join lateral queen.log_queue_of_v1(queen.job_partition_v1(u.pid)) as q on true;

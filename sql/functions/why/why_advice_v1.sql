@@ -26,6 +26,11 @@ as $$
         ('crash_loop/conflated', 'Leases keep expiring: the newest message crashes its consumer, or takes longer than '
                                  'leaseTime. This group conflates, so maxDeliveries does not apply.',
          'Fix the consumer, push a newer message, or seek this partition to the end.'),
+        ('duplicate_step', 'The consumer runs, but its transaction is rolled back: it pushes a '
+                           'transactionId that is stored already. This happens when a seek makes '
+                           'a step with fixed ids run again.',
+         'Let the consumer ack the message alone when its transaction is a duplicate, or seek past '
+         'the messages whose results are stored. To store them again, push with new ids.'),
         ('paused', 'The queue is paused, so nothing is delivered. Pushes and acks continue.',
          'Resume the queue: set the option paused to false.'),
         ('group_paused', 'This group is paused, so nothing is delivered to it.',

@@ -107,6 +107,7 @@ begin
                queen.job_cursor_is_v1(b.partition_id, b.consumer_group) as is_job,
                case when v_maintenance.pop then 'maintenance'
                     when b.reason in ('paused', 'group_paused') then b.reason
+                    when queen.why_duplicate_step_v1(b.batch_end, b.expiries, b.last_error) then 'duplicate_step'
                     when b.crashing then 'crash_loop'
                     when b.reason is not null then b.reason
                     when b.lease_expired then 'lease_expired'

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { storedCursors } from '../../lib/internals/cursors.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { ERROR_LEASE, Queen, unique, useQueen } from '../../lib/queen.mjs';
 
 const off = (value) => ['0', 'false', 'no', 'off'].includes(String(value ?? '').trim().toLowerCase());
@@ -64,7 +65,7 @@ describe('ack fast path', () => {
         it(`is not taken by ${name}`, async () => {
             const { batch } = await leased(['a', 'b', 'c']);
             const moved = await counted(async () => {
-                await batch.ack(marks);
+                await ackMixed(batch, marks);
             });
             assert.ok(moved.ack_hash >= 1, JSON.stringify(moved));
             assert.equal(moved.ack_registry_hits, 0);

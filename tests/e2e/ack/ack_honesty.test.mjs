@@ -1,6 +1,7 @@
 // The two honesty guarantees: a signal is never skipped, and an ack that cannot act says so.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { ERROR_COMMITTED, ERROR_UNRESOLVABLE, unique, useQueen } from '../../lib/queen.mjs';
 
 const ok = (r) => [r.success, r.error, r.noop];
@@ -16,7 +17,7 @@ describe('ack honesty', { concurrency: 8 }, () => {
 
     it('m1 completed, m2 failed, m3 and m4 completed: commits past m1 only', async () => {
         const { queue, batch } = await leased(['m1', 'm2', 'm3', 'm4']);
-        const results = await batch.ack([['m1', 'completed'], ['m2', 'failed'], ['m3', 'completed'], ['m4', 'completed']]);
+        const results = await ackMixed(batch, [['m1', 'completed'], ['m2', 'failed'], ['m3', 'completed'], ['m4', 'completed']]);
         assert.deepEqual(results.map(ok), Array(4).fill([true, null, false]));
         assert.ok(results.every((r) => r.leaseReleased && !r.dlq));
         await (await c.queen.take(queue, ['m2', 'm3', 'm4'])).complete();
@@ -26,13 +27,13 @@ describe('ack honesty', { concurrency: 8 }, () => {
     for (const status of ['failed', 'retry']) {
         it(`${status} clamps wherever it stands in the request`, async () => {
             const { queue, batch } = await leased(['m1', 'm2', 'm3', 'm4', 'm5']);
-            await batch.ack([['m5', 'completed'], ['m4', 'completed'], ['m3', status], ['m2', 'completed']]);
+            await ackMixed(batch, [['m5', 'completed'], ['m4', 'completed'], ['m3', status], ['m2', 'completed']]);
             await c.queen.take(queue, ['m3', 'm4', 'm5']);
         });
 
         it(`${status} of the first message keeps the cursor, even when all others completed`, async () => {
             const { queue, batch } = await leased(['m1', 'm2', 'm3']);
-            await batch.ack([['m1', status], ['m2', 'completed'], ['m3', 'completed']]);
+            await ackMixed(batch, [['m1', status], ['m2', 'completed'], ['m3', 'completed']]);
             await c.queen.take(queue, ['m1', 'm2', 'm3']);
         });
 
@@ -44,7 +45,7 @@ describe('ack honesty', { concurrency: 8 }, () => {
 
         it(`${status} with a gap: the highest completed below the signal is the cursor`, async () => {
             const { queue, batch } = await leased(['m1', 'm2', 'm3', 'm4', 'm5', 'm6']);
-            await batch.ack([['m2', 'completed'], ['m5', status], ['m6', 'completed']]);
+            await ackMixed(batch, [['m2', 'completed'], ['m5', status], ['m6', 'completed']]);
             await c.queen.take(queue, ['m3', 'm4', 'm5', 'm6']);
         });
     }
@@ -85,7 +86,7 @@ describe('ack honesty', { concurrency: 8 }, () => {
         /* With a budget of 1: dlq dead-letters now, failed charges (the next failed dead-letters), retry does not. */
         const effect = async (statuses) => {
             const { queue, batch } = await leased(['a', 'b'], { options: { retryLimit: 1 } });
-            const results = await batch.ack(statuses.map((s) => ['a', s]));
+            const results = await ackMixed(batch, statuses.map((s) => ['a', s]));
             assert.ok(results.every((r) => r.success && r.leaseReleased), JSON.stringify(results));
             if (results.some((r) => r.dlq)) {
                 await c.queen.take(queue, ['b']);
@@ -150,7 +151,7 @@ describe('ack honesty', { concurrency: 8 }, () => {
         it('a mixed call: noop, stale, unresolvable and effective items each say so', async () => {
             const { queue, batch } = await leased(['a', 'b', 'c', 'd', 'e']);
             await batch.ack([['b', 'completed']]);
-            const results = await batch.ack([['a', 'completed'], ['b', 'failed'], ['ghost', 'dlq'], ['c', 'completed'], ['d', 'retry'], ['e', 'completed']]);
+            const results = await ackMixed(batch, [['a', 'completed'], ['b', 'failed'], ['ghost', 'dlq'], ['c', 'completed'], ['d', 'retry'], ['e', 'completed']]);
             assert.deepEqual(results.map(ok), [[true, null, true], [false, ERROR_COMMITTED, false], [false, ERROR_UNRESOLVABLE, false],
                 [true, null, false], [true, null, false], [true, null, false]]);
             await c.queen.take(queue, ['d', 'e']);
@@ -173,7 +174,7 @@ describe('ack honesty', { concurrency: 8 }, () => {
         for (const part of [['a1', 'a2', 'a3'], ['b1', 'b2'], ['c1', 'c2', 'c3', 'c4']]) await c.queen.push(queue, part);
         await (await c.queen.take(queue, ['a1', 'a2'], { batch: 2 })).complete();
         const batch = await c.queen.take(queue, ['a3', 'b1', 'b2', 'c1', 'c2'], { batch: 5 });
-        const results = await batch.ack([['a3', 'completed'], ['b1', 'completed'], ['c1', 'failed'], ['c2', 'completed'], ['c3', 'completed'], ['a2', 'completed']]);
+        const results = await ackMixed(batch, [['a3', 'completed'], ['b1', 'completed'], ['c1', 'failed'], ['c2', 'completed'], ['c3', 'completed'], ['a2', 'completed']]);
         assert.deepEqual(results.map(ok), [[true, null, false], [true, null, false], [true, null, false], [true, null, false], [false, ERROR_UNRESOLVABLE, false], [true, null, true]]);
         await c.queen.take(queue, ['b2', 'c1', 'c2', 'c3', 'c4']);
     });

@@ -1,6 +1,7 @@
 // Acks with, without and with the wrong lease; grouping by (partitionId, leaseId).
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { assertAckShape, Batch, ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE, unique, useQueen } from '../../lib/queen.mjs';
 
 const FOREIGN = '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90';
@@ -120,7 +121,7 @@ describe('ack lease', { concurrency: 8 }, () => {
         const answer = await c.queen.pop(queue, { partitions: 3 });
         assert.equal(answer.json.partitionsClaimed, 3);
         const batch = new Batch(c.queen, answer.json);
-        const results = await batch.ack([['x1', 'completed'], ['y1', 'failed'], ['z1', 'completed'], ['x2', 'completed'], ['y2', 'completed'], ['ghost', 'completed']]);
+        const results = await ackMixed(batch, [['x1', 'completed'], ['y1', 'failed'], ['z1', 'completed'], ['x2', 'completed'], ['y2', 'completed'], ['ghost', 'completed']]);
         const released = Object.fromEntries(results.map((r) => [r.transactionId, r.leaseReleased]));
         assert.deepEqual(released, { x1: true, x2: true, y1: true, y2: true, z1: false, ghost: false });
         assert.deepEqual(results.map((r) => r.success), [true, true, true, true, true, false]);

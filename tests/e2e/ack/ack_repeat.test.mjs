@@ -1,6 +1,7 @@
 // The same ack again, because its reply was lost: answered as the first one was, applied once.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
 
 describe('ack repeat', { concurrency: 8 }, () => {
@@ -22,9 +23,9 @@ describe('ack repeat', { concurrency: 8 }, () => {
     for (const [name, marks] of Object.entries(repeatable)) {
         it(`is answered as the first: ${name}`, async () => {
             const { queue, batch } = await leased(['a', 'b', 'c']);
-            const first = await batch.ack(marks);
+            const first = await ackMixed(batch, marks);
             assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
-            for (let i = 0; i < 3; i++) assert.deepEqual(await batch.ack(marks), first);
+            for (let i = 0; i < 3; i++) assert.deepEqual(await ackMixed(batch, marks), first);
             assert.equal((await c.queen.dlq({ queue })).json.messages.length, name === 'a dead letter' ? 1 : 0);
         });
     }
@@ -33,7 +34,7 @@ describe('ack repeat', { concurrency: 8 }, () => {
         for (let i = 0; i < 10; i++)
             for (const marks of Object.values(repeatable)) {
                 const { queue, batch } = await leased(['a', 'b', 'c']);
-                const [first, second] = await Promise.all([batch.ack(marks), batch.ack(marks)]);
+                const [first, second] = await Promise.all([ackMixed(batch, marks), ackMixed(batch, marks)]);
                 assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
                 for (const r of [...first, ...second]) delete r.noop; // for what the other one has committed just then
                 assert.deepEqual(second, first);

@@ -10,6 +10,7 @@ import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { damageSegments, repeatSegment } from '../../lib/internals/segments.mjs';
 import { deleteRebuiltHashes } from '../../lib/internals/txns.mjs';
 import { deleteOld, expireLeases, makeOld } from '../../lib/old_queue.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_UNRESOLVABLE, unique, useQueen } from '../../lib/queen.mjs';
 
 const ABC = ['a', 'b', 'c'];
@@ -120,7 +121,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
     it('keeps its failure when a young message of the call is completed', async () => {
         const queue = await old([['a']]);
         await c.queen.push(queue, ['b']);
-        await (await c.queen.take(queue, ['a', 'b'])).ack([['a', 'failed'], ['b', 'completed']]);
+        await ackMixed(await c.queen.take(queue, ['a', 'b']), [['a', 'failed'], ['b', 'completed']]);
         await c.queen.take(queue, ['a', 'b']);
     });
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deleteSegments } from '../../lib/internals/segments.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { rawMessages } from '../../lib/raw_json.mjs';
 
@@ -91,7 +92,7 @@ describe('retry and dlq', { concurrency: 8 }, () => {
 
     it('dlq: at once, in the middle of a batch, with what is before it completed', async () => {
         const queue = await make(['a', 'b', 'c', 'd']);
-        const results = await (await c.queen.take(queue, ['a', 'b', 'c', 'd'])).ack([['a', 'completed'], ['c', 'dlq', 'poison'], ['d', 'completed']]);
+        const results = await ackMixed(await c.queen.take(queue, ['a', 'b', 'c', 'd']), [['a', 'completed'], ['c', 'dlq', 'poison'], ['d', 'completed']]);
         assert.deepEqual(results.map((r) => [r.success, r.leaseReleased, r.dlq]), [[true, true, false], [true, true, true], [true, true, false]]);
         const [letter] = await letters(queue);
         assert.deepEqual([letter.transactionId, letter.errorMessage, letter.retryCount], ['c', 'poison', 0]);

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { deadOffsets } from '../../lib/internals/segments.mjs';
 import { ackOf, hastenJobs, HOUR, jobRoutes, purgeHashes, retryPauses, workOff } from '../../lib/jobs.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { assertError, query, unique, useQueen } from '../../lib/queen.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
@@ -199,7 +200,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
 
     it('keeps a retry without a delay in its place', async () => {
         const queue = await make(['a', 'b', 'c']);
-        await (await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 })).ack([['a', 'retry'], ['b', 'failed'], ['c']]);
+        await ackMixed(await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 }), [['a', 'retry'], ['b', 'failed'], ['c']]);
         await c.queen.take(queue, ['a', 'b', 'c'], { batch: 3 });
     });
 

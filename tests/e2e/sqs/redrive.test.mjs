@@ -10,6 +10,7 @@ import { lockQueueSql } from '../../lib/internals/log_locks.mjs';
 import { appendedCount } from '../../lib/internals/partitions.mjs';
 import { purgeHashes } from '../../lib/internals/txns.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { unique, until } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { Sqs, useSqs } from '../../lib/sqs.mjs';
@@ -160,7 +161,7 @@ describe('redrive', () => {
         source.QueueUrl = c.sqs.url(source.name);
         await c.sqs.ok('SetQueueAttributes', { QueueUrl: source.QueueUrl, Attributes: policy(target) });
         await c.queen.push(source.name, ['a', 'b'], 'p');
-        await (await c.queen.take(source.name, ['a', 'b'], { batch: 2 })).ack([['a', 'failed'], ['b', 'completed']]);
+        await ackMixed(await c.queen.take(source.name, ['a', 'b'], { batch: 2 }), [['a', 'failed'], ['b', 'completed']]);
         await purgeHashes(c.instance, source.name);
         await makeJobsDue(c.instance, source.name, 'retrying');
         await until(async () => (await receive(c.sqs, source)).length === 0 && await stored(target) > 0, 'the retry is moved');

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { agePassedRanges, passedRangeCount, purgePassedRanges } from '../../lib/internals/passed_ranges.mjs';
 import { expireLeases, makeOld } from '../../lib/old_queue.mjs';
+import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('a step after a plain ack', { concurrency: 4 }, () => {
@@ -62,7 +63,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
 
         it(`${path}: acks that pass nothing leave no record and no step`, async () => {
             const batch = await lease('abcdef');
-            for (const marks of [[['a']], [['c'], ['b']], [['d'], ['e', 'dlq'], ['f']]]) await on(batch).ack(marks);
+            for (const marks of [[['a']], [['c'], ['b']], [['d'], ['e', 'dlq'], ['f']]]) await ackMixed(on(batch), marks);
             await on(await c.queen.take(batch.json.queue, ['f'])).complete();
             await on(await lease('xyz', batch.json.queue)).complete();
             assert.equal(await passedRangeCount(c.instance, batch.json.queue), 0);

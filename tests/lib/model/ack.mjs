@@ -20,18 +20,35 @@ export function ack(cursor, lease, marks) {
     const plan = resolve(view, marks);
     recordCoverage(cursor, lease, plan);
 
+    const nackActs = plan.nack !== undefined && (liveLease !== null || holdForNack(cursor, plan));
     cursor.completeBefore(plan.next);
-    const isNoAttempt = plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
+    const isNoAttempt = batch && plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
     if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
-    const dlq = plan.nack?.offset < batch?.end && cursor.nack(plan.nack.offset, plan.nack.status);
+    const dlq = nackActs && cursor.nack(plan.nack.offset, plan.nack.status);
+    if (dlq) cursor.released = { ...cursor.released, end: Math.max(batch?.end ?? 0, cursor.next) };
     if (liveLease) {
         const dropped = !dlq && cursor.next > plan.next;
         addPassed(cursor, batch, next, dropped ? plan.nack.offset : plan.next, marks);
         if (dlq) addPassed(cursor, batch, plan.next, plan.nack.offset, []);
     }
-    const leaseReleased = batch !== null && cursor.batch === null;
+    const leaseReleased = nackActs || (batch !== null && cursor.batch === null);
     if (leaseReleased) cursor.released = { ...cursor.released, lease, view, plan, dlq };
-    return results(plan, leaseReleased, dlq);
+    return results(plan, leaseReleased, dlq, cursor.next);
+}
+
+/* A nack that no live lease holds acts as if an expired one did. Returns false if another message's failure stands for it. */
+function holdForNack(cursor, { nack, next, marks }) {
+    const { batch, released, failures, queue } = cursor;
+    const otherHasFailed = !batch && failures.count > 0 && failures.offset >= next && failures.offset !== nack.offset;
+    if (otherHasFailed && nack.status !== 'dlq' && nack.offset > next) {
+        queue.saw('nack that nobody holds: beside another failure');
+        return false;
+    }
+    if (!(nack.offset < batch?.end)) queue.saw(`nack that nobody holds: ${nack.status}`);
+    const end = Math.max((batch ?? released)?.end ?? 0, ...marks.map(({ offset = -1 }) => offset + 1));
+    cursor.batch = { ...batch, end };
+    cursor.failures = { ...failures, pausedUntil: 0 };
+    return true;
 }
 
 /* The messages that no mark names may still get their steps. */
@@ -51,7 +68,7 @@ function lateAck({ queue, log, released }, lease, marks) {
         const plan = resolve(released.view, marks);
         if (plan.next === released.plan.next && isDeepStrictEqual(plan.nack, released.plan.nack)) {
             queue.saw('ack: repeat of a release');
-            return results(plan, true, released.dlq);
+            return results(plan, true, released.dlq, released.next);
         }
         if (plan.nack && plan.nack.offset === released.plan.nack?.offset) throw new Unspecified('another nack of the same message');
         if (plan.marks.some(({ id, settled }) => settled && log.copies(id, released.view.next, released.end).length > 0)) {
@@ -70,11 +87,13 @@ function requireRemembered({ log, batch, withLease }, marks, live) {
     }
 }
 
-function results({ marks, nack }, leaseReleased, dlq) {
+/* next: the first offset that the ack has left open. */
+function results({ marks, nack }, leaseReleased, dlq, next) {
     return marks.map(({ status, offset, settled = false }) => {
         if (offset === undefined && !settled) return refused(ERROR_UNRESOLVABLE);
         if (settled && status !== 'completed') return refused(ERROR_COMMITTED);
-        return { success: true, error: null, leaseReleased, dlq: dlq && offset === nack.offset, noop: settled };
+        const redelivers = status === 'completed' && offset >= next;
+        return { success: true, error: null, leaseReleased, dlq: dlq && offset === nack.offset, noop: settled, redelivers };
     });
 }
 

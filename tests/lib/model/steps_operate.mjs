@@ -5,7 +5,8 @@ import { HOUR } from './options.mjs';
 import { popPartition } from './steps_deliver.mjs';
 import { GROUPS } from './tenant.mjs';
 
-const READY_STATES = ['lease_expired', 'retrying', 'waiting', 'crash_loop'];
+const DIAGNOSES = ['crash_loop', 'duplicate_step'];
+const READY_STATES = ['lease_expired', 'retrying', 'waiting', ...DIAGNOSES];
 
 const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
 const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body ?? 'expired'}`;
@@ -123,11 +124,11 @@ async function expectDeadLetters(t) {
     return messages;
 }
 
-/* The model does not predict the diagnosis crash_loop, which outranks a limit after an expired lease. */
+/* The model does not predict the DIAGNOSES, which outrank a limit after an expired lease. */
 function stateOf(t, { consumerGroup, partition, state, leasedUntil }) {
     if (leasedUntil) return 'leased';
     const { batch, heldState } = t.model.cursorsOf(consumerGroup).find(({ log }) => log.name === partition);
-    if (state === 'crash_loop' && batch && ['max_concurrency', 'rate_limit'].includes(heldState)) return heldState;
+    if (DIAGNOSES.includes(state) && batch && ['max_concurrency', 'rate_limit'].includes(heldState)) return heldState;
     return READY_STATES.includes(state) ? 'ready' : state;
 }
 

@@ -44,7 +44,7 @@ function ackText({ cursor, lease, marks }) {
 }
 
 function resultText(result) {
-    return [result.error?.split(':')[0], ...['success', 'leaseReleased', 'dlq', 'noop'].filter((flag) => result[flag])].filter(Boolean).join(' ');
+    return [result.error?.split(':')[0], ...['success', 'leaseReleased', 'dlq', 'noop', 'redelivers'].filter((flag) => result[flag])].filter(Boolean).join(' ');
 }
 
 export function ack(t, late = false) {
@@ -73,6 +73,16 @@ export async function failHead(t) {
     await sendAcks(t, [{ ...delivery, marks: [{ id: delivery.messages[0].id, status: 'failed' }] }]);
 }
 
+/* Nacks messages of a recent batch, whose lease is over, without its id. */
+export async function nackUnheld(t) {
+    const delivery = t.random.pick(t.deliveries.slice(-RECENT).filter(({ cursor, messages }) => !cursor.liveLease && messages.at(-1).offset >= cursor.head));
+    if (!delivery) return false;
+    for (const { id } of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.head).slice(0, 2)) {
+        const acks = [{ ...delivery, lease: null, marks: [{ id, status: t.random.pick(['failed', 'failed', 'retry', 'dlq']) }] }];
+        await (t.random.chance(0.3) ? sendTransaction(t, { acks, requiredLeases: [] }) : sendAcks(t, acks));
+    }
+}
+
 export function sendAcks(t, acks) {
     const consumerGroup = acks[0].cursor.group;
     const items = acks.flatMap((one) => ackItems(t, one));
@@ -94,7 +104,7 @@ function sendTransaction(t, { acks = [], positions = [], requiredLeases }) {
         ...(increments ? ['incr'] : []), `requiredLeases [${requiredLeases.map(({ grantedAt }) => `L${grantedAt}`)}]`].join(', ');
     return t.sendRepeatable(async () => {
         const expected = t.predict(() => transactionModel.transaction(t.model, { pushes, acks, positions, increments, requiredLeases }));
-        const { success, reason } = await t.call('POST', '/transaction', {
+        const { success, reason, results } = await t.call('POST', '/transaction', {
             operations: [
                 ...acks.flatMap((one) => ackItems(t, one).map((item) => ({ type: 'ack', consumerGroup: one.cursor.group, ...item }))),
                 ...pushes.map((message) => ({ type: 'push', ...pushItem(t, message) })),
@@ -103,7 +113,7 @@ function sendTransaction(t, { acks = [], positions = [], requiredLeases }) {
             kv: increments ? [{ op: 'incr', ns: t.namespace, key: 'counter', delta: 1, forever: true }] : undefined,
             requiredLeases: requiredLeases.map(({ id }) => id),
         });
-        t.expect(`transaction ${text}`, success ? 'committed' : reason, expected);
+        t.expect(`transaction ${text}`, success ? transactionModel.committedText(results) : reason, expected);
     });
 }
 

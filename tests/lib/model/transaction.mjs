@@ -4,8 +4,10 @@ import { ack, Unspecified } from './ack.mjs';
 
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
+export const committedText = (results) => (results.some(({ redelivers }) => redelivers) ? 'committed, with a redelivery' : 'committed');
+
 /* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}].
- * Returns 'committed' or the reason for the rollback. */
+ * Returns committedText() or the reason for the rollback. */
 export function transaction(queue, { pushes, acks, positions, increments, requiredLeases }) {
     if (pushes.some(({ log, id }) => log.isDuplicate(id))) {
         queue.saw('transaction: duplicate');
@@ -15,7 +17,8 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     const onlyAcks = pushes.length === 0 && positions.length === 0 && !increments;
     const raced = [...acks, ...positions].some(({ cursor }) => isRaced(queue, named, cursor));
     const undo = queue.savepoint();
-    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks);
+    const results = [];
+    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks, results);
     if (refusal) {
         undo();
         queue.saw(`transaction: ${refusal}`);
@@ -26,7 +29,8 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
     if (increments) queue.counter++;
     queue.saw(`transaction: committed ${positions.length > 0 ? 'positions ' : ''}${named.length > 0 ? 'under' : 'without'} a lease`);
-    return 'committed';
+    if (results.some(({ redelivers }) => redelivers)) queue.saw('transaction: completion after a nack');
+    return committedText(results);
 }
 
 function checkFence(queue, named, acks, positions) {
@@ -78,7 +82,7 @@ function isKept({ passed, log, queue }, { lease, id }) {
 }
 
 /* Returns why the acks roll the transaction back, or null. A transaction that only acks may be repeated like a plain ack. */
-function applyAcks(queue, named, sent, onlyAcks) {
+function applyAcks(queue, named, sent, onlyAcks, allResults) {
     const acks = sent.map((one) => ({ ...one, marks: takePassed(queue, one.lease ? [one.lease] : named, one) })).filter(({ marks }) => marks.length > 0);
     if (acks.some(({ cursor, lease }) => lease && lease !== cursor.liveLease)) return 'ack with an ended lease id';
     const leaseOf = (cursor) => [cursor.liveLease, onlyAcks && cursor.released?.lease].find((lease) => named.includes(lease)) ?? null;
@@ -94,6 +98,7 @@ function applyAcks(queue, named, sent, onlyAcks) {
         const repeats = lease && lease !== cursor.liveLease;
         if (repeats) queue.saw('transaction: repeat that only acks');
         const results = ack(cursor, lease, marks);
+        allResults.push(...results);
         if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
         if (results.some(({ error }) => error === ERROR_LEASE)) return 'other acks under a released lease';
         const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);

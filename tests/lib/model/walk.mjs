@@ -16,7 +16,7 @@ import { GROUPS, Tenant } from './tenant.mjs';
 
 export const WEIGHTS = {
     push: 60, popPartition: 50, popQueue: 50, popSeveral: 20, abandon: 1,
-    ack: 100, ackInTurn: 15, failHead: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
+    ack: 100, ackInTurn: 15, failHead: 20, nackUnheld: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     overtakenStep: 12, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
     serveWaitingPoll: 5, followAcks: 25, setTiming: 4, putAgain: 8, unschedule: 4,

@@ -169,7 +169,8 @@ export class Rows {
         if (!row) return this.#ackWithoutRow(lease, mark);
         if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
         if (row.stopped) return { error: ERROR_LEASE };
-        if (!lease && !row.leased && (mark.status !== 'completed' || row.dueAt === Infinity)) return { success: true };
+        if (!lease && row.dueAt === Infinity) return { success: true };
+        if (!lease && !row.leased && mark.status !== 'completed') return this.#nackWaiting(row, mark);
         if (lease && !this.heldBy(lease).includes(row)) {
             const repeats = row.lease === lease && !row.leased && ['failed', 'retry'].includes(mark.status);
             if (repeats) this.queue.saw('job ack: repeated nack');
@@ -177,6 +178,16 @@ export class Rows {
         }
         if (row.lease?.renews && row.leased) this.extend(row.lease, row.lease.seconds);
         return { success: true, dlq: this.settle(row, mark) };
+    }
+
+    /* There is no delivery to take back, and no lease whose late completion could undo its death. */
+    #nackWaiting(row, mark) {
+        this.queue.saw('job ack: nack of a waiting job');
+        const { lease } = row;
+        Object.assign(row, { lease: null, isAtFront: false });
+        const dlq = this.settle(row, { ...mark, unstarted: false });
+        row.lease = lease;
+        return { success: true, dlq };
     }
 
     /* A completion undoes the death of a job that had an expired lease, unless its own lease has nacked the job. */

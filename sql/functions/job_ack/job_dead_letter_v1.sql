@@ -1,4 +1,4 @@
--- job_dead_letter_v1: message_dead_letter_v3 for a message with an open row, or for a job that is not the cursor's next one.
+-- job_dead_letter_v1: files a message with an open row, or a job that is not the cursor's next one, whatever its lease.
 --
 -- Parameters: p_job  its locked row; NULL = it has none. The others as of dlq_insert_v1.
 -- Algorithm:  a message ahead of the cursor keeps a cancelled row without ended_at, so that the cursor passes it.

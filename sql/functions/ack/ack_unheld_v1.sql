@@ -1,0 +1,59 @@
+-- ack_unheld_v1: prepares a nack without a lease id, of a message that no live lease holds.
+--
+-- Parameters: p_cursor  locked; p_signal  the lowest nack; p_new  the last completed offset
+--             p_offsets  of log_ack_resolve_v1; p_errors  of log_ack_by_hash_v1
+-- Returns:    cursor   as if an expired lease held the ack's messages, so the usual rules apply
+--             status   of the nack; NULL = it changes nothing
+--             errors   p_errors, without "unstarted" if there is no delivery to take back
+--             warning  for the client; NULL = none
+-- Algorithm:  some clients fail each message of a batch in a call of its own. The first call ends
+--             the lease. If the others counted too, they would use up the retries, and the dead
+--             letter would skip messages that have failed only once.
+-- Tables, Locks: none
+create or replace function queen.ack_unheld_v1(p_cursor queen.log_consumers, p_queue queen.queues,
+                                               p_signal queen.ack_signal, p_new bigint,
+                                               p_offsets bigint[], p_errors jsonb,
+                                               p_now timestamptz,
+                                               out cursor queen.log_consumers, out status text,
+                                               out errors jsonb, out warning text)
+language plpgsql
+as $$
+declare
+    c_steps_aside constant boolean :=
+        (p_queue.retry_mode = 'later' and not p_cursor.lease_conflated) is true;
+    c_has_batch constant boolean :=
+        p_cursor.batch_end is not null and not queen.lease_is_retry_v1(p_cursor);
+    c_before constant bigint := p_signal.offset - p_new - 1; -- open messages that are not named
+begin
+    cursor := p_cursor;
+    status := p_signal.status;
+    errors := p_errors;
+
+    -- Another message's failure has caused the next delivery already.
+    if status <> 'dlq' and c_before > 0 and not c_steps_aside and p_cursor.batch_end is null
+       and p_cursor.batch_retry_count > 0 and p_cursor.failed_offset > p_new
+       and p_cursor.failed_offset <> p_signal.offset then
+        status := null;
+        warning := 'a nack without a leaseId was not counted: its message is delivered again '
+                   'anyway, with another one that has failed. Stop at the first failure';
+        return;
+    end if;
+    if status = 'dlq' and c_before > 0 and not c_steps_aside and not p_cursor.lease_conflated then
+        warning := 'dlq without a leaseId has also completed the open messages before the dead '
+                   'letter';
+    end if;
+
+    -- Stretch the last delivery over the messages of this ack.
+    cursor.batch_end := greatest(coalesce(p_cursor.batch_end, p_cursor.released_end),
+                                 (select max(place) from unnest(p_offsets) as place));
+    if not c_has_batch then
+        errors := p_errors - 'unstarted';
+        cursor.worker_id := queen.uuid_v7_v1();
+        select expired.lease_expires_at into cursor.lease_expires_at
+        from queen.cursor_expired_v1(p_now) as expired;
+        if (p_cursor.attempt_offset > p_cursor.committed) is not true then
+            cursor.attempt_count := 0;
+        end if;
+    end if;
+end
+$$;
