@@ -8,6 +8,7 @@ import os
 import sqlite3
 import threading
 import time
+from asyncio import run_coroutine_threadsafe
 
 import django
 from asgiref.sync import sync_to_async
@@ -90,6 +91,26 @@ def wait_for_tick(job):
 
 def return_coroutine(job):
     return asyncio.sleep(0.01, "awaited")
+
+
+def use_loop(job):
+    loop = background[0].get_loop()
+    run_coroutine_threadsafe(next_tick(), loop).result()
+    error = run_coroutine_threadsafe(asyncio.wait([]), loop).exception()
+    endless = run_coroutine_threadsafe(asyncio.Event().wait(), loop)
+    try:
+        endless.result(timeout=0.01)
+    except TimeoutError:
+        endless.cancel()
+        query(job)
+        return type(error).__name__
+
+
+def use_loop_from_thread(job):
+    loop = background[0].get_loop()
+    thread = threading.Thread(target=lambda: run_coroutine_threadsafe(next_tick(), loop).result())
+    thread.start()
+    thread.join()
 
 
 def report(job):

@@ -39,6 +39,7 @@ class Loops(Case):
         for text in "x" * 300_000, "y", "z" * 900_000:
             self.assert_measures(text)
             self.assertEqual(self.results("query", "query"), [child, child])
+        self.assertEqual(self.results("use_loop"), ["ValueError"])
         self.assertEqual(len(worker.events(*PAUSE)), 1)
         self.assert_stops(worker)
 
@@ -50,8 +51,13 @@ class Loops(Case):
                 self.assertEqual(self.results("return_coroutine", "report_from_thread"), ["awaited", "thread"])
                 if HAS_THREADS:
                     self.assertEqual(self.results("report_from_own_loop"), ["loop"])
-                self.results("query")
+                self.assertEqual(self.results("use_loop"), ["ValueError"])
                 self.assert_stops(worker)
+
+    def test_a_thread_that_waits_for_the_paused_loop_gets_a_warning(self):
+        worker = self.start("mixed", AROUND)
+        self.add("use_loop_from_thread")
+        worker.event(*PAUSE)
 
     @unittest.skipUnless(HAS_THREADS, "gevent has only one real thread")
     def test_without_async_tasks_the_loop_runs_beside_a_plain_function(self):

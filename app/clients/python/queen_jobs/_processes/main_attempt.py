@@ -9,14 +9,13 @@ import traceback
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
-from functools import partial
 from typing import Any, NoReturn
 
 from .._errors import JobCancelled
 from .._execution.attempt import Attempt, Outcome
 from .._execution.django_connections import with_fresh_connections
 from .._http.broker import Broker
-from .._http.threads import T, in_thread
+from .._http.threads import T
 from .main_thread import MainThread
 from .stacks import stack_of_frame, stack_of_task, stack_of_thread
 
@@ -37,7 +36,7 @@ class MainAttempt(Attempt):
         return self._main.submit(call)
 
     def wait_in_plain(self, future: Future[T]) -> T:
-        return self._main.wait_for(future) if self._can_run_loop() else future.result()
+        return self._main.wait_for(future)
 
     def stop(self, reason: str, *, timed_out: bool = False) -> None:
         def note_cancel() -> None:
@@ -92,21 +91,9 @@ class MainAttempt(Attempt):
 
     def _report_now(self, broker: Broker, value: object) -> None:
         """An async token function needs a running loop, and if possible the one of its clients."""
-        report = partial(super()._report_now, broker, value)
-        if not (broker.has_token_function and self._main.is_loop_paused()):
-            report()
-        elif self._can_run_loop():
-            self._main.wait_for(in_thread(report))
-        else:
+        if not self._main.can_wait_for_loop():
             broker.token_loop = None
-            report()
-
-    def _can_run_loop(self) -> bool:
-        """False in the job's own threads, and inside its own asyncio.run."""
-        with suppress(RuntimeError):
-            asyncio.get_running_loop()
-            return False
-        return threading.get_ident() == self._main.ident
+        super()._report_now(broker, value)
 
 
 def _end_fork(error: BaseException | None) -> NoReturn:

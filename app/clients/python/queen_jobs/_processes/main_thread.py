@@ -5,7 +5,8 @@ A child has one event loop, so that tasks and hooks can share async clients. The
 for its life, because its asyncio tasks may hold objects that belong to a thread.
 
 A plain function must find no running loop, or it could use neither asyncio.run nor Django's ORM.
-So the loop has its own thread where possible, and otherwise pauses during a plain function.
+So the loop has its own thread where possible, and otherwise pauses during a plain function,
+except while that function waits for it.
 """
 
 import asyncio
@@ -25,6 +26,7 @@ from .._execution.loops import shut_down
 from .._http.threads import T, in_thread
 from .channel import BlockingChannel
 from .greenlets import MainGreenlet
+from .handovers import watch_handovers
 
 LONG_PAUSE_SECONDS = 1.0  # A child warns once if its loop's tasks have had to wait this long.
 
@@ -54,8 +56,9 @@ class MainThread(ABC):
         self._submitted.put(partial(self._run_submitted, call_in_context, future))
         return future
 
-    def is_loop_paused(self) -> bool:
-        return False
+    def can_wait_for_loop(self) -> bool:
+        """Whether the loop would run while the calling code waits for it."""
+        return True
 
     def wait_for(self, future: Future[T]) -> T:
         """Lets a plain call wait for something that needs the loop."""
@@ -137,27 +140,26 @@ class WithLoop(MainThread):
         self._own_task: asyncio.Task[Any] | None = None
         self._is_readable = False
         channel.watch(self.loop, self._end_idling)
+        watch_handovers(self.loop, self._on_handover)
 
     def run_plain(self, call: Callable[[], T]) -> T:
         start = time.monotonic()
         try:
             return super().run_plain(call)
         finally:
-            if time.monotonic() - start >= LONG_PAUSE_SECONDS:
+            is_long = time.monotonic() - start >= LONG_PAUSE_SECONDS
+            if is_long and asyncio.all_tasks(self.loop) - {self._own_task}:
                 self._warn_of_pause()
 
     def submit(self, call: Callable[[], T]) -> Future[T]:
         self.loop.stop()
         return super().submit(call)
 
-    def is_loop_paused(self) -> bool:
-        return self.loop_thread is None
+    def can_wait_for_loop(self) -> bool:
+        return self.loop_thread is not None or self._can_run_loop()
 
     def wait_for(self, future: Future[T]) -> T:
-        future.add_done_callback(lambda _: self.loop.call_soon_threadsafe(self.loop.stop))
-        while not future.done():
-            self._run_loop()
-        return future.result()
+        return self._wait(future, future.result)
 
     def run_async(self, call: Coroutine[Any, Any, T]) -> T:
         task = self.loop.create_task(call)
@@ -179,6 +181,42 @@ class WithLoop(MainThread):
             self.loop.remove_reader(self._channel.descriptor)
             self.run_async(shut_down(self.loop))
 
+    def _can_run_loop(self) -> bool:
+        """False in the job's own threads, and inside its own asyncio.run."""
+        with suppress(RuntimeError):
+            asyncio.get_running_loop()
+            return False
+        return threading.get_ident() == self.ident
+
+    def _on_handover(self, future: Future[Any]) -> None:
+        """A plain function that waits for a coroutine in the paused loop would hang."""
+        if self._can_run_loop():
+            for name in "result", "exception":
+                setattr(future, name, partial(self._wait, future, getattr(future, name)))
+        elif self.is_in_plain_call and self.loop_thread is None:
+            self._warn_of_pause()
+
+    def _wait(
+        self, future: Future[Any], read: Callable[[float | None], T], timeout: float | None = None
+    ) -> T:
+        """Runs the loop meanwhile if it can. `read` is the future's `result` or `exception`."""
+        if future.done() or not self._can_run_loop():
+            return read(timeout)
+        is_over = False
+
+        def end() -> None:
+            nonlocal is_over
+            is_over = True
+            self.loop.stop()
+
+        future.add_done_callback(lambda _: self.loop.call_soon_threadsafe(end))
+        timer = None if timeout is None else self.loop.call_later(timeout, end)
+        while not is_over:
+            self._run_loop()
+        if timer:
+            timer.cancel()
+        return read(0)
+
     def _run_loop(self) -> None:
         if not self._has_run:
             self._has_run = True
@@ -195,7 +233,7 @@ class WithLoop(MainThread):
         self.loop.stop()
 
     def _warn_of_pause(self) -> None:
-        if not self._has_warned and asyncio.all_tasks(self.loop) - {self._own_task}:
+        if not self._has_warned:
             self._has_warned = True
             log.warning(
                 "A plain function has paused the asyncio tasks in the background of its child "
