@@ -24,4 +24,4 @@ def watch_handovers(
                     on_handover(cell.cell_contents)
         return schedule(callback, *args, **options)
 
-    loop.call_soon_threadsafe = watched  # type: ignore[method-assign]
+    loop.call_soon_threadsafe = watched  # type: ignore[assignment]
