@@ -52,4 +52,9 @@ update queen.log_partitions set last_created_at = '2100-01-01Z' where name = 'ot
 select is(pg_temp.repair(), 'kv_version_seq 8002, safe_time_mark 4102444800000000', 'a move is found without any such sign');
 select cmp_ok(pg_temp.repair_reads(), '<', :small::bigint + 30, 'and searched only once');
 
+-- Until the roll-up, only its losses remember a deleted group. A new group must not inherit them.
+select queen.group_loss_add_v1(gen_random_uuid(), 1000000, 1, now()) \g /dev/null
+select is(needed, 1000000::bigint, 'the losses of a deleted group keep its id in use')
+from queen.sequences_needed_v1(null) where sequence = 'queen.log_groups_id_seq'::regclass;
+
 select * from finish();

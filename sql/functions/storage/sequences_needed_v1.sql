@@ -29,6 +29,7 @@ as $$
                  (select max(x.group_id) from (select * from queen.log_work limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_wakeups limit p_rows) as x),
                  (select max(x.group_id) from (select * from queen.log_totals limit p_rows) as x),
+                 (select max(x.group_id) from (select * from queen.group_losses limit p_rows) as x),
                  (select max(g.id) from (select * from queen.log_catalog limit p_rows) as x, unnest(x.group_ids) as g (id)))),
              ('queen.log_cursor_changes', c.change),
              ('queen.log_work_position_seq', greatest(
