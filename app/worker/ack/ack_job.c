@@ -8,7 +8,8 @@
 
 PG_STATEMENT(job_statement, "ack_jobs",
              "select ordinal, outcome, queue, case when outcome in ('unknown', 'invalid') then"
-             " (select queen.ack_group_warning_v1(queen.job_id_v1($1, $4[1]), $2, array[$3])) end"
+             " (select queen.ack_group_warning_v1(queen.job_id_v1($1, $4[1]), $2, array[$3]))"
+             " when outcome = 'stale' then (select queen.nack_loss_warning_v1($1, $2, $4, $6)) end"
              " from queen.job_ack_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
              PG_UUID, PG_TEXT, PG_TEXT, PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
              PG_INT8_ARRAY, PG_BYTEA_ARRAY, PG_BOOL_ARRAY);

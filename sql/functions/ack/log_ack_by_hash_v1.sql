@@ -129,6 +129,8 @@ begin
     end if;
     if v_later is not null then
         v_result := v_result || '{"leaseReleased":true}' || v_later;
+        v_result := v_result || jsonb_strip_nulls(jsonb_build_object(
+            'warning', queen.nack_loss_warning_v1(p_partition_id, p_group, v_offsets, p_statuses)));
     else
         v_result := queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
     end if;

@@ -27,6 +27,10 @@ begin
                           array(select round(1000 * (p_errors -> 'delays' -> t)::numeric)::bigint from unnest(c_tokens) as t),
                           p_unstarted => array(select queen.ack_is_unstarted_v1(p_errors, u.token, u.status)
                                                from unnest(c_tokens, p_statuses) as u (token, status))) as a;
+    if v_answer -> 'staleHashes' <> '[]' then
+        v_answer := v_answer || jsonb_strip_nulls(jsonb_build_object(
+            'warning', queen.nack_loss_warning_v1(p_partition_id, p_group, array[p_offset], '{dlq}')));
+    end if;
     return v_answer;
 end
 $$;

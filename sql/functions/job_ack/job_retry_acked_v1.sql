@@ -1,7 +1,8 @@
 -- job_retry_acked_v1: the offset of the retry that an ack of an ordered cursor is about; NULL = it is about the cursor's batch.
 --
 -- Parameters: p_cursor  locked; p_worker  the ack's lease id; '' = none
--- Algorithm:  if retention has deleted the row, any committed offset gives the right answer.
+-- Algorithm:  if retention has deleted the row, -1 stands in: it is committed and deleted, and has
+--             no row or dead letter. A real offset could have those of another message.
 -- Tables:     log_jobs (read)
 -- Locks:      none
 create or replace function queen.job_retry_acked_v1(p_cursor queen.log_consumers, p_worker text, p_hashes bytea[])
@@ -18,6 +19,6 @@ begin
     if p_worker = '' and not queen.lease_is_live_v1(p_cursor, clock_timestamp()) and (v_job.hash = any (p_hashes)) is not true then
         return null;
     end if;
-    return coalesce(v_job."offset", p_cursor.committed);
+    return coalesce(v_job."offset", -1);
 end
 $$;

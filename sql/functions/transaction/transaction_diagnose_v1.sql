@@ -3,7 +3,7 @@
 -- Parameters: p_duplicate  the reason was a duplicate push; otherwise a refused ack
 --             the others as p_leases and p_ack_* of log_transaction_call_v2
 -- Returns:    a text for the client; NULL = there is no such cause
--- Tables, Locks: those of duplicate_step_note_v1 and ack_group_warning_v1
+-- Tables, Locks: those of duplicate_step_note_v1, ack_group_warning_v1 and nack_loss_warning_v1
 create or replace function queen.transaction_diagnose_v1(p_duplicate boolean, p_leases text[],
                                                          p_ids uuid[], p_groups text[],
                                                          p_hashes bytea[])
@@ -14,10 +14,20 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_text text;
+    v_partition_id uuid;
+    v_offset bigint;
 begin
     for i in 1 .. cardinality(p_ids) loop
         if not p_duplicate then
-            v_text := queen.ack_group_warning_v1(p_ids[i], p_groups[i], p_leases);
+            -- The ack of a job or a retry is refused once its row is deleted.
+            v_partition_id := queen.job_partition_v1(queen.scope_partition_v1(p_ids[i]));
+            v_offset := coalesce(queen.job_offset_v1(p_ids[i]), (
+                select queen.job_retry_acked_v1(reader, reader.worker_id, '{}')
+                from queen.log_cursor_v1(v_partition_id, p_groups[i]) as reader
+                where reader.worker_id = any (p_leases)));
+            v_text := coalesce(
+                queen.ack_group_warning_v1(p_ids[i], p_groups[i], p_leases),
+                queen.nack_loss_warning_v1(v_partition_id, p_groups[i], array[v_offset], '{dlq}'));
             exit when v_text is not null;
         elsif queen.duplicate_step_note_v1(
             queen.scope_partition_v1(p_ids[i]), p_groups[i],
