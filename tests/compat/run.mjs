@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from '../lib/instance.mjs';
-import { extractRelease, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
+import { extractRelease, instanceModule, RELEASES, skipWithout, USES_HISTORY } from '../lib/release.mjs';
 import { runJobs } from '../pool/pool.mjs';
 import { getsSecondRun } from '../pool/second_run.mjs';
 import { testFileJob } from '../pool/test_files.mjs';
@@ -30,10 +30,11 @@ async function listFiles(release) {
     return names.split('\n').filter((name) => name.endsWith('.test.mjs') && !USES_HISTORY.test(name)).map(shortName);
 }
 
-async function judgeFiles(release, files) {
+async function judgeFiles(release, tree, files) {
+    const crashes = new URL(`../pool/crashes.mjs?${new URLSearchParams({ library: instanceModule(tree) })}`, import.meta.url);
     const verdicts = new Map(), applies = ({ releases }) => releases.includes(release);
     const jobs = files.map((file) => ({
-        ...testFileJob(file, ['--test', `--test-reporter=${REPORTER}`], 'files'),
+        ...testFileJob(file, ['--test', `--test-reporter=${REPORTER}`, `--import=${crashes}`], 'files'),
         env: SETTINGS.find((entry) => applies(entry) && entry.file === shortName(file))?.env,
     }));
     const problemsOf = (job) => (verdicts.get(job)?.problems ?? ['it did not run']).map((problem) => `${release} ${shortName(job.name)}: ${problem}`);
@@ -88,7 +89,7 @@ async function runRelease(release, names, next) {
             : selectTests(tests, { checkout, release, tree }, { ...SELECTION, next });
         allowNewAckFields(tree); // after the selection, which would take it for a changed helper
         console.log(`== ${release}: ${selected.length} of its ${tests.length} files run`);
-        await judgeFiles(release, selected.map((test) => path.join(tree, test)));
+        await judgeFiles(release, tree, selected.map((test) => path.join(tree, test)));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
     }
