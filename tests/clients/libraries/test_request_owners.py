@@ -2,9 +2,12 @@
 
 import asyncio
 import os
+import ssl
+import subprocess
+import tempfile
 import unittest
 from contextvars import ContextVar
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPSConnection
 from unittest.mock import patch
 
 import aiohttp
@@ -14,6 +17,8 @@ from case import until
 from queen_jobs import AsyncJobs, Jobs, QueenError
 from relay import Exchange
 from stub_broker import Stub
+
+MAKE_CERTIFICATE = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert"
 
 caller = ContextVar("caller", default="nobody")
 
@@ -26,6 +31,14 @@ async def call_as(name, call, *args):
 def sign_httpx(wrapped, instance, args, kwargs):
     args[0].headers["Caller"] = caller.get()
     return wrapped(*args, **kwargs)
+
+
+def give_auth(wrapped, instance, args, kwargs):
+    def sign(request):
+        request.headers["Caller"] = caller.get()
+        return request
+
+    return wrapped(*args, **kwargs, auth=sign)
 
 
 def sign_aiohttp(wrapped, instance, args, kwargs):
@@ -55,9 +68,11 @@ def with_function(owner, name, wrapper):
 
 
 class AsyncPatches(unittest.IsolatedAsyncioTestCase):
+    tls = None
     patches = (
         (with_wrapt, httpx.AsyncHTTPTransport, "handle_async_request", sign_httpx),
         (with_function, httpx.AsyncClient, "send", sign_httpx),
+        (with_function, httpx.AsyncClient, "__init__", give_auth),
         (with_wrapt, aiohttp.ClientSession, "_request", sign_aiohttp),
         (with_function, aiohttp.ClientRequest, "__init__", sign_aiohttp),
     )
@@ -75,7 +90,7 @@ class AsyncPatches(unittest.IsolatedAsyncioTestCase):
     async def test_each_job_has_its_callers_header_also_in_a_repeat(self):
         for install, *target in self.patches:
             with self.subTest(target), install(*target):
-                self.stub = Stub()
+                self.stub = Stub(self.tls)
                 add = self.adder()
                 await self.add_four(add)
                 self.stub.doom_connections()
@@ -88,6 +103,7 @@ class BlockingPatches(AsyncPatches):
     patches = (
         (with_wrapt, httpx.HTTPTransport, "handle_request", sign_httpx),
         (with_function, httpx.Client, "send", sign_httpx),
+        (with_function, httpx.Client, "__init__", give_auth),
         (with_wrapt, HTTPConnection, "request", sign_http_client),
         (with_function, HTTPConnection, "endheaders", sign_before_body),
     )
@@ -105,6 +121,17 @@ class BlockingPatches(AsyncPatches):
 
         self.stub.on_push = answer_together
         await super().add_four(add)
+
+
+class TlsPatches(BlockingPatches):
+    patches = ((with_function, HTTPSConnection, "request", sign_http_client),)
+
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(MAKE_CERTIFICATE.split(), cwd=folder, check=True, capture_output=True)
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.tls.load_cert_chain(f"{folder}/cert", f"{folder}/key")
+        self.enterContext(patch.dict(os.environ, SSL_CERT_FILE=f"{folder}/cert"))
 
 
 class Option(unittest.IsolatedAsyncioTestCase):

@@ -8,11 +8,22 @@ from typing import Any
 
 Methods = dict[tuple[str, str], list[str]]  # Their names, by module and class.
 
+# A patch of __init__ can give a client its event hooks, auth or transport.
+HTTPX_CLIENT = [
+    "__init__",
+    "send",
+    "_send_handling_auth",
+    "_send_handling_redirects",
+    "_send_single_request",
+    "_transport_for_url",
+]
+
 # What mocks and tracers replace.
 HTTPX: Methods = {
-    ("httpx", "Client"): ["send", "_send_single_request", "_transport_for_url"],
+    ("httpx", "Request"): ["__init__"],
+    ("httpx", "Client"): HTTPX_CLIENT,
     ("httpx", "HTTPTransport"): ["handle_request"],
-    ("httpx", "AsyncClient"): ["send", "_send_single_request", "_transport_for_url"],
+    ("httpx", "AsyncClient"): HTTPX_CLIENT,
     ("httpx", "AsyncHTTPTransport"): ["handle_async_request"],
     ("httpcore", "ConnectionPool"): ["handle_request"],
     ("httpcore", "AsyncConnectionPool"): ["handle_async_request"],
@@ -24,17 +35,13 @@ AIOHTTP: Methods = {
 HTTP_CLIENT: Methods = {("http.client", "HTTPConnection"): ["request", "getresponse"]}
 
 # Where else a patch can give a request its caller's headers.
-HTTPX_HEADERS: Methods = {
-    ("httpx", "Client"): ["__init__", "_send_handling_auth", "_send_handling_redirects"],
-    ("httpx", "AsyncClient"): ["__init__", "_send_handling_auth", "_send_handling_redirects"],
-    ("httpx", "Request"): ["__init__"],
-}
 AIOHTTP_HEADERS: Methods = {
     ("aiohttp", "ClientSession"): ["__init__", "_prepare_headers"],
     ("aiohttp", "ClientRequest"): ["__init__", "update_headers", "send"],
 }
 HTTP_CLIENT_HEADERS: Methods = {
-    ("http.client", "HTTPConnection"): ["_send_request", "putrequest", "putheader", "endheaders"]
+    ("http.client", kind): ["request", "_send_request", "putrequest", "putheader", "endheaders"]
+    for kind in ("HTTPConnection", "HTTPSConnection")
 }
 
 TRACERS = ("sentry_sdk.", "opentelemetry.")
@@ -53,7 +60,7 @@ class Patch(IntEnum):
 
 def may_change_requests(*, blocks: bool) -> bool:
     """Whether code of the application sees each request, and so can give it a caller's headers."""
-    if max(patch_of(HTTPX), patch_of(HTTPX_HEADERS)) > Patch.TRACER:
+    if patch_of(HTTPX) > Patch.TRACER:
         return True
     direct = patch_of(HTTP_CLIENT if blocks else AIOHTTP)
     if direct is Patch.MOCK:  # Requests go around it.
