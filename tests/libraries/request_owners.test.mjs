@@ -60,6 +60,14 @@ const CHANGES = {
         const agent = globalThis[DISPATCHER];
         replace(t, agent, 'dispatch', interceptor(agent.dispatch.bind(agent)));
     },
+    "a method that is replaced on the dispatcher's class"(t) {
+        replace(t, globalThis, DISPATCHER, new Agent());
+        const { dispatch } = Agent.prototype;
+        Agent.prototype.dispatch = function (request, handler) {
+            return dispatch.call(this, withHeader('caller', request), handler);
+        };
+        t.after(() => delete Agent.prototype.dispatch);
+    },
     'a subscriber of undici'(t) {
         const subscriber = ({ request }) => request.addHeader('caller', callers.getStore());
         subscribe('undici:request:create', subscriber);
@@ -97,6 +105,18 @@ for (const [name, install] of Object.entries(CHANGES)) {
         });
     });
 }
+
+it("each job has its caller's header if fetch is wrapped while adds gather", async (t) => {
+    const stub = await startStub(t);
+    const jobs = new Jobs({ url: stub.url });
+    const adds = times(5, (n) => callers.run(String(n), () => jobs.add('mail', String(n))));
+    wrapFetch(t, 'caller');
+    await adds;
+    assert.deepEqual(stub.sizes(), [1, 1, 1, 1, 1]);
+    for (const { items = [], headers } of stub.requests) {
+        for (const { payload } of items) assert.equal(payload, headers.caller);
+    }
+});
 
 describe('the option shareAdds', () => {
     it('can forbid sharing', async (t) => {

@@ -54,6 +54,11 @@ const isStock = memoized((dispatcher) => {
     );
 });
 
+/** A function that is assigned to a prototype lacks the syntax of a method. */
+const isClassMethod = memoized((dispatch) =>
+    /^dispatch\s*\(/.test(Function.prototype.toString.call(dispatch)),
+);
+
 /**
  * Whether the dispatcher runs only undici's code. Its method can be replaced at any time.
  * @param {any} dispatcher
@@ -61,7 +66,7 @@ const isStock = memoized((dispatcher) => {
  */
 function isPlain(dispatcher) {
     const isIntercepted = dispatcher.dispatch !== Object.getPrototypeOf(dispatcher).dispatch;
-    return !isIntercepted && isStock(dispatcher);
+    return !isIntercepted && isStock(dispatcher) && isClassMethod(dispatcher.dispatch);
 }
 
 /** Any use of fetch installs an Agent without options. */

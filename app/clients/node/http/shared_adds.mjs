@@ -52,7 +52,8 @@ export async function push(broker, queue, items) {
 
     const [{ transactionId, uniqueKey }] = items;
     const names = [transactionId, uniqueKey ?? transactionId].map(String);
-    return laneOf(target, kinds[0]).add(json, names);
+    const results = await laneOf(target, kinds[0]).add(json, names);
+    return results ?? post(target, json);
 }
 
 /**
@@ -77,6 +78,7 @@ function laneOf(target, kind) {
     if (!lane) {
         lane = new Lane(
             (json) => post(target, json),
+            () => broker.sharesAdds,
             () => lanes.delete(key),
         );
         lanes.set(key, lane);
