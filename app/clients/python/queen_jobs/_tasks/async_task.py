@@ -246,7 +246,9 @@ class AsyncTask(BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        return await _answer_of(self._client.cancel(await self._queue_of(id), id))
+        names = self._definition.names
+        cancelled = [await _answer_of(self._client.cancel(queue, id)) for queue in names]
+        return any(cancelled)
 
     async def retry(self, id: str) -> bool:
         """Runs a dead job again, with all its retries.
