@@ -3,6 +3,7 @@
 #include "worker/sqs/digest.h"
 
 #include <openssl/evp.h>
+#include <openssl/provider.h>
 
 static const char *const names[SQS_DIGESTS] = {[SQS_MD5] = "MD5", [SQS_SHA256] = "SHA256"};
 static EVP_MD *algorithms[SQS_DIGESTS];
@@ -14,11 +15,22 @@ static void digest_check(enum sqs_digest kind, bool done)
         die("libcrypto cannot compute %s, which SQS needs", names[kind]);
 }
 
+/* These are checksums, so they need not be among the algorithms that the host's configuration
+ * offers, as MD5 is not in FIPS mode. The default provider is built into libcrypto. */
+static EVP_MD *algorithm_fetch(enum sqs_digest kind)
+{
+    static OSSL_LIB_CTX *library;
+    if (library == NULL) {
+        library = OSSL_LIB_CTX_new();
+        digest_check(kind, library != NULL && OSSL_PROVIDER_load(library, "default") != NULL);
+    }
+    return EVP_MD_fetch(library, names[kind], "-fips");
+}
+
 void sqs_digest_begin(enum sqs_digest kind)
 {
     if (contexts[kind] == NULL) {
-        /* These are checksums, so a host that prefers FIPS algorithms need not use one. */
-        algorithms[kind] = EVP_MD_fetch(NULL, names[kind], "-fips");
+        algorithms[kind] = algorithm_fetch(kind);
         contexts[kind] = EVP_MD_CTX_new();
         digest_check(kind, algorithms[kind] != NULL && contexts[kind] != NULL);
     }
