@@ -245,9 +245,6 @@ static void pooler_check(struct findings *f, PGconn *pg, const struct settings *
                 "transaction mode: a poll sees another host's push up to %" PRId64
                 " ms late. Use session mode if that matters.",
                 s->fallback_poll_ms);
-    else if (mode == POOLER_FULL)
-        finding(f, SEVERITY_WARNING,
-                "a second connection failed. Enlarge the pool. " PG_POOL_IS_FULL);
     else
         finding(f, SEVERITY_OK, "%s", mode == POOLER_NONE ? "none" : "session mode");
 }

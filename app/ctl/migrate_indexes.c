@@ -159,7 +159,8 @@ bool indexes_choose(PGconn *pg, const char *migration, struct indexes *indexes, 
 static bool waits_limit(PGconn *pg, const struct indexes *indexes, struct err *err)
 {
     enum pooler_mode mode;
-    if (!pooler_mode_find(pg, indexes->settings, &mode, NULL) || mode == POOLER_SHARES)
+    struct err unknown;
+    if (!pooler_mode_find(pg, indexes->settings, &mode, &unknown) || mode == POOLER_SHARES)
         return true;
     unsigned doublings = indexes->timeouts < MOST_DOUBLINGS ? indexes->timeouts : MOST_DOUBLINGS;
     char sql[256];

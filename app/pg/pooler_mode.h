@@ -11,11 +11,10 @@
 enum pooler_mode {
     POOLER_NONE,
     POOLER_KEEPS, /* a session pool, or a proxy that gives out its own cancel keys */
-    POOLER_FULL,  /* it keeps sessions too, and had none for a second connection */
     POOLER_SHARES,
 };
 
-/* pg must be outside a transaction. Behind a pooler, it opens a second connection for a moment. */
+/* pg must be outside a transaction. Behind a pooler, it fails without a second connection. */
 MUST_CHECK bool pooler_mode_find(PGconn *pg, const struct settings *settings,
                                  enum pooler_mode *found, struct err *err);
 

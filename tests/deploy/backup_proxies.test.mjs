@@ -1,6 +1,9 @@
 // queen backup, queen restore and queenctl pg behind poolers and proxies, and on a database with unusual defaults.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
+import { pipeline } from 'node:stream';
 import { after, before, it } from 'node:test';
 import { checkout, run, startInstance } from '../lib/instance.mjs';
 import { startKeyProxy } from '../lib/key_proxy.mjs';
@@ -55,14 +58,34 @@ for (const [name, start] of Object.entries({
     });
 }
 
-it('work through a session pool that has only one session', async (t) => {
+// A busy pool in transaction mode looks the same: the first client keeps its session, and the second gets none.
+it('refuse a pool that has no session for a second client', async (t) => {
     const url = await urlOf(t, startPgBouncer(server, 'session', { default_pool_size: 1 }));
     // The second connection must time out, and on a slow machine the first may too.
-    const result = await until(async () => {
+    const { code, output } = await until(async () => {
         const tried = await client(url.replace('connect_timeout=60', 'connect_timeout=1'));
-        return !/^(?!.*second connection).*(timeout expired|no free session)/s.test(tried.output) && tried;
+        return (tried.code === 0 || /second connection/.test(tried.output)) && tried;
     }, 'a first connection');
-    assert.deepEqual(result, { code: 0, output: '1\n' });
+    assert.equal(code, 1);
+    assert.match(output, /Enlarge the pool/);
+});
+
+it('refuse two idle pools in transaction mode behind one address', async (t) => {
+    const pools = [];
+    for (let i = 0; i < 2; i++) pools.push(await startPgBouncer(server, 'transaction', { server_round_robin: 0 }));
+    let accepted = 0;
+    const balancer = net.createServer({ noDelay: true }, (socket) => {
+        const upstream = net.connect({ port: pools[accepted++ % pools.length].port, host: '127.0.0.1', noDelay: true });
+        pipeline(socket, upstream, socket, () => {});
+    });
+    t.after(async () => {
+        balancer.close();
+        for (const pool of pools) await pool.remove();
+    });
+    await once(balancer.listen(0, '127.0.0.1'), 'listening');
+    const { code, output } = await client(`${databaseUrl([balancer.address()])}?sslmode=disable&connect_timeout=60`);
+    assert.equal(code, 1);
+    assert.match(output, /shares its sessions/);
 });
 
 for (const mode of ['transaction', 'statement']) {
