@@ -101,6 +101,35 @@ describe('an upgrade', { skip }, () => {
         await assertFinished('dropping', migrate.ended);
     });
 
+    it('by two hosts at once outlasts a transaction that they both wait for', async (t) => {
+        await copy('racing');
+        const end = await openTransaction(t, 'racing', addTraces(1));
+        const migrates = [startMigrate(t, 'racing'), startMigrate(t, 'racing')];
+        await waitingFor('racing', '% index concurrently');
+        await until(() => migrates.every((migrate) => / waits/.test(migrate.output())), 'both hosts wait');
+        await end();
+        await assertFinished('racing', ...migrates.map((migrate) => migrate.ended));
+    });
+
+    it('by a role that does not own the schema names the remedy, and leaves no index', async () => {
+        await copy('restricted');
+        await server.psql('create role broker login');
+        await run(`${await buildRelease(WITH_MD5)}/build/bin/queenctl`, ['grant', 'broker'], { env: { QUEEN_DATABASE_URL: url('restricted') } });
+        const { code, output } = await queenctl(`${url('restricted')}?user=broker`, ['migrate']);
+        assert.equal(code, 1);
+        assert.match(output, /queenctl migrate as its owner/);
+        assert.equal(await sql('restricted', "select to_regclass('queen.message_traces_address')"), '');
+    });
+
+    it("from an empty database does not wait for another program's snapshot", async (t) => {
+        await server.psql('create database fresh');
+        await openTransaction(t, 'fresh', 'set transaction isolation level repeatable read');
+        const migrate = startMigrate(t, 'fresh');
+        await until(() => /files applied|concurrently|error/.test(migrate.output()), 'the end of migrate');
+        assert.doesNotMatch(migrate.output(), /concurrently/);
+        assert.equal((await migrate.ended).code, 0);
+    });
+
     it("builds concurrently behind a transaction pooler, and leaves its sessions' settings alone", async (t) => {
         const pooler = await startPgBouncer(server, 'transaction', { default_pool_size: 1 });
         t.after(() => pooler.remove());
