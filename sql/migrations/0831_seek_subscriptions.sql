@@ -1,4 +1,6 @@
+-- follows the functions
 -- Subscribes the groups that only a seek has made. A group's id is the epoch of its first seek.
+-- A first pop through the earlier functions would keep the mode `all`, and leave sought_from set.
 insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
                                             subscription_timestamp, conflation, epoch, sought_from)
 select sought.queue_id, sought.consumer_group, 'all', 'epoch', null, sought.id,
