@@ -783,6 +783,7 @@ paths:
 
         The group's first pop subscribes it to these labels, until the group is deleted. A queue that gets them later has the group at once, also for lag and retention.
         There the group starts where that first pop said, so `new` means since that pop. The subscription covers only the queues that the pop's token may use.
+        Without `consumerGroup` there is no such subscription: the default group joins a later queue at its next pop, and starts at the first stored message.
 
         A waiting poll follows new queues and changed labels. It reads idle queues and their labels as seldom as a pop of a list does.
         So its cost does not grow with the idle queues, up to 4,000 of them. A pop without `wait` reads them all.

@@ -1,5 +1,6 @@
 -- label_subscribe_v1: remembers that a group pops by these labels. The first pop sets its start.
 --
+-- The default group is not remembered (README.md).
 -- Parameters: p_namespace, p_task  '' = any, but not both; the rest as log_subscription_v1
 -- Returns:    whether the subscription is new. Queues that the caller has not seen may then have
 --             got the labels without it, and the caller must read them again.
@@ -15,7 +16,8 @@ as $$
 declare
     c_key constant bytea := queen.label_subscription_key_v1(p_namespace, p_task, p_group);
 begin
-    if exists (select from queen.label_subscriptions known where known.key = c_key) then
+    if p_group = '__QUEUE_MODE__'
+       or exists (select from queen.label_subscriptions known where known.key = c_key) then
         return false;
     end if;
 

@@ -122,6 +122,17 @@ describe('a subscription by labels', () => {
         assert.deepEqual(await pop(consumer), ['m']);
     });
 
+    it('is not made by a pop without a group, which gets every message anyway', async () => {
+        for (const more of [{}, { wait: true, timeout: 1 }]) {
+            const consumer = newConsumer({ consumerGroup: undefined, ...more }), queue = `${consumer.namespace}.two`;
+            await pop(consumer);
+            await quiet(c.instance);
+            await push(queue, 'm');
+            assert.deepEqual(await lags(queue), {});
+            assert.deepEqual(await pop({ ...consumer, timeout: 20000 }), ['m']);
+        }
+    });
+
     it('lets the first pop choose conflation', async () => {
         const consumer = newConsumer({ conflation: true, autoAck: undefined });
         await pop(consumer);

@@ -1,4 +1,5 @@
 // The model of where groups start: by a first pop, by labels, and after a seek. Every pop takes and completes all that it can.
+import { QUEUE_MODE } from '../../queen.mjs';
 
 /** One group in one queue. */
 class Member {
@@ -90,7 +91,7 @@ export class SubscriptionModel {
     }
 
     popByLabels(group, mode) {
-        if (!this.labelStarts.has(group)) this.labelStarts.set(group, this.startOf(mode));
+        if (group !== QUEUE_MODE && !this.labelStarts.has(group)) this.labelStarts.set(group, this.startOf(mode));
         return [...this.queues.values()].filter(({ isLabelled }) => isLabelled).flatMap((queue) => this.pop(queue, group, mode));
     }
 
