@@ -9,17 +9,18 @@ create function pg_temp.subscribe_others(p_from int, p_to int) returns void lang
     from generate_series(p_from, p_to) as n,
          lateral (values ('other' || n, ''), ('', 'other' || n), ('n', 'other' || n))
              as labels (namespace, task) $$;
--- The subscriptions that a statement reads.
-create function pg_temp.reads(p_sql text) returns bigint language plpgsql as $$
+-- The rows of a table that a statement reads.
+create function pg_temp.reads(p_sql text, p_table name default 'label_subscriptions')
+returns bigint language plpgsql as $$
 declare
     c_count constant text := $q$select seq_tup_read + idx_tup_fetch from pg_stat_xact_user_tables
-                                where relname = 'label_subscriptions'$q$;
+                                where relname = $1$q$;
     v_before bigint;
     v_after bigint;
 begin
-    execute c_count into v_before;
+    execute c_count into v_before using p_table;
     execute p_sql;
-    execute c_count into v_after;
+    execute c_count into v_after using p_table;
     return v_after - v_before;
 end $$;
 create function pg_temp.costs(p_queue text) returns bigint[] language sql as $$
@@ -33,6 +34,14 @@ select queen.label_subscribe_v1('n', '', 'g', 'new', ''), pg_temp.subscribe_othe
 select is(pg_temp.costs('n.few'), '{2,0,1,0}', 'only a new queue and a pop by labels read a subscription');
 select pg_temp.subscribe_others(3, 300) \g /dev/null
 select is(pg_temp.costs('n.many'), '{2,0,1,0}', 'and none of other labels');
+
+-- The session has made its plans while the tables were empty.
+create function pg_temp.groups_read(p_queue text) returns bigint language sql as $$
+    select pg_temp.reads(format('select queen.log_queue_create_v1(array[%L])', p_queue),
+                         'log_groups') $$;
+select pg_temp.groups_read('n.early') as early \gset
+select queen.log_queue_create_v1(array(select 'n.' || generate_series(1, 50))) \g /dev/null
+select is(pg_temp.groups_read('n.late'), :early::bigint, 'a new queue reads no group of another');
 
 \set gone 11111111-1111-4111-8111-111111111111
 select set_config('queen.scope', :'gone', true) \g /dev/null
