@@ -10,6 +10,7 @@ const PURGES = [
     'request_outcomes_purge_v1(10000, 900)',
 ];
 const STATISTICS_TABLES = 'metrics|stats|queue_usage|backlog|parked'; // the hosts write these at any moment
+const TIMES_IN_JSON = 'flow_jobs.replays'; // an object with a time for each group
 
 /* With these settings, the keeper deletes no messages between two calls of passHours(). */
 export const CLOCK_SETTINGS = { RETENTION_INTERVAL: '86400000', QUEEN_PARTITION_CLEANUP_ENABLED: 'false', QUEEN_REQUEST_ID_WINDOW_S: '3600' };
@@ -26,12 +27,15 @@ const age = (interval, except = '^$') => `
         begin
             for v_shift in
                 select format('update %s set %s', c.oid::regclass,
-                              string_agg(format(case when a.attndims = 0 then '%1$I = %1$I - %2$s'
+                              string_agg(format(case when a.atttypid = 'jsonb'::regtype
+                                                     then '%1$I = (select jsonb_object_agg(key, value::timestamptz - %2$s) from jsonb_each_text(%1$I))'
+                                                     when a.attndims = 0 then '%1$I = %1$I - %2$s'
                                                      else '%1$I = array(select t - %2$s from unnest(%1$I) as t)' end,
                                                 a.attname, 'interval ''${interval}'''), ', '))
                 from pg_class c join pg_attribute a on a.attrelid = c.oid
                 where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r' and c.relname !~ '${STATISTICS_TABLES}'
-                  and a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) and a.attgenerated = ''
+                  and (a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) or c.relname || '.' || a.attname = '${TIMES_IN_JSON}')
+                  and a.attgenerated = ''
                   and c.relname || '.' || a.attname !~ '${except}'
                 group by c.oid
             loop
