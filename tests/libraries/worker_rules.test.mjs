@@ -26,6 +26,29 @@ describe('an ack', () => {
         assert.equal(rig.sent('ack').filter(({ next }) => next).length, 1);
     });
 
+    for (const error of ['timeout: not applied', 'outcome_unknown: send it again']) {
+        it(`is repeated alone for the length of a lease after ${error.split(':')[0]}`, async (t) => {
+            const rig = new ScriptedWorker(t);
+            const errors = { refused: 'invalid or expired lease', slow: error, stuck: error };
+            const resultOf = ({ transactionId: id }) => ({ success: !errors[id], error: errors[id] });
+            const timesSent = (id) => rig.acks.filter((ack) => ack === `${id} completed`).length;
+            rig.routes.ack = ({ acknowledgments }) => acknowledgments.map(resultOf);
+            for (const id of ['done', 'slow', 'refused', 'stuck']) rig.add(id, QUICK);
+            await rig.pass(10);
+            delete errors.slow;
+            await rig.pass(49);
+            assert.deepEqual([timesSent('done'), timesSent('refused')], [1, 1]);
+            assert.ok(timesSent('slow') > 1 && timesSent('stuck') > timesSent('slow'));
+            assert.equal(rig.worker.healthy(), false);
+
+            await rig.pass(7);
+            assert.equal(rig.worker.healthy(), true);
+            const failures = ['slow', 'refused', 'stuck'].map((id) => logged(rig, `job ${id} of mail failed`));
+            assert.deepEqual(failures, [0, 1, 1]);
+            assert.equal(rig.sent('ack').filter(({ next }) => next).length, 1);
+        });
+    }
+
     it('loses only the result that the broker refuses', async (t) => {
         const rig = new ScriptedWorker(t);
         const accept = rig.routes.ack;

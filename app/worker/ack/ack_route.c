@@ -26,6 +26,14 @@ static enum pop_next_acks ack_route_kind(const struct ack_call *call)
     return jobs ? NEXT_AFTER_JOBS : NEXT_AFTER_MESSAGES;
 }
 
+static bool ack_route_is_unfinished(const struct ack_call *call)
+{
+    for (const struct ack_item *item = call->items; item < call->items + call->count; item++)
+        if (item->error == ACK_TIMED_OUT || item->error == ACK_UNKNOWN_AT_DEADLINE)
+            return true;
+    return false;
+}
+
 static void ack_route_answer(const struct ack_route *route)
 {
     const struct ack_call *call = &route->call;
@@ -42,6 +50,9 @@ static void ack_route_answer(const struct ack_route *route)
     } else {
         ack_render_items(call, &body);
     }
+    /* The time is up, and a new lease would run while the client repeats its acks. */
+    if (route->pop != NULL && ack_route_is_unfinished(call))
+        pop_next_forgo(route->pop);
     if (route->pop != NULL)
         pop_next_finish(route->pop, status, &body, call->freed);
     else

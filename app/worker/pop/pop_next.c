@@ -31,7 +31,7 @@ struct pop_next {
     struct pop_refusal refusal; /* status 0: none */
     int ack_status;             /* 0 = not answered yet */
     struct slice results;
-    bool released, left;
+    bool released, forgone;
 };
 
 static void next_write(struct pop_next *next, struct buf *out)
@@ -80,7 +80,7 @@ static void next_continue(struct pop_next *next)
     if (next->ack_status == 0 || next->stage == NEXT_EARLY)
         return;
     bool stale = next->early.leases != NULL && loop_now_ms(next->w->loop) >= next->early.stale_ms;
-    if (stale || next->left || next->ack_status != 200) {
+    if (stale || next->forgone || next->ack_status != 200) {
         next_discard(next);
     } else if (next->stage == NEXT_UNSTARTED ||
                (next->stage == NEXT_TRIED && next->early.leases == NULL && next->released)) {
@@ -117,11 +117,16 @@ static void next_done(struct pop_caller *caller, const struct pop_result *result
     next_continue(next);
 }
 
+void pop_next_forgo(struct pop_next *next)
+{
+    next->forgone = true;
+}
+
 static void next_client_left(struct request *r)
 {
     struct pop_next *next = request_state(r);
     WORKER_COUNT(next->w, pop_gone, 1);
-    next->left = true;
+    pop_next_forgo(next);
 }
 
 static bool next_is_admitted(struct pop_next *next)

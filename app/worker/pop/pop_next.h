@@ -27,6 +27,9 @@ struct pop_call *pop_next_rider(const struct pop_next *next);
 /* The acks are on their way. */
 void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks);
 
+/* Before pop_next_finish(): the answer gets no messages, and an early pop is handed back. */
+void pop_next_forgo(struct pop_next *next);
+
 /* Takes the acks' answer, and ends the request when the pop's is there too. With any status but 200
  * the acks' answer is sent alone.
  * released: they have freed a partition, or a place under maxConcurrency. */

@@ -23,6 +23,38 @@ class Acks(ScriptedCase):
         self.assertEqual(self.logged("The ack of the job a of mail failed"), 1)
         self.assertEqual(sum("next" in body for body in self.sent["ack"]), 1)
 
+    def test_are_repeated_alone_for_a_lease_after_timeout(self):
+        self.check_unfinished("timeout: not applied")
+
+    def test_are_repeated_alone_for_a_lease_after_outcome_unknown(self):
+        self.check_unfinished("outcome_unknown: send it again")
+
+    def check_unfinished(self, error):
+        errors = {"refused": "invalid or expired lease", "slow": error, "stuck": error}
+        sent = []
+
+        def ack(body):
+            ids = [each["transactionId"] for each in body["acknowledgments"]]
+            sent.extend(ids)
+            results = [{"success": id not in errors, "error": errors.get(id)} for id in ids]
+            return {"results": results} if "next" in body else results
+
+        self.routes["ack"] = ack
+        for id in "done", "slow", "refused", "stuck":
+            self.add(id, QUICK)
+        self.start()
+        self.wait(10)
+        del errors["slow"]
+        self.wait(49)
+        self.assertEqual([sent.count("done"), sent.count("refused")], [1, 1])
+        self.assertTrue(1 < sent.count("slow") < sent.count("stuck"))
+        self.assertFalse(self.worker.healthy())
+
+        self.wait(7)
+        self.assertTrue(self.worker.healthy())
+        self.assertEqual([self.logged(f"job {id} of mail failed") for id in ("slow", "refused", "stuck")], [0, 1, 1])
+        self.assertEqual(sum("next" in body for body in self.sent["ack"]), 1)
+
     def test_lose_only_the_result_that_the_broker_refuses(self):
         stored = []
 

@@ -48,6 +48,19 @@ describe('a batch ack that is still at work at its deadline', () => {
             await untilAnswered('the repeat succeeds', () => c.queen.ackBatch(acks), ({ json }) => json[0]?.success);
         });
     }
+
+    it('delivers nothing for next, which would wait while the client repeats its acks', async () => {
+        const stuck = await delivered(), free = await delivered();
+        const body = { acknowledgments: [ackOf(stuck.message, 'failed'), ackOf(free.message, 'retry')], next: { queue: free.queue } };
+        const release = await slow([WRITES.cursor(stuck.queue)]);
+        try {
+            const { json } = await untilAnswered('200, with the free group finished', () => c.queen.post('/api/v1/ack/batch', body), (answer) => answer.json.results?.[1].success);
+            assert.match(json.results[0].error, NOT_FINISHED);
+            assert.equal(json.next, null);
+        } finally {
+            await release();
+        }
+    });
 });
 
 describe('a call whose last try loses its connection', () => {

@@ -10,6 +10,8 @@ import { backoffMs } from '../http/broker.mjs';
  */
 
 const MAX_ERROR_LENGTH = 8000;
+/** The error of an ack that the broker had not finished at its request's deadline. */
+const UNFINISHED = /^(timeout|outcome_unknown):/;
 
 /**
  * @typedef {Delivery & { partition: string, partitionId: string, leaseExpiries?: number }} Message
@@ -65,6 +67,39 @@ function storableText(thrown) {
  * @returns {Promise<AckAnswer>}
  */
 export async function sendAcks(broker, request, messages, mayRepeat) {
+    const answer = await sendUntilAnswered(broker, request, messages, mayRepeat);
+    const { results } = answer;
+    for (let failures = 0; ; failures++) {
+        const open = [...results.keys()].filter((i) => UNFINISHED.test(results[i].error ?? ''));
+        if (open.length === 0 || !mayRepeat()) return answer;
+        if (failures === 0) warnOfRepeat(broker, results[open[0]].error);
+        await broker.pause(backoffMs(failures));
+        const rest = {
+            consumerGroup: request.consumerGroup,
+            acknowledgments: open.map((i) => request.acknowledgments[i]),
+        };
+        const restMessages = open.map((i) => messages[i]);
+        const again = await sendUntilAnswered(broker, rest, restMessages, mayRepeat);
+        for (const [at, i] of open.entries()) results[i] = again.results[at];
+    }
+}
+
+/**
+ * @param {Broker} broker
+ * @param {string} [reason]
+ */
+function warnOfRepeat(broker, reason) {
+    broker.warn(`The worker cannot ack, and will try again: ${reason}`);
+}
+
+/**
+ * @param {Broker} broker
+ * @param {AckRequest} request
+ * @param {Message[]} messages
+ * @param {() => boolean} mayRepeat
+ * @returns {Promise<AckAnswer>}
+ */
+async function sendUntilAnswered(broker, request, messages, mayRepeat) {
     const { acknowledgments } = request;
     for (let failures = 0; ; failures++) {
         try {
@@ -83,7 +118,7 @@ export async function sendAcks(broker, request, messages, mayRepeat) {
             if (!mayRepeat()) {
                 return { results: acknowledgments.map(() => ({ success: false, error: reason })) };
             }
-            if (failures === 0) broker.warn(`The worker cannot ack, and will try again: ${reason}`);
+            if (failures === 0) warnOfRepeat(broker, reason);
             await broker.pause(backoffMs(failures));
         }
     }
@@ -105,7 +140,7 @@ async function sendWithoutBadResults(broker, refused, messages, mayRepeat) {
             consumerGroup: refused.consumerGroup,
             acknowledgments: [wasAlone ? { ...ack, result: undefined } : ack],
         };
-        const answer = await sendAcks(broker, single, [messages[i]], mayRepeat);
+        const answer = await sendUntilAnswered(broker, single, [messages[i]], mayRepeat);
         results.push(...answer.results);
     }
     return { results };

@@ -13,6 +13,9 @@ from .._types import Delivery
 from .._typing import TypedDict
 
 MAX_ERROR_LENGTH = 8000
+# The errors of an ack that the broker had not finished at its request's deadline.
+UNFINISHED = ("timeout:", "outcome_unknown:")
+REPEAT_WARNING = "The worker cannot ack, and will try again: %s"
 
 Ack = dict[str, Any]
 AckResult = dict[str, Any]
@@ -53,6 +56,10 @@ def _storable_text(error: BaseException) -> str:
     return text.encode(errors="replace").decode().replace("\0", " ")
 
 
+def _is_unfinished(result: AckResult) -> bool:
+    return str(result.get("error")).startswith(UNFINISHED)
+
+
 class Acks:
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
@@ -67,6 +74,37 @@ class Acks:
         may_repeat: Callable[[], bool],
     ) -> AckAnswer:
         """Never raises. There is a message for each ack. `poll` asks for the next jobs."""
+        answer = await self._send_until_answered(group, acks, messages, poll, may_repeat)
+        results = answer.results
+        failures = 0
+        try:
+            while True:
+                rest = [i for i, result in enumerate(results) if _is_unfinished(result)]
+                if not rest or not may_repeat():
+                    return answer
+                if failures == 0:
+                    self.repeating += 1
+                    log.warning(REPEAT_WARNING, results[rest[0]]["error"])
+                pause = backoff_seconds(failures)
+                failures += 1
+                await asyncio.sleep(pause)
+                again = await self._send_until_answered(
+                    group, [acks[i] for i in rest], [messages[i] for i in rest], None, may_repeat
+                )
+                for i, result in zip(rest, again.results, strict=False):
+                    results[i] = result
+        finally:
+            if failures:
+                self.repeating -= 1
+
+    async def _send_until_answered(
+        self,
+        group: str,
+        acks: list[Ack],
+        messages: list[Message],
+        poll: object,
+        may_repeat: Callable[[], bool],
+    ) -> AckAnswer:
         failures = 0
         try:
             while True:
@@ -82,7 +120,7 @@ class Acks:
                         return AckAnswer([{"success": False, "error": str(error)}] * len(acks), [])
                     if failures == 0:
                         self.repeating += 1
-                        log.warning("The worker cannot ack, and will try again: %s", error)
+                        log.warning(REPEAT_WARNING, error)
                 poll = None  # The jobs in each lost answer have to wait for the end of their lease.
                 pause = backoff_seconds(failures)
                 failures += 1
@@ -113,6 +151,6 @@ class Acks:
             del acks[0]["result"]
         results = []
         for ack, message in zip(acks, messages, strict=True):
-            answer = await self.send(group, [ack], [message], None, may_repeat)
+            answer = await self._send_until_answered(group, [ack], [message], None, may_repeat)
             results.append(answer.results[0])
         return AckAnswer(results, [])
