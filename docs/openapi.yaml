@@ -825,7 +825,7 @@ paths:
         - Repeating the call that released a cursor's last lease gives the same answer.
         - A completed item that follows a nack in its partition succeeds with `"redelivers":true`, because its message comes again. Stop at the first failure.
         - If the flusher dies, the worker commits the ack itself. 503 `outcome_unknown` means that PostgreSQL did not answer, or that another consumer has held the lease since.
-        - A batch that is unfinished at `QUEEN_REQUEST_TIMEOUT_MS` gets 200. The `error` of each unfinished item starts with `timeout` or `outcome_unknown`: send those items again.
+        - A batch that is unfinished at `QUEEN_REQUEST_TIMEOUT_MS` gets 200. The `error` of each unfinished item starts with `timeout` or `outcome_unknown`: send those items again. Its `next` is then null.
         - If an ack is refused because its lease belongs to another `consumerGroup`, a warning names that group.
         - A delivered message can be acknowledged at any age. If retention deletes it while it is leased, a copy is kept for its ack until at most 15 minutes after the lease.
         - An empty `consumerGroup` gets 400.
@@ -845,6 +845,8 @@ paths:
 
         - In an ordered partition, `dlq` also completes the messages before it, and warns of that.
         - While a failed message waits to come again in order, `failed` and `retry` count only for it and for the first open message. Any other gets a warning, and comes again with them.
+        - Outside an expired batch, a `failed` that would exhaust the retries is not counted while open messages precede it. It gets a warning.
+        - Under `retryMode` `later`, the same holds for any nack of a message that more than 1,000 open ones precede.
         - A message that has stepped aside under `retryMode` `later` takes a nack only while it is delivered.
         - `failed` or a delay for a job that was never delivered is `unresolvable` if 1,000 or more such jobs precede it.
       tags: [Messaging]

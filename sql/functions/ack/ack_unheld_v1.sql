@@ -8,7 +8,8 @@
 --             warning  for the client; NULL = none
 -- Algorithm:  some clients fail each message of a batch in a call of its own. The first call ends
 --             the lease. If the others counted too, they would use up the retries, and the dead
---             letter would skip messages that have failed only once.
+--             letter would skip messages that have failed only once. Nor may a late failure end a
+--             message beyond the recorded batch, if that skips open ones.
 -- Tables, Locks: none
 create or replace function queen.ack_unheld_v1(p_cursor queen.log_consumers, p_queue queen.queues,
                                                p_signal queen.ack_signal, p_new bigint,
@@ -24,6 +25,14 @@ declare
     c_has_batch constant boolean :=
         p_cursor.batch_end is not null and not queen.lease_is_retry_v1(p_cursor);
     c_before constant bigint := p_signal.offset - p_new - 1; -- open messages that are not named
+    c_is_last constant boolean :=
+        p_signal.status = 'failed'
+        and queen.retry_budget_used_v1(p_queue, p_cursor, p_signal.offset) >= p_queue.retry_limit;
+    c_skips constant boolean :=
+        (p_signal.status = 'dlq' or c_is_last) and c_before > 0 and not c_steps_aside
+        and not p_cursor.lease_conflated;
+    c_in_batch constant boolean := c_has_batch and p_signal.offset <= p_cursor.batch_end;
+    c_reach constant int := 1000; -- a message that steps aside gives a row to each one before it
 begin
     cursor := p_cursor;
     status := p_signal.status;
@@ -38,14 +47,24 @@ begin
                    'anyway, with another one that has failed. Stop at the first failure';
         return;
     end if;
-    if status = 'dlq' and c_before > 0 and not c_steps_aside and not p_cursor.lease_conflated then
-        warning := 'dlq without a leaseId has also completed the open messages before the dead '
-                   'letter';
+
+    -- The messages before it may never have been delivered.
+    if not c_in_batch and (c_skips and c_is_last or c_steps_aside and c_before > c_reach) then
+        status := null;
+        warning := 'a nack without a leaseId was not counted, because open messages precede its '
+                   'message, which is still to be delivered';
+        return;
+    end if;
+    if c_skips then
+        warning := 'a nack without a leaseId has also completed the open messages before its '
+                   'message';
     end if;
 
     -- Stretch the last delivery over the messages of this ack.
     cursor.batch_end := greatest(coalesce(p_cursor.batch_end, p_cursor.released_end),
-                                 (select max(place) from unnest(p_offsets) as place));
+                                 (select max(place) from unnest(p_offsets) as place
+                                  where not c_steps_aside
+                                     or place <= p_new + c_reach + cardinality(p_offsets)));
     if not c_has_batch then
         errors := p_errors - 'unstarted';
         cursor.worker_id := queen.uuid_v7_v1();

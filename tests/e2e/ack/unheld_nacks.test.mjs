@@ -91,6 +91,33 @@ for (const [route, send] of Object.entries(ROUTES)) {
             await c.queen.take(queue, ['c'], { batch: 3 });
         });
 
+        for (const deadLetterQueue of [true, false]) {
+            it(`the last failed does not ${deadLetterQueue ? 'file' : 'drop'} a message behind open ones`, async () => {
+                const { queue, messages } = await givenBack({ retryLimit: 0, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue });
+                const answer = await send(ackOf(messages[2], 'failed', { leaseId: undefined }));
+                await c.queen.take(queue, IDS, { batch: 3 });
+                assert.match(answer.headers['queen-warning'] ?? '', /was not counted/);
+            });
+        }
+
+        it('a late failed beyond an expired batch does not die of the failures of another message', async () => {
+            const { queue, messages } = await givenBack({ retryLimit: 1 });
+            await (await c.queen.take(queue, ['a'], { batch: 1 })).ack([['a', 'failed']]);
+            await c.queen.take(queue, ['a'], { batch: 1 });
+            await expireLeases(c.instance, queue);
+            assert.equal(await nack(messages[2], 'failed'), false);
+            await c.queen.take(queue, ['a'], { batch: 1 });
+        });
+
+        it('the last failed within an expired batch warns of what it passes', async () => {
+            const { queue, messages } = await givenBack({ retryLimit: 0 });
+            await c.queen.take(queue, IDS, { batch: 3 });
+            await expireLeases(c.instance, queue);
+            const answer = await send(ackOf(messages[1], 'failed', { leaseId: undefined }));
+            assert.match(answer.headers['queen-warning'] ?? '', /also completed the open messages before/);
+            await c.queen.take(queue, ['c'], { batch: 3 });
+        });
+
         it('a batch that is failed message by message uses one retry, and loses nothing', async () => {
             const { queue, messages } = await givenBack({ retryLimit: 1 });
             await nack(messages[0], 'failed');
@@ -152,5 +179,15 @@ describe('a job far behind the next one', () => {
         assert.equal((await c.queen.ack({ ...last, status: 'failed' })).json[0].error, ERROR_UNRESOLVABLE);
         assert.equal((await c.queen.ack({ ...last, status: 'dlq' })).json[0].dlq, true);
         assert.equal((await why(queue)).pending, 1000);
+    });
+});
+
+describe('a message far behind the next one, under retryMode later', () => {
+    it('does not make retries of all those before it', async () => {
+        const { queue, messages: [first] } = await givenBack({ retryMode: 'later' });
+        await c.queen.push(queue, jobIds(1001));
+        const answer = await c.queen.ack(ackOf(first, 'failed', { leaseId: undefined, transactionId: 'j1000' }));
+        await c.queen.take(queue, IDS, { batch: 3 });
+        assert.match(answer.headers['queen-warning'] ?? '', /was not counted/);
     });
 });

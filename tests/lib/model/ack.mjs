@@ -36,7 +36,8 @@ export function ack(cursor, lease, marks) {
     return results(plan, leaseReleased, dlq, cursor.next);
 }
 
-/* A nack that no live lease holds acts as if an expired one did. Returns false if another message's failure stands for it. */
+/* A nack that no live lease holds acts as if an expired one did. Returns false if another message's failure stands for it,
+ * or if its last failure would skip open messages. */
 function holdForNack(cursor, { nack, next, marks }) {
     const { batch, released, failures, queue } = cursor;
     const otherHasFailed = !batch && failures.count > 0 && failures.offset >= next && failures.offset !== nack.offset;
@@ -44,6 +45,9 @@ function holdForNack(cursor, { nack, next, marks }) {
         queue.saw('nack that nobody holds: beside another failure');
         return false;
     }
+    const { retryLimit, retryScope } = queue.options;
+    const used = retryScope === 'message' && failures.offset !== nack.offset ? 0 : failures.count;
+    if (nack.status === 'failed' && used >= retryLimit && nack.offset > next && !(nack.offset < batch?.end)) return false;
     if (!(nack.offset < batch?.end)) queue.saw(`nack that nobody holds: ${nack.status}`);
     const end = Math.max((batch ?? released)?.end ?? 0, ...marks.map(({ offset = -1 }) => offset + 1));
     cursor.batch = { ...batch, end };
