@@ -73,7 +73,7 @@ export class FlowKeys {
         if (this.inState('held').some(({ replay }) => replay?.cursor === cursor && replay.offset === offset)) return true;
         if (!dead?.flow.strict || hasOnlyKey(dead)) return false;
         const { id, body, flow, turnAt, pushed, outcomes } = dead;
-        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now, outcomes, replay: { cursor, offset, row },
+        this.members.push({ id, body, flow, state: 'held', dueAt: queue.now, outcomes, replay: { cursor, offset, row, dead },
             ...flow.after ? { turnAt, pushed } : { turnAt: queue.now, pushed: queue.nextEvent() } });
         if (offset >= cursor.log.start) cursor.rows.dropped.set(offset, queue.now);
         dead.isReplaced = this.#lettersOf(dead).every((letter) => letter.cursor === cursor);
@@ -95,11 +95,9 @@ export class FlowKeys {
     }
 
     #reopen(member) {
-        const { cursor: { log, rows }, offset, row } = member.replay, { now } = this.queue, earlier = this.#at(log, offset);
-        if (earlier) {
-            member.outcomes = earlier.outcomes;
-            Object.assign(earlier, { state: 'replaced', coolsUntil: earlier.state === 'open' ? 0 : earlier.coolsUntil });
-        }
+        const { cursor: { log, rows }, offset, row, dead } = member.replay, { now } = this.queue, earlier = this.#at(log, offset);
+        member.outcomes = (earlier ?? dead).outcomes; // the job may have ended in another group while its replay was held
+        if (earlier) Object.assign(earlier, { state: 'replaced', coolsUntil: earlier.state === 'open' ? 0 : earlier.coolsUntil });
         rows.add(offset, { ...row, dueAt: now, copiedAt: now });
         Object.assign(member, { log, offset, replay: null });
         this.reopened.add(member.flow.key);
