@@ -83,6 +83,7 @@ class Administration(Scenario):
         self.assertEqual(pick(found, "payload", "status", "errorMessage"), ["retried", "dead_letter", "broken"])
         await self.admin.retry_message(partition_id, "retried")
         await self.admin.delete_message(partition_id, "deleted")
+        self.expected_warnings.add("only the dead letters were deleted: the message stays in the log until retention or a clear deletes it")
         self.assertEqual((await self.queue().dlq().get())["messages"], [])
         self.assertEqual(data(await self.queue().pop()), ["retried"])
 
@@ -98,6 +99,8 @@ class Administration(Scenario):
         await admin.seek_consumer_group(group, self.name, {"timestamp": PAST})
         self.assertEqual(data(await self.take(self.group(group), 3)), ["a", "b", "c"])
         await self.operator.update_consumer_group_timestamp(group, PAST)
+        self.expected_warnings.add("the new start time moves no cursor that exists; to move the group, "
+                                   "seek it with POST /api/v1/consumer-groups/:group/queues/:queue/seek")
         self.assertEqual(only(await admin.list_consumer_groups(), "name", group)["subscriptionTimestamp"], "2020-01-01T00:00:00.000000Z")
 
     async def test_a_deleted_group_starts_again(self):

@@ -57,6 +57,9 @@ class Transactions(Scenario):
         [message] = await self.take(self.group("g"), 1)
         duplicate = self.step(message, "lost").queue(self.out).push({"data": "second", "transactionId": "taken"})
         await self.assert_rolled_back(duplicate, "duplicate")
+        self.expected_warnings.add("the acked message is still open, so its next delivery will fail in the same way. "
+                                   "If an earlier delivery has stored this result, as before a seek, ack the message without the push. "
+                                   "Otherwise push with a new transactionId")
         self.assertTrue(await self.step(message, "kept").commit())
         self.assertEqual(data(await self.stored(self.out)), ["first", "kept"])
 
