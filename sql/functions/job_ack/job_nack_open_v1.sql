@@ -56,7 +56,8 @@ begin
     -- Move the cursor past them.
     update queen.log_consumers as cursor
     set committed = v_upto, total_consumed = cursor.total_consumed + v_opened,
-        last_change = nextval('queen.log_cursor_changes')
+        last_change = nextval('queen.log_cursor_changes'),
+        shelved = queen.log_unshelve_v1(row(cursor.*))
     where cursor.partition_id = c_id and cursor.consumer_group = p_cursor.consumer_group
       and cursor.generation = p_cursor.generation;
     perform queen.retry_tallies_void_v1(p_group_id);
