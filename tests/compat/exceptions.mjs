@@ -284,6 +284,11 @@ const WRONG_REFUSALS = [
 
 // These assert the absence of something that a later release added.
 const ADDITIONS = [
+    {
+        releases: [...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'core/logs',
+        test: 'counts and logs each damaged message once, however often its batch is delivered', error: "[…]+ message: 'damaged segment',[…]", sometimes: true,
+        corrects: 'The line about a damaged segment did not name its queue. The test takes the first line that does for that of the dead letters.',
+    },
     ...[[SECOND, 'fetch'], [[...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], 'fetch/fetch']].map(([releases, file]) => ({
         releases, file, test: 'reads from any offset and consumes nothing', error: "{ […] partition: 'Default', + partitionId: '…', queue: '…', […]",
         corrects: 'A fetch did not say which partition its offsets belong to. The test compares the whole entry.',

@@ -3,6 +3,11 @@
 
 /** @type {(import('./verdict.mjs').Exception & {releases: string[], race: string})[]} */
 export const RACES = [
+    {
+        releases: ['0395f1c3', '9f7c862c'], file: 'push/spool_off', test: 'reports show the spool as off, not as broken',
+        error: '[…]queenctl doctor[…]lanes: … without a connection[…]',
+        race: 'It runs doctor before every lane has connected again after the outage of the test before.',
+    },
     ...[
         ['while PostgreSQL reports a full disk, a new schedule gets 507 and a tick waits', '[…]drop function queen.test_trigger cascade[…]deadlock detected[…]'],
         ...[

@@ -72,7 +72,7 @@ describe('logs', () => {
         const counted = async () => (await c.queen.counters()).ack_dead_letters;
         const before = await counted();
         const { partitionId, leaseId } = await c.queen.take(queue, ['a', 'd'], { consumerGroup: 'g', batch: 4 });
-        const line = await until(() => lines('worker').find((l) => l.queue === queue), 'a line about the dead letters');
+        const line = await until(() => lines('worker').find((l) => l.queue === queue && l.message !== 'damaged segment'), 'a line about the dead letters');
         assert.deepEqual(line, { ...line, message: 'message dead-lettered', partition: 'Default', group: 'g', reason: 'the message cannot be read' });
         assert.equal(await counted(), before + 2);
         await c.queen.ack({ transactionId: 'a', partitionId, leaseId, consumerGroup: 'g', status: 'retry' });

@@ -85,7 +85,8 @@ describe('a host without a persistent disk', { timeout: 180000 }, () => {
     it('reports show the spool as off, not as broken', async () => {
         assert.equal((await queen.get('/health')).json.spool, 'off');
         assert.equal((await queen.get('/api/v1/system/shared-state')).json.spoolEnabled, false);
-        assert.match(await instance.queenctl('doctor'), /ok: +spool: off/);
+        const report = await until(() => instance.queenctl('doctor').catch(() => false), 'every lane has connected again after the outage');
+        assert.match(report, /ok: +spool: off/);
         const { text } = await queen.get('/metrics/prometheus');
         for (const name of ['spool_enabled', 'spool_broken', 'push_buffered_total']) assert.match(text, new RegExp(`^queen_${name}\\S* 0$`, 'm'));
     });
