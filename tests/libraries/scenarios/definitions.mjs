@@ -7,7 +7,7 @@ import { ageDefinitions } from '../../lib/internals/definitions.mjs';
 import { unique } from '../../lib/queen.mjs';
 import { jobsOf, stop } from '../form.mjs';
 
-const POLL_OR_HEARTBEAT = /\/v1\/(pop\/|ack|workers\/[^/]*$)/;
+const ONGOING_WORK = /\/v1\/(pop\/|ack|lease\/|workers\/[^/]*$)/;
 
 /* Makes a relay answer as a host of 0.9.0 does. The worker then looks up each queue. */
 export function lacksWorkerDefinitions(request, response) {
@@ -25,7 +25,7 @@ export function definitionScenarios(form) {
         const [id] = await add(queue, [0]);
         const requests = [];
         const QUEEN_URL = await startRelay(t, context.instance.url, (request, response) => {
-            if (!POLL_OR_HEARTBEAT.test(request.url)) requests.push(request.url);
+            if (!ONGOING_WORK.test(request.url)) requests.push(request.url);
             return intercept(request, response);
         });
         const worker = form.worker(t, tasks, {}, { QUEEN_URL });
