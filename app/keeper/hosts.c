@@ -28,21 +28,23 @@ struct hosts {
     hosts_heard *heard;
     void *owner;
     struct pg_lane *lane; /* one connection, which listens and sends */
-    struct loop_io in;    /* from workers, while hosts_waiting is set */
+    struct loop_io in;    /* from workers, while hosts_listening is set */
     struct loop_timer look_timer, send_timer;
     struct pg_job announce, send;
     struct pooler_probe probe;
     uint64_t waiting_until_ms;           /* polls wait on other hosts */
+    uint64_t listening_until_ms;         /* other hosts want hints */
     uint64_t announce_at_ms, send_at_ms; /* not before */
-    uint64_t hears_until_ms;             /* they know that polls wait here */
+    uint64_t hears_until_ms;             /* they know that this host wants hints */
     struct wake_record detailed;         /* its detail is the next in the FIFO */
     struct hint_list hints;              /* to be told */
     uint64_t sent[HINT_WORDS_MAX];       /* the words of the statement in flight */
     size_t sent_count;
-    bool has_others; /* other hosts were running at the last announcement */
+    bool announces_polls; /* in the last announcement */
+    bool has_others;      /* other hosts were running at the last announcement */
 };
 
-PG_STATEMENT(announce_statement, "host_waits", "select queen.host_waits_v1()");
+PG_STATEMENT(announce_statement, "host_waits", "select queen.host_waits_v1($1)", PG_BOOL);
 PG_STATEMENT(send_statement, "host_hint", "select pg_notify('queen_hints', encode($1, 'hex'))",
              PG_BYTEA);
 
@@ -55,7 +57,7 @@ static void hosts_arm(struct hosts *h)
 
 void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count)
 {
-    if (!slot_hosts_wait(h->keeper->shm))
+    if (!slot_hosts_listen(h->keeper->shm))
         return;
     for (size_t i = 0; i < count; i++)
         hint_list_add(&h->hints, &records[i]);
@@ -64,7 +66,7 @@ void hosts_tell(struct hosts *h, const struct wake_record *records, size_t count
 
 void hosts_tell_push(struct hosts *h, const struct board_event *push)
 {
-    if (!slot_hosts_wait(h->keeper->shm))
+    if (!slot_hosts_listen(h->keeper->shm))
         return;
     hint_list_add_event(&h->hints, push);
     hosts_arm(h);
@@ -125,6 +127,14 @@ static void send_tick(struct loop_timer *timer)
     pg_lane_submit(h->lane, &h->send);
 }
 
+/* Shows the workers what the other hosts have announced. */
+static void hosts_publish(struct hosts *h)
+{
+    uint64_t now = loop_now_ms(h->keeper->loop);
+    atomic_store(&h->keeper->slot.counters->hosts_listening, now < h->listening_until_ms);
+    atomic_store(&h->keeper->slot.counters->hosts_waiting, now < h->waiting_until_ms);
+}
+
 static void hosts_notified(void *owner, const char *payload)
 {
     struct hosts *h = owner;
@@ -132,9 +142,12 @@ static void hosts_notified(void *owner, const char *payload)
     uint64_t queues[HINT_WORDS_MAX];
     struct wake_record records[HINT_WORDS_MAX] = {{0}};
     size_t count = text.n / (2 * sizeof *queues);
-    if (strcmp(payload, "waiting") == 0) {
-        h->waiting_until_ms = loop_now_ms(h->keeper->loop) + WAITING_MS;
-        atomic_store(&h->keeper->slot.counters->hosts_waiting, 1);
+    bool polls_wait = strcmp(payload, "waiting") == 0;
+    if (polls_wait || strcmp(payload, "listening") == 0) {
+        h->listening_until_ms = loop_now_ms(h->keeper->loop) + WAITING_MS;
+        if (polls_wait)
+            h->waiting_until_ms = h->listening_until_ms;
+        hosts_publish(h);
         return;
     }
     if (count == 0 || count > HINT_WORDS_MAX || text.n % (2 * sizeof *queues) != 0 ||
@@ -143,6 +156,11 @@ static void hosts_notified(void *owner, const char *payload)
     h->heard(h->owner, records,
              hint_words_enter(&h->hints, h->keeper->shm, queues, count, records));
     hosts_arm(h);
+}
+
+static void announce_build(struct pg_job *job, struct pg_params *params)
+{
+    pg_param_bool(params, TABLE_OWNER(job, struct hosts, announce)->announces_polls);
 }
 
 static void announce_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -162,16 +180,17 @@ static void look_tick(struct loop_timer *timer)
     uint64_t now = loop_now_ms(h->keeper->loop), parked = 0;
     loop_timer_set(h->keeper->loop, timer, now + LOOK_MS);
     pooler_probe(&h->probe);
-    if (now >= h->waiting_until_ms)
-        atomic_store(&h->keeper->slot.counters->hosts_waiting, 0);
+    hosts_publish(h);
     for (uint32_t slot = 0; slot < slot_keeper(shm); slot++)
         parked += slot_parked(shm, slot);
     /* In transaction mode, their announcements do not arrive. */
     if (parked > 0 && h->has_others && pg_lane_is_pooled(h->lane))
         board_want(shm, (struct board_key){0});
     bool wants_hints = parked > 0 || board_serves_lists(shm);
-    if (!wants_hints || now < h->announce_at_ms || h->announce.state != PG_JOB_IDLE)
+    bool is_due = now >= h->announce_at_ms || (parked > 0 && !h->announces_polls);
+    if (!wants_hints || !is_due || h->announce.state != PG_JOB_IDLE)
         return;
+    h->announces_polls = parked > 0;
     h->announce.deadline_ms = now + STATEMENT_MS;
     pg_lane_submit(h->lane, &h->announce);
 }
@@ -187,7 +206,8 @@ struct hosts *hosts_new(struct keeper *keeper, hosts_heard *heard, void *owner, 
     h->keeper = keeper;
     h->heard = heard;
     h->owner = owner;
-    h->announce = (struct pg_job){.statement = &announce_statement, .done = announce_done};
+    h->announce = (struct pg_job){
+        .statement = &announce_statement, .build = announce_build, .done = announce_done};
     h->send = (struct pg_job){.statement = &send_statement, .build = send_build, .done = send_done};
     struct pg_lane_config lane = {.name = "hosts",
                                   .conninfo = keeper->settings.database_url,

@@ -314,6 +314,11 @@ uint64_t slot_keeper_looks(struct shm *shm)
     return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.keeper_looks);
 }
 
+bool slot_hosts_listen(struct shm *shm)
+{
+    return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.hosts_listening) != 0;
+}
+
 bool slot_hosts_wait(struct shm *shm)
 {
     return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.hosts_waiting) != 0;

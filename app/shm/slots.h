@@ -82,7 +82,9 @@ uint64_t slot_flusher_silence_ms(struct shm *shm);
 uint32_t slot_keeper(const struct shm *shm);
 /* The keeper's keeper_looks counter. */
 uint64_t slot_keeper_looks(struct shm *shm);
-/* The keeper's hosts_waiting gauge: it reads a wake FIFO, as a worker with parked pops does. */
+/* The keeper's hosts_listening gauge: it reads a wake FIFO, as a worker with parked pops does. */
+bool slot_hosts_listen(struct shm *shm);
+/* Its hosts_waiting gauge: polls wait on one of those hosts. */
 bool slot_hosts_wait(struct shm *shm);
 
 /* Sum over all slots, plus the host-wide total of dead ones. */

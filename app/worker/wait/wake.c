@@ -146,7 +146,7 @@ static void wake_flush(struct wake_out *wake)
     for (size_t i = 0; i < count; i++)
         if (slot_parked(wake->w->shm, others[i]) > 0 || board_keeps_labels(wake->w->shm))
             wake_write(wake, others[i], &wake->for_workers);
-    if (slot_hosts_wait(wake->w->shm))
+    if (slot_hosts_listen(wake->w->shm))
         wake_write(wake, slot_keeper(wake->w->shm), &wake->for_hosts);
     wake->for_workers.count = wake->for_hosts.count = 0;
     wake->flushed_at_ms = loop_now_ms(wake->w->loop);
@@ -186,7 +186,7 @@ static void wake_tell(struct worker *w, struct wake_record record, const struct 
     waiters_wake(w, record.queue, record.partition, record.group);
     wake_add(&w->wake->for_workers, record);
     loop_task_queue(w->loop, &w->wake->flush_task);
-    if (!slot_hosts_wait(w->shm))
+    if (!slot_hosts_listen(w->shm))
         return;
     if (detail == NULL || hosts->count >= WAKE_DETAILED_MAX) {
         wake_add(hosts, record);
@@ -220,7 +220,7 @@ void wake_ready(struct worker *w, struct board_key key)
 
 void wake_untaken(struct worker *w, struct board_key key)
 {
-    if (!slot_hosts_wait(w->shm))
+    if (!slot_hosts_listen(w->shm))
         return;
     wake_add(&w->wake->for_hosts, (struct wake_record){key.queue, 0, key.group});
     loop_task_queue(w->loop, &w->wake->flush_task);
@@ -234,7 +234,7 @@ void wake_released(struct worker *w, uint64_t queue, struct slice group,
         wake_send(w, 0, 0, key.group);
         return;
     }
-    bool hosts = slot_hosts_wait(w->shm);
+    bool hosts = slot_hosts_listen(w->shm);
     struct wake_detail end = {*partition_id,
                               hosts ? board_lease_end(w->shm, key, partition_id) : -1};
     if (board_released(w->shm, key, partition_id, again))

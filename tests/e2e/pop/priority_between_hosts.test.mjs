@@ -1,7 +1,7 @@
 // A consumer that is always busy has no waiting poll. Its host must still hear of urgent jobs that another host stores.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { knowsOfPolls, useFarHost } from '../../lib/far_host.mjs';
+import { useFarHost } from '../../lib/far_host.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { ackNext, idsOf } from '../../lib/next.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
@@ -23,7 +23,8 @@ describe('a busy consumer of several queues', () => {
             return idsOf(delivery)[0];
         }
         assert.deepEqual([await work(), await work(), await work()], ['j1', 'j2', 'j3']);
-        await knowsOfPolls(far.queen);
+        await until(async () => (await far.queen.servedCounters()).hosts_listening === 1, 'the other host knows of the busy consumer');
+        assert.equal((await far.queen.servedCounters()).hosts_waiting, 0);
         await far.queen.push(urgent, ['urgent']);
         await until(async () => await work() === 'urgent', 'the urgent job is delivered');
     });
