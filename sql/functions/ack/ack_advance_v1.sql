@@ -3,22 +3,37 @@
 -- Parameters: p_row  the locked cursor
 -- Tables:     log_consumers (update)
 -- Locks:      none; the caller holds the cursor
-create or replace function queen.ack_advance_v1(p_row queen.log_consumers, p_new bigint, p_now timestamptz)
+create or replace function queen.ack_advance_v1(
+    p_row queen.log_consumers, p_new bigint, p_now timestamptz
+)
 returns void
 language plpgsql
 as $$
 begin
     -- Without a lease: the budget and the pause end once the cursor has passed what they were for.
     update queen.log_consumers c
-    set committed = p_new, total_consumed = c.total_consumed + p_new - p_row.committed,
-        batch_retry_count = case when p_row.batch_end is null and p_new >= p_row.released_end then 0
-                                 else c.batch_retry_count end,
-        released_at = case when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now then p_now else c.released_at end,
-        last_change = case when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now and c.worker_id is null
-                           then nextval('queen.log_cursor_changes') else c.last_change end,
+    set committed = p_new,
+        total_consumed = c.total_consumed + p_new - p_row.committed,
+        batch_retry_count = case
+            when p_row.batch_end is null and p_new >= p_row.released_end then 0
+            else c.batch_retry_count
+        end,
+        released_at = case
+            when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now then p_now
+            else c.released_at
+        end,
+        last_change = case
+            when p_new >= queen.cursor_paused_for_v1(c)
+                and c.released_at > p_now
+                and c.worker_id is null
+                then nextval('queen.log_cursor_changes')
+            else c.last_change
+        end,
         generation = greatest(c.generation, c.total_consumed / 32),
         shelved = queen.log_unshelve_v1(row(c.*))
-    where c.partition_id = p_row.partition_id and c.consumer_group = p_row.consumer_group and c.generation = p_row.generation
+    where c.partition_id = p_row.partition_id
+      and c.consumer_group = p_row.consumer_group
+      and c.generation = p_row.generation
       and p_new > c.committed;
 end
 $$;

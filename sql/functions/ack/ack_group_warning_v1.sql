@@ -19,12 +19,14 @@ declare
     v_owner text;
 begin
     -- A job's lease is in its row, and any other in the cursor.
-    select other.consumer_group into v_owner
+    select other.consumer_group
+    into v_owner
     from queen.log_groups as other
     left join lateral queen.log_cursor_v1(c_partition_id, other.consumer_group) as cursor on true
     left join lateral queen.job_row_v1(other.id, c_partition_id, queen.job_offset_v1(p_id)) as job
         on job.leased_at is not null
-    where other.queue_id = c_queue_id and other.consumer_group <> p_group
+    where other.queue_id = c_queue_id
+      and other.consumer_group <> p_group
       and (coalesce(job.worker_id collate "default", cursor.worker_id) = any (p_leases)
            or c_any and num_nonnulls(job.worker_id, cursor.worker_id) > 0)
     limit 1;
@@ -32,6 +34,6 @@ begin
         return 'the lease belongs to no consumer group: leave consumerGroup out of the ack';
     end if;
     return 'the lease belongs to the consumer group "' || left(v_owner, 128)
-           || '": send that as the ack''s consumerGroup';
+            || '": send that as the ack''s consumerGroup';
 end
 $$;

@@ -1,17 +1,31 @@
 -- ack_in_order_v2: applies resolved acks to a cursor whose failures are retried in order.
 --
--- Parameters: p_row  the locked cursor; p_cursor  what counts as committed for this ack; p_queue  needed only for a nack
---             p_new  the last offset that is completed; p_worker, p_hashes, p_errors  as of log_ack_by_hash_v1
+-- Parameters: p_row  the locked cursor; p_cursor  what counts as committed for this ack; p_queue
+--                 needed only for a nack
+--             p_new  the last offset that is completed; p_worker, p_hashes, p_errors  as of
+--                 log_ack_by_hash_v1
 -- Returns:    p_result, the answer of log_ack_by_hash_v1 so far, with the outcome added
--- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions (read)
+-- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions
+--             (read)
 -- Locks:      none; the caller holds the cursor
-create or replace function queen.ack_in_order_v2(p_row queen.log_consumers, p_queue queen.queues, p_worker text, p_hashes bytea[], p_errors jsonb,
-                                                 p_cursor bigint, p_new bigint, p_signal queen.ack_signal, p_now timestamptz, p_result jsonb)
+create or replace function queen.ack_in_order_v2(
+    p_row queen.log_consumers,
+    p_queue queen.queues,
+    p_worker text,
+    p_hashes bytea[],
+    p_errors jsonb,
+    p_cursor bigint,
+    p_new bigint,
+    p_signal queen.ack_signal,
+    p_now timestamptz,
+    p_result jsonb
+)
 returns jsonb
 language plpgsql
 as $$
 declare
-    v_delay constant interval := make_interval(secs => (p_errors -> 'delays' -> (p_signal.hashes ->> 0))::float8);
+    v_delay constant interval := make_interval(
+        secs => (p_errors -> 'delays' -> (p_signal.hashes ->> 0))::float8);
     v_pause interval := '0';
     v_passed bigint; -- the last offset that this call completes
     v_limit int;
@@ -24,19 +38,39 @@ begin
         p_row.failed_offset := p_signal.offset;
     end if;
 
-    v_passed := case when p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and not v_dlq_on then p_signal.offset - 1 else p_new end;
-    if v_passed - p_cursor > p_signal.named and not p_row.lease_conflated and queen.lease_is_live_v1(p_row, p_now) then
-        perform queen.log_passed_range_add_v1(p_row.partition_id, p_row.consumer_group, p_row.worker_id, p_row.lease_expires_at, p_cursor + 1,
-                                              v_passed, (select string_agg(h, '') from unnest(p_hashes) as h));
+    v_passed := case
+        when p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and not v_dlq_on
+            then p_signal.offset - 1
+        else p_new
+    end;
+    if v_passed - p_cursor > p_signal.named
+        and not p_row.lease_conflated
+        and queen.lease_is_live_v1(p_row, p_now)
+    then
+        perform queen.log_passed_range_add_v1(
+            p_row.partition_id, p_row.consumer_group, p_row.worker_id, p_row.lease_expires_at,
+            p_cursor + 1, v_passed,
+            (select string_agg(h, '') from unnest(p_hashes) as h));
     end if;
 
-    if p_signal.status = 'dlq' or (p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and v_dlq_on) then
+    if p_signal.status = 'dlq'
+        or (p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and v_dlq_on)
+    then
         update queen.log_consumers c
-        set committed = p_new, total_consumed = c.total_consumed + p_new - p_row.committed,
-            handoff_from = p_cursor + 1, batch_retry_count = p_row.batch_retry_count, failed_offset = p_row.failed_offset,
+        set committed = p_new,
+            total_consumed = c.total_consumed + p_new - p_row.committed,
+            handoff_from = p_cursor + 1,
+            batch_retry_count = p_row.batch_retry_count,
+            failed_offset = p_row.failed_offset,
             shelved = queen.log_unshelve_v1(row(c.*))
-        where c.partition_id = p_row.partition_id and c.consumer_group = p_row.consumer_group and c.generation = p_row.generation;
-        return p_result || jsonb_build_object('dlq', true, 'off', p_signal.offset, 'dlqHashes', p_signal.hashes);
+        where c.partition_id = p_row.partition_id
+          and c.consumer_group = p_row.consumer_group
+          and c.generation = p_row.generation;
+        return p_result
+            || jsonb_build_object(
+                'dlq', true,
+                'off', p_signal.offset,
+                'dlqHashes', p_signal.hashes);
     end if;
 
     if p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit then
@@ -45,17 +79,29 @@ begin
         insert into queen.log_failures values (p_row.partition_id);
         p_result := p_result || jsonb_build_object('dropped', true, 'off', p_signal.offset);
     elsif p_signal.status = 'failed' then
-        if p_signal.offset < (select p.log_start from queen.log_partition_v1(p_row.partition_id) as p) then
-            p_row.batch_retry_count := 0;    -- retention has deleted the message, so no retry follows
+        if p_signal.offset < (
+                select p.log_start from queen.log_partition_v1(p_row.partition_id) as p
+            )
+        then
+            p_row.batch_retry_count := 0; -- retention has deleted the message, so no retry follows
         else
             p_row.batch_retry_count := p_row.batch_retry_count + 1;
             v_pause := coalesce(v_delay, queen.retry_pause_v1(p_queue, p_row.batch_retry_count));
         end if;
     elsif p_signal.status = 'retry' then
-        v_pause := coalesce(case when p_signal.offset >= (select p.log_start from queen.log_partition_v1(p_row.partition_id) as p) then v_delay end, '0');
-        -- A batch has one count, so the attempt stands if an open message before this one may have run.
+        v_pause := coalesce(
+            case
+                when p_signal.offset >= (
+                        select p.log_start from queen.log_partition_v1(p_row.partition_id) as p
+                    )
+                    then v_delay
+            end,
+            '0');
+        -- A batch has one count, so the attempt stands if an open message before this one may have
+        -- run.
         if queen.ack_is_unstarted_v1(p_errors, p_signal.hashes ->> 0, p_signal.status)
-           and (p_signal.offset = p_new + 1 or p_row.lease_conflated) then
+            and (p_signal.offset = p_new + 1 or p_row.lease_conflated)
+        then
             p_row.attempt_count := greatest(p_row.attempt_count - 1, 0);
         end if;
     elsif p_signal.status is null and p_new >= p_row.batch_end then
@@ -66,9 +112,13 @@ begin
         perform queen.ack_advance_v1(p_row, p_new, p_now);
         return p_result;
     end if;
-    perform queen.ack_release_v1(p_row, p_worker, p_cursor, p_new, p_signal.status, p_signal.offset,
-                                 case when p_signal.status is not null then coalesce(p_errors ->> (p_signal.hashes ->> 0), p_errors ->> '') end,
-                                 p_now, v_pause);
+    perform queen.ack_release_v1(
+        p_row, p_worker, p_cursor, p_new, p_signal.status, p_signal.offset,
+        case
+            when p_signal.status is not null
+                then coalesce(p_errors ->> (p_signal.hashes ->> 0), p_errors ->> '')
+        end,
+        p_now, v_pause);
     return p_result || jsonb_build_object('leaseReleased', true);
 end
 $$;

@@ -2,14 +2,17 @@
 --
 -- Tables:     those of ack_group_warning_v1
 -- Locks:      none
-create or replace function queen.ack_refusal_v1(p_error text, p_partition_id uuid, p_group text,
-                                                p_worker text)
+create or replace function queen.ack_refusal_v1(
+    p_error text, p_partition_id uuid, p_group text, p_worker text
+)
 returns jsonb
 language plpgsql stable
 as $$
 begin
-    return jsonb_strip_nulls(jsonb_build_object(
-        'ok', false, 'error', p_error,
-        'warning', queen.ack_group_warning_v1(p_partition_id, p_group, array[p_worker])));
+    return jsonb_strip_nulls(
+        jsonb_build_object(
+            'ok', false,
+            'error', p_error,
+            'warning', queen.ack_group_warning_v1(p_partition_id, p_group, array[p_worker])));
 end
 $$;

@@ -11,25 +11,34 @@
 --             letter would skip messages that have failed only once. Nor may a late failure end a
 --             message beyond the recorded batch, if that skips open ones.
 -- Tables, Locks: none
-create or replace function queen.ack_unheld_v1(p_cursor queen.log_consumers, p_queue queen.queues,
-                                               p_signal queen.ack_signal, p_new bigint,
-                                               p_offsets bigint[], p_errors jsonb,
-                                               p_now timestamptz,
-                                               out cursor queen.log_consumers, out status text,
-                                               out errors jsonb, out warning text)
+create or replace function queen.ack_unheld_v1(
+    p_cursor queen.log_consumers,
+    p_queue queen.queues,
+    p_signal queen.ack_signal,
+    p_new bigint,
+    p_offsets bigint[],
+    p_errors jsonb,
+    p_now timestamptz,
+    out cursor queen.log_consumers,
+    out status text,
+    out errors jsonb,
+    out warning text
+)
 language plpgsql
 as $$
 declare
     c_steps_aside constant boolean :=
         (p_queue.retry_mode = 'later' and not p_cursor.lease_conflated) is true;
-    c_has_batch constant boolean :=
-        p_cursor.batch_end is not null and not queen.lease_is_retry_v1(p_cursor);
+    c_has_batch constant boolean := p_cursor.batch_end is not null
+    and not queen.lease_is_retry_v1(p_cursor);
     c_before constant bigint := p_signal.offset - p_new - 1; -- open messages that are not named
     c_is_last constant boolean :=
         p_signal.status = 'failed'
         and queen.retry_budget_used_v1(p_queue, p_cursor, p_signal.offset) >= p_queue.retry_limit;
     c_skips constant boolean :=
-        (p_signal.status = 'dlq' or c_is_last) and c_before > 0 and not c_steps_aside
+        (p_signal.status = 'dlq' or c_is_last)
+        and c_before > 0
+        and not c_steps_aside
         and not p_cursor.lease_conflated;
     c_in_batch constant boolean := c_has_batch and p_signal.offset <= p_cursor.batch_end;
     c_reach constant int := 1000; -- a message that steps aside gives a row to each one before it
@@ -39,36 +48,48 @@ begin
     errors := p_errors;
 
     -- Another message's failure has caused the next delivery already.
-    if status <> 'dlq' and c_before > 0 and not c_steps_aside and p_cursor.batch_end is null
-       and p_cursor.batch_retry_count > 0 and p_cursor.failed_offset > p_new
-       and p_cursor.failed_offset <> p_signal.offset then
+    if status <> 'dlq'
+        and c_before > 0
+        and not c_steps_aside
+        and p_cursor.batch_end is null
+        and p_cursor.batch_retry_count > 0
+        and p_cursor.failed_offset > p_new
+        and p_cursor.failed_offset <> p_signal.offset
+    then
         status := null;
-        warning := 'a nack without a leaseId was not counted: its message is delivered again '
-                   'anyway, with another one that has failed. Stop at the first failure';
+        warning :=
+            'a nack without a leaseId was not counted: its message is delivered again '
+            'anyway, with another one that has failed. Stop at the first failure';
         return;
     end if;
 
     -- The messages before it may never have been delivered.
     if not c_in_batch and (c_skips and c_is_last or c_steps_aside and c_before > c_reach) then
         status := null;
-        warning := 'a nack without a leaseId was not counted, because open messages precede its '
-                   'message, which is still to be delivered';
+        warning :=
+            'a nack without a leaseId was not counted, because open messages precede its '
+            'message, which is still to be delivered';
         return;
     end if;
     if c_skips then
-        warning := 'a nack without a leaseId has also completed the open messages before its '
-                   'message';
+        warning :=
+            'a nack without a leaseId has also completed the open messages before its '
+            'message';
     end if;
 
     -- Stretch the last delivery over the messages of this ack.
-    cursor.batch_end := greatest(coalesce(p_cursor.batch_end, p_cursor.released_end),
-                                 (select max(place) from unnest(p_offsets) as place
-                                  where not c_steps_aside
-                                     or place <= p_new + c_reach + cardinality(p_offsets)));
+    cursor.batch_end := greatest(
+        coalesce(p_cursor.batch_end, p_cursor.released_end),
+        (
+            select max(place)
+            from unnest(p_offsets) as place
+            where not c_steps_aside or place <= p_new + c_reach + cardinality(p_offsets)
+        ));
     if not c_has_batch then
         errors := p_errors - 'unstarted';
         cursor.worker_id := queen.uuid_v7_v1();
-        select expired.lease_expires_at into cursor.lease_expires_at
+        select expired.lease_expires_at
+        into cursor.lease_expires_at
         from queen.cursor_expired_v1(p_now) as expired;
         if (p_cursor.attempt_offset > p_cursor.committed) is not true then
             cursor.attempt_count := 0;

@@ -1,17 +1,28 @@
 -- log_ack_drop_repeats_v1: keeps a repeated ack from settling a later message that has the same id.
 --
--- Parameters: p_hashes, p_statuses, p_offsets  aligned: the items, and the lowest open message of each; NULL = none
---             p_leased      the call names its lease. A nack would have ended that lease, so it is no repeat.
+-- Parameters: p_hashes, p_statuses, p_offsets  aligned: the items, and the lowest open message of
+--                 each; NULL = none
+--             p_leased      the call names its lease. A nack would have ended that lease, so it is
+--                 no repeat.
 --             p_back        an id is in doubt if a settled message from here on has it
 --             p_low, p_end  the open messages that were delivered, inclusive
 -- Returns:    p_offsets, with NULL for the items that count as repeats; NULL if no id is in doubt
--- Algorithm:  an id in doubt means its open message only if that passes no message that the call does not name.
---             If no other id is open, the whole call may be a repeat, so its items count all or not at all.
+-- Algorithm:  an id in doubt means its open message only if that passes no message that the call
+--             does not name.
+--             If no other id is open, the whole call may be a repeat, so its items count all or not
+--             at all.
 -- Tables:     those of log_hashes_v1
 -- Locks:      none; the caller's snapshot counts
-create or replace function queen.log_ack_drop_repeats_v1(p_partition_id uuid, p_hashes bytea[], p_statuses text[],
-                                                         p_offsets bigint[], p_leased boolean, p_back bigint,
-                                                         p_low bigint, p_end bigint)
+create or replace function queen.log_ack_drop_repeats_v1(
+    p_partition_id uuid,
+    p_hashes bytea[],
+    p_statuses text[],
+    p_offsets bigint[],
+    p_leased boolean,
+    p_back bigint,
+    p_low bigint,
+    p_end bigint
+)
 returns bigint[]
 language plpgsql stable
 as $$
@@ -22,11 +33,16 @@ declare
     v_run bigint;
 begin
     v_doubts := array(
-        select u.hash in (select f.hash from queen.log_txn_find_v1(p_partition_id, p_hashes, p_back, p_low - 1, null) as f)
-               and not (p_leased and bool_or(u.status <> 'completed') over (partition by u.hash))
+        select u.hash in (
+            select f.hash
+            from queen.log_txn_find_v1(p_partition_id, p_hashes, p_back, p_low - 1, null) as f
+        )
+        and not (p_leased and bool_or(u.status <> 'completed') over (partition by u.hash))
         from unnest(p_hashes, p_statuses) with ordinality as u (hash, status, ord)
-        order by u.ord);
-    select coalesce(max(u.off) filter (where not u.doubt and u.status = 'completed'), p_low - 1), every(u.doubt)
+        order by u.ord
+    );
+    select coalesce(max(u.off) filter (where not u.doubt and u.status = 'completed'), p_low - 1),
+           every(u.doubt)
     into v_sure, v_all_in_doubt
     from unnest(p_statuses, p_offsets, v_doubts) as u (status, off, doubt)
     where u.off is not null
@@ -39,8 +55,10 @@ begin
     if v_all_in_doubt and v_run - v_sure < cardinality(array_positions(v_doubts, true)) then
         v_run := v_sure;
     end if;
-    return array(select case when not u.doubt or u.off <= v_run then u.off end
-                 from unnest(p_offsets, v_doubts) with ordinality as u (off, doubt, ord)
-                 order by u.ord);
+    return array(
+        select case when not u.doubt or u.off <= v_run then u.off end
+        from unnest(p_offsets, v_doubts) with ordinality as u (off, doubt, ord)
+        order by u.ord
+    );
 end
 $$;

@@ -4,46 +4,62 @@
 --             p_low, p_high  the open messages, inclusive; p_high NULL = no upper end
 --             p_leased       the call names its lease
 --             p_hashes, p_statuses  aligned
--- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed > retry
---             upto: the highest completed offset below the signal
+-- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed >
+--             retry upto: the highest completed offset below the signal
 --             named: how many messages up to there the call is sure to name
---             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is open in the
---                    batch was taken for a repeat
+--             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is
+--             open in the batch was taken for a repeat
 --             dead: the signal's hash, as a list
 --             offsets: by item; NULL = no open message
 --             gap: a result of log_hash_gap_v1. Those purged hashes could change all of the above.
--- Algorithm:  an id means its lowest open message, unless log_ack_drop_repeats_v1 objects. In a conflated batch,
---             the id of the newest message means that one. An id that is completed n times means n messages.
+-- Algorithm:  an id means its lowest open message, unless log_ack_drop_repeats_v1 objects. In a
+--             conflated batch, the id of the newest message means that one. An id that is completed
+--             n times means n messages.
 --             Only ids without an open message are looked for below p_low.
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
--- Locks:      none. The function is stable, so that no purge comes between the search and the check for gaps.
-create or replace function queen.log_ack_resolve_v1(p_cursor queen.log_consumers, p_low bigint, p_high bigint,
-                                                    p_leased boolean, p_hashes bytea[], p_statuses text[],
-                                                    out signal text, out signal_offset bigint, out upto bigint,
-                                                    out lists jsonb, out dead jsonb, out gap jsonb, out named bigint,
-                                                    out offsets bigint[])
+-- Locks:      none. The function is stable, so that no purge comes between the search and the check
+--             for gaps.
+create or replace function queen.log_ack_resolve_v1(
+    p_cursor queen.log_consumers,
+    p_low bigint,
+    p_high bigint,
+    p_leased boolean,
+    p_hashes bytea[],
+    p_statuses text[],
+    out signal text,
+    out signal_offset bigint,
+    out upto bigint,
+    out lists jsonb,
+    out dead jsonb,
+    out gap jsonb,
+    out named bigint,
+    out offsets bigint[]
+)
 language plpgsql stable
 as $$
 declare
     c_id constant uuid := p_cursor.partition_id;
-    c_batch constant int := 10000;  -- the largest pop: purged hashes are restored this far from the cursor
-    c_recent constant int := 1000;  -- settled messages that an ack without a lease may be repeating
-    c_end constant bigint := coalesce(p_high, p_cursor.batch_end, p_cursor.released_end, p_low - 1); -- of the last delivery
-    v_purged bigint;     -- txns_start
+    -- the largest pop: purged hashes are restored this far from the cursor
+    c_batch constant int := 10000;
+    c_recent constant int := 1000; -- settled messages that an ack without a lease may be repeating
+    -- of the last delivery
+    c_end constant bigint := coalesce(p_high, p_cursor.batch_end, p_cursor.released_end, p_low - 1);
+    v_purged bigint; -- txns_start
     v_reach bigint;
-    v_newest bytea;      -- hash of a conflated batch's message
-    v_offsets bigint[];  -- by item; NULL = no open message
+    v_newest bytea; -- hash of a conflated batch's message
+    v_offsets bigint[]; -- by item; NULL = no open message
     v_top bigint;
     v_distinct int;
-    v_needed bigint;     -- the result depends on the open messages up to here,
-    v_back bigint;       -- and on the settled ones from here on
+    v_needed bigint; -- the result depends on the open messages up to here,
+    v_back bigint; -- and on the settled ones from here on
     v_checked bigint[];
     v_completed bytea[];
     v_missing bytea[];
     v_settled bytea[];
 begin
     lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
-    select p.txns_start, least(greatest(p_low, p.log_start) + c_batch - 1, p_high) into v_purged, v_reach
+    select p.txns_start, least(greatest(p_low, p.log_start) + c_batch - 1, p_high)
+    into v_purged, v_reach
     from queen.log_partition_v1(c_id) as p;
     if p_cursor.lease_conflated and c_end >= p_low then
         v_newest := (select t.hash from queen.log_txns_between_v1(c_id, c_end, c_end) as t);
@@ -57,24 +73,43 @@ begin
                max(f.found), count(distinct f.found)
         into v_offsets, v_top, v_distinct
         from unnest(p_hashes) with ordinality as u (hash, ord)
-        full join queen.log_txn_find_v1(c_id, p_hashes, p_low, p_high, null) as f using (hash); -- never a nested loop
-        v_needed := case when v_distinct = cardinality(p_hashes) then v_top else greatest(v_top, c_end) end;
+        -- never a nested loop
+        full join queen.log_txn_find_v1(c_id, p_hashes, p_low, p_high, null) as f using (hash);
+        v_needed := case
+            when v_distinct = cardinality(p_hashes) then v_top
+            else greatest(v_top, c_end)
+        end;
     end if;
 
     -- A call that names exactly the next delivered messages needs no check for repeats.
     if v_top is not null
-       and not (v_top <= c_end and v_distinct = cardinality(p_hashes) and v_distinct = v_top - p_low + 1) then
-        -- A redelivery that no failure caused is trusted like a lease, or a doubtful id would bring it back for ever.
-        v_back := case when p_leased or (p_cursor.attempt_count > p_cursor.batch_retry_count + 1 and v_top <= p_cursor.batch_end)
-                       then p_cursor.attempt_offset
-                       else least(p_low - c_recent - least(cardinality(p_hashes), c_batch),
-                                  case when p_cursor.batch_end is not null then p_cursor.attempt_offset end) end;
+        and not (v_top <= c_end
+                 and v_distinct = cardinality(p_hashes)
+                 and v_distinct = v_top - p_low + 1)
+    then
+        -- A redelivery that no failure caused is trusted like a lease, or a doubtful id would bring
+        -- it back for ever.
+        v_back := case
+            when p_leased
+                or (p_cursor.attempt_count > p_cursor.batch_retry_count + 1
+                    and v_top <= p_cursor.batch_end)
+                then p_cursor.attempt_offset
+            else least(
+                    p_low - c_recent - least(cardinality(p_hashes), c_batch),
+                    case when p_cursor.batch_end is not null then p_cursor.attempt_offset end)
+        end;
         if v_back < p_low then
-            v_checked := queen.log_ack_drop_repeats_v1(c_id, p_hashes, p_statuses, v_offsets, p_leased, v_back,
-                                                       p_low, least(c_end, v_reach));
+            v_checked := queen.log_ack_drop_repeats_v1(
+                c_id, p_hashes, p_statuses, v_offsets, p_leased, v_back, p_low,
+                least(c_end, v_reach));
         end if;
         if v_checked is not null then
-            if exists (select from unnest(v_offsets, v_checked) as u (off, kept) where u.kept is null and u.off <= p_cursor.batch_end) then
+            if exists (
+                    select
+                    from unnest(v_offsets, v_checked) as u (off, kept)
+                    where u.kept is null and u.off <= p_cursor.batch_end
+                )
+            then
                 lists := lists || '{"doubted":true}';
             end if;
             v_offsets := v_checked;
@@ -83,43 +118,61 @@ begin
     end if;
 
     offsets := v_offsets;
-    select case when u.status in ('retry', 'dlq') then u.status else 'failed' end, u.off,
-           jsonb_build_array(encode(u.hash, 'hex'))
+    select case when u.status in ('retry', 'dlq') then u.status else 'failed' end,
+           u.off, jsonb_build_array(encode(u.hash, 'hex'))
     into signal, signal_offset, dead
     from unnest(p_hashes, p_statuses, v_offsets) as u (hash, status, off)
     where u.off is not null and u.status is distinct from 'completed'
     order by u.off, case u.status when 'dlq' then 1 when 'retry' then 3 else 2 end
     limit 1;
-    select max(u.off) filter (where u.status = 'completed' and (u.off < signal_offset) is not false),
-           array_agg(u.hash) filter (where u.status = 'completed'), array_agg(u.hash) filter (where u.off is null),
-           case when count(u.off) > v_distinct then 0 else count(u.off) filter (where (u.off < signal_offset) is not false) end
+    select max(u.off)
+               filter (where u.status = 'completed' and (u.off < signal_offset) is not false),
+           array_agg(u.hash) filter (where u.status = 'completed'),
+           array_agg(u.hash) filter (where u.off is null),
+           case
+               when count(u.off) > v_distinct then 0
+               else count(u.off) filter (where (u.off < signal_offset) is not false)
+           end
     into upto, v_completed, v_missing, named
     from unnest(p_hashes, p_statuses, v_offsets) as u (hash, status, off);
     if v_distinct < cardinality(p_hashes) and upto is not null and not p_cursor.lease_conflated then
-        upto := queen.log_ack_run_v1(c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
+        upto := queen.log_ack_run_v1(
+            c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
     end if;
 
     if v_missing is not null then
-        v_settled := array(select f.hash from queen.log_txn_find_v1(c_id, v_missing, least(v_purged, p_low - c_batch),
-                                                                    p_low - 1, null) as f);
-        select lists || jsonb_object_agg(l.name, l.hashes) into lists
-        from (select case when u.hash not in (select unnest(v_settled)) then 'unresolvedHashes'
-                          when u.status = 'completed' then 'noopHashes' else 'staleHashes' end as name,
-                     jsonb_agg(encode(u.hash, 'hex') order by u.ord) as hashes
-              from unnest(p_hashes, p_statuses, v_offsets) with ordinality as u (hash, status, off, ord)
-              where u.off is null
-              group by 1) as l;
+        v_settled := array(
+            select f.hash
+            from queen.log_txn_find_v1(
+                c_id, v_missing, least(v_purged, p_low - c_batch), p_low - 1, null) as f
+        );
+        select lists || jsonb_object_agg(l.name, l.hashes)
+        into lists
+        from (
+            select case
+                       when u.hash not in (select unnest(v_settled)) then 'unresolvedHashes'
+                       when u.status = 'completed' then 'noopHashes'
+                       else 'staleHashes'
+                   end as name,
+                   jsonb_agg(encode(u.hash, 'hex') order by u.ord) as hashes
+            from unnest(p_hashes, p_statuses, v_offsets)
+                with ordinality as u (hash, status, off, ord)
+            where u.off is null
+            group by 1
+        ) as l;
     end if;
 
     -- The likeliest places come first: once the ids are found, nothing more is restored.
     if gap is null and v_needed is not null and v_purged > least(p_low, v_back) then
-        gap := coalesce(queen.log_hash_gap_v1(c_id, p_low, least(v_needed, v_reach), p_low),
-                        queen.log_hash_gap_v1(c_id, v_back, p_low - 1, p_low));
+        gap := coalesce(
+            queen.log_hash_gap_v1(c_id, p_low, least(v_needed, v_reach), p_low),
+            queen.log_hash_gap_v1(c_id, v_back, p_low - 1, p_low));
     end if;
     if gap is null and lists -> 'unresolvedHashes' <> '[]' then
-        gap := coalesce(queen.log_hash_gap_v1(c_id, p_low - c_recent, p_low - 1, p_low),
-                        queen.log_hash_gap_v1(c_id, p_low, v_reach, p_low),
-                        queen.log_hash_gap_v1(c_id, p_low - c_batch, p_low - 1, p_low));
+        gap := coalesce(
+            queen.log_hash_gap_v1(c_id, p_low - c_recent, p_low - 1, p_low),
+            queen.log_hash_gap_v1(c_id, p_low, v_reach, p_low),
+            queen.log_hash_gap_v1(c_id, p_low - c_batch, p_low - 1, p_low));
     end if;
 end
 $$;

@@ -2,20 +2,28 @@
 --
 -- Parameters: p_worker, p_expires_at  the live lease that delivered them
 --             p_first, p_last  the offsets that the ack settled; p_named  its hashes, 16 bytes each
--- Algorithm:  only such an ack calls this. It reads no hashes, so that acking a batch by its last message
---             costs one small row. The cursor cannot keep the range, because its next lease may end
---             before the steps of this one arrive.
+-- Algorithm:  only such an ack calls this. It reads no hashes, so that acking a batch by its last
+--             message costs one small row. The cursor cannot keep the range, because its next lease
+--             may end before the steps of this one arrive.
 -- Tables:     log_passed_ranges (insert)
 -- Locks:      none; the caller holds the cursor
-create or replace function queen.log_passed_range_add_v1(p_partition_id uuid, p_group text, p_worker text,
-                                                         p_expires_at timestamptz, p_first bigint, p_last bigint,
-                                                         p_named bytea)
+create or replace function queen.log_passed_range_add_v1(
+    p_partition_id uuid,
+    p_group text,
+    p_worker text,
+    p_expires_at timestamptz,
+    p_first bigint,
+    p_last bigint,
+    p_named bytea
+)
 returns void
 language plpgsql
 as $$
 begin
-    insert into queen.log_passed_ranges (partition_id, consumer_group, worker_id, first_offset, last_offset, named, lease_expires_at)
+    insert into queen.log_passed_ranges (
+        partition_id, consumer_group, worker_id, first_offset, last_offset, named, lease_expires_at)
     values (p_partition_id, p_group, p_worker, p_first, p_last, p_named, p_expires_at)
-    on conflict do nothing;
+    on conflict
+    do nothing;
 end
 $$;

@@ -1,4 +1,5 @@
--- batch_dies_whole_v1: whether the first nack of a whole batch makes a dead letter of each of its messages.
+-- batch_dies_whole_v1: whether the first nack of a whole batch makes a dead letter of each of its
+-- messages.
 create or replace function queen.batch_dies_whole_v1(p_queue queen.queues)
 returns boolean
 language sql immutable

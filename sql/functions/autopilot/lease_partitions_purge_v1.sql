@@ -11,13 +11,21 @@ as $$
     with gone as (
         delete from queen.lease_partitions k
         where k.ctid = any (array(
-            select l.ctid from queen.lease_partitions l
-            where not exists (select from unnest(l.partition_ids) as p (id), queen.log_cursor_v1(p.id, l.consumer_group) as c
-                              where queen.lease_is_held_v1(row(c.*), l.worker_id collate "default", now()))
-            order by l.worker_id
-            limit p_max_rows
-            for update of l skip locked))
+                      select l.ctid
+                      from queen.lease_partitions l
+                      where not exists (
+                                select
+                                from unnest(l.partition_ids) as p (id),
+                                     queen.log_cursor_v1(p.id, l.consumer_group) as c
+                                where queen.lease_is_held_v1(
+                                          row(c.*), l.worker_id collate "default", now())
+                            )
+                      order by l.worker_id
+                      limit p_max_rows
+                      for update of l skip locked
+                  ))
         returning 1
     )
-    select count(*) from gone;
+    select count(*)
+    from gone;
 $$;

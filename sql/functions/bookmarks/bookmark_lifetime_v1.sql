@@ -1,4 +1,5 @@
--- bookmark_lifetime_v1: how long a scan may resume at its bookmark before it starts from the beginning again.
+-- bookmark_lifetime_v1: how long a scan may resume at its bookmark before it starts from the
+-- beginning again.
 create or replace function queen.bookmark_lifetime_v1()
 returns interval
 language sql immutable

@@ -5,8 +5,13 @@
 --             began_at  when it last started from the beginning. All are NULL if it must do so now.
 -- Tables:     none
 -- Locks:      none
-create or replace function queen.bookmark_v1(p_name text, out place text, out snapshot pg_snapshot, out own_xid xid8,
-                                             out began_at timestamptz)
+create or replace function queen.bookmark_v1(
+    p_name text,
+    out place text,
+    out snapshot pg_snapshot,
+    out own_xid xid8,
+    out began_at timestamptz
+)
 language plpgsql stable
 as $$
 declare

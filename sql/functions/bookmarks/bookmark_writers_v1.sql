@@ -1,7 +1,10 @@
--- bookmark_writers_v1: the transactions whose rows the caller can see, and the scan that set a bookmark could not.
+-- bookmark_writers_v1: the transactions whose rows the caller can see, and the scan that set a
+-- bookmark could not.
 --
--- Returns:    ranges of ids, which include both ends and do not overlap. Without a bookmark, one range has all ids.
--- Algorithm:  a transaction that stays open is left out until it ends, so its rows are not read again and again.
+-- Returns:    ranges of ids, which include both ends and do not overlap. Without a bookmark, one
+--             range has all ids.
+-- Algorithm:  a transaction that stays open is left out until it ends, so its rows are not read
+--             again and again.
 --             Ids of the future are left out too, because a restored table may be full of them.
 -- Tables:     none
 -- Locks:      none
@@ -26,8 +29,9 @@ begin
     end if;
     return query
     select x.id, x.id
-    from unnest(array(select pg_snapshot_xip(c_bookmark.snapshot)) || array[nullif(c_bookmark.own_xid, c_own), c_own])
-         as x (id)
+    from unnest(
+        array(select pg_snapshot_xip(c_bookmark.snapshot))
+            || array[nullif(c_bookmark.own_xid, c_own), c_own]) as x (id)
     where x.id not between low and high and (x.id = c_own or pg_visible_in_snapshot(x.id, c_now));
 end
 $$;

@@ -13,11 +13,22 @@ declare
     v_first bigint := 0;
 begin
     if c_bookmark.began_at is not null then
-        select least(c_bookmark.place::bigint, min(n.id)) into v_first
+        select least(c_bookmark.place::bigint, min(n.id))
+        into v_first
         from queen.bookmark_writers_v1('outbox') as w,
-             lateral (select o.id from queen.outbox o where o.pushed_by between w.low and w.high offset 0) as n;
+             lateral (
+                 select o.id
+                 from queen.outbox o
+                 where o.pushed_by between w.low and w.high
+                 offset 0
+             ) as n;
     end if;
-    select o.id into v_first from queen.outbox o where o.id >= v_first order by o.id limit 1;
+    select o.id
+    into v_first
+    from queen.outbox o
+    where o.id >= v_first
+    order by o.id
+    limit 1;
     perform queen.bookmark_set_v1('outbox', v_first::text);
     return v_first;
 end

@@ -1,21 +1,29 @@
--- log_pop_offer_v1: the partitions that a search looks at for a paused or limited group, in place of its whole work list.
+-- log_pop_offer_v1: the partitions that a search looks at for a paused or limited group, in place
+-- of its whole work list.
 --
 -- Parameters: p_partition  name; NULL = any
---             p_want       claimable partitions at most; NULL = enough for log_pop_wait_v1 to mend, whatever the room
--- Returns:    as many claimable partitions as there is room for, and the others that were passed on the way.
---             A partition may occur twice, and a job partition takes no room here. most: the messages that the rate allows; NULL = any number.
--- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served oldest first, like any
---             other. A long one is served in rounds, from the hand that log_pop_admit_v1 moves. Rows that are added during
---             a round wait for the next, or a growing list would never bring the hand back.
--- Tables:     queues, log_groups, log_catalog, those of group_room_v1, log_listed_v1 and log_pop_state_v1 (read)
+--             p_want       claimable partitions at most; NULL = enough for log_pop_wait_v1 to mend,
+--                 whatever the room
+-- Returns:    as many claimable partitions as there is room for, and the others that were passed on
+--             the way.
+--             A partition may occur twice, and a job partition takes no room here. most: the
+--             messages that the rate allows; NULL = any number.
+-- Algorithm:  a limit lets a backlog grow, so no claim may read all of it. A short list is served
+--             oldest first, like any other. A long one is served in rounds, from the hand that
+--             log_pop_admit_v1 moves. Rows that are added during a round wait for the next, or a
+--             growing list would never bring the hand back.
+-- Tables:     queues, log_groups, log_catalog, those of group_room_v1, log_listed_v1 and
+--             log_pop_state_v1 (read)
 -- Locks:      none
-create or replace function queen.log_pop_offer_v1(p_queue_id uuid, p_partition text, p_group text, p_now timestamptz, p_want int)
+create or replace function queen.log_pop_offer_v1(
+    p_queue_id uuid, p_partition text, p_group text, p_now timestamptz, p_want int
+)
 returns table (partition_id uuid, most int)
 language plpgsql stable
 rows 10
 as $$
 declare
-    c_short constant int := 200;    -- rows of a work list
+    c_short constant int := 200; -- rows of a work list
     v_queue queen.queues;
     v_room record;
     v_left int := c_short;
@@ -33,19 +41,35 @@ begin
         most := v_room.messages;
     end if;
     if p_partition is not null then
-        return query select k.id, most from queen.partitions_named_v1(p_queue_id, p_partition) as k (id);
+        return query
+        select k.id, most from queen.partitions_named_v1(p_queue_id, p_partition) as k (id);
         return;
     end if;
 
-    select g.id into v_group_id from queen.log_groups g where g.queue_id = p_queue_id and g.consumer_group = p_group;
-    if not exists (select from queen.log_unshelved_v1(v_queue, v_group_id, p_now) offset c_short) then
+    select g.id
+    into v_group_id
+    from queen.log_groups g
+    where g.queue_id = p_queue_id and g.consumer_group = p_group;
+    if not exists (
+            select
+            from queen.log_unshelved_v1(v_queue, v_group_id, p_now)
+            offset c_short
+        )
+    then
         return query
         select k.id, most
-        from (select l.id, s.claimable_at, case when s.sure = 0 then 0
-                                                else row_number() over (order by s.sure = 0, s.claimable_at, l.id) end as nth
-              from (select distinct x.partition_id as id
-                    from queen.log_unshelved_v1(v_queue, v_group_id, p_now) as x) as l
-              cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s) as k
+        from (
+            select l.id, s.claimable_at,
+                   case
+                       when s.sure = 0 then 0
+                       else row_number() over (order by s.sure = 0, s.claimable_at, l.id)
+                   end as nth
+            from (
+                select distinct x.partition_id as id
+                from queen.log_unshelved_v1(v_queue, v_group_id, p_now) as x
+            ) as l
+            cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s
+        ) as k
         where k.nth <= v_left or (k.claimable_at < p_now) is not true;
         return;
     end if;
@@ -53,13 +77,21 @@ begin
     v_usage := queen.group_usage_v1(p_queue_id, p_group);
     for partition_id, v_claimable in
         select l.partition_id, s.claimable_at < p_now and s.sure > 0
-        from (select x.* from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
-              union all
-              select x.* from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
-              union all
-              select x.* from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x) as l
-        cross join lateral (select x.claimable_at, x.sure
-                            from queen.log_pop_state_v1(v_queue, l.partition_id, p_group, p_now) as x offset 0) as s
+        from (
+            select x.*
+            from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
+            union all
+            select x.*
+            from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
+            union all
+            select x.*
+            from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x
+        ) as l
+        cross join lateral (
+            select x.claimable_at, x.sure
+            from queen.log_pop_state_v1(v_queue, l.partition_id, p_group, p_now) as x
+            offset 0
+        ) as s
         where l.shelved_until <= p_now or v_queue.cleared_before is not null
     loop
         return next;

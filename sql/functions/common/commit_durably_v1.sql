@@ -1,6 +1,8 @@
--- commit_durably_v1: undoes QUEEN_CONSUME_FAST for this transaction, because it writes more than a lease.
+-- commit_durably_v1: undoes QUEEN_CONSUME_FAST for this transaction, because it writes more than a
+-- lease.
 --
--- Algorithm:  the worker keeps the session's own level in queen.commit_level when it turns synchronous_commit off.
+-- Algorithm:  the worker keeps the session's own level in queen.commit_level when it turns
+--             synchronous_commit off.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.commit_durably_v1()

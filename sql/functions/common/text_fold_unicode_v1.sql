@@ -11,7 +11,8 @@ returns text
 language plpgsql immutable strict
 as $$
 begin
-    if to_regcollation('pg_catalog.pg_c_utf8') is not null then -- PostgreSQL 17
+    if to_regcollation('pg_catalog.pg_c_utf8') is not null
+    then -- PostgreSQL 17
         return upper(lower(p_text collate pg_catalog.pg_c_utf8));
     elsif to_regcollation('pg_catalog."C.utf8"') is not null then
         return upper(lower(p_text collate pg_catalog."C.utf8"));

@@ -3,6 +3,8 @@ create or replace function queen.text_fold_v1(p_text text)
 returns text
 language sql immutable
 as $$
-    select case when octet_length(p_text) = length(p_text) then upper(p_text collate "C")
-                else queen.text_fold_unicode_v1(p_text) end;
+    select case
+        when octet_length(p_text) = length(p_text) then upper(p_text collate "C")
+        else queen.text_fold_unicode_v1(p_text)
+    end;
 $$;

@@ -3,7 +3,8 @@
 -- Parameters: p_body    the request, as configure_v2 accepted it
 --             p_stored  the queue's options after the request
 -- Returns:    a JSON array of texts about options that are unknown, out of range or without effect
--- Algorithm:  an option at its default, or at 0, never counts as without effect: clients send those unasked.
+-- Algorithm:  an option at its default, or at 0, never counts as without effect: clients send those
+--             unasked.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.configure_ignored_v1(p_body jsonb, p_stored jsonb)
@@ -11,34 +12,46 @@ returns jsonb
 language sql stable
 as $$
     select coalesce(jsonb_agg(w.warning order by sent.key), '[]')
-    from jsonb_each_text(case when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
-                              else p_body - 'mode' - 'options' end) as sent
+    from jsonb_each_text(
+        case
+            when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
+            else p_body - 'mode' - 'options'
+        end) as sent
     left join queen.queue_options_v1() as spec on spec.option = sent.key
-    cross join lateral (select case when spec.type = 'integer' then sent.value::numeric end as number) as n
+    cross join lateral (
+        select case when spec.type = 'integer' then sent.value::numeric end as number
+    ) as n
     cross join lateral (
         select case
             when sent.value is null or lower(sent.key) = 'queue' or sent.key = 'override' then null
-            when spec.option is null then
-                format('option "%s" is unknown and was ignored', left(sent.key, 64))
-                || coalesce(queen.configure_suggest_v1(sent.key), '')
-            when n.number < spec.low then
-                format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
-            when n.number > spec.high then
-                format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
+            when spec.option is null
+                then format('option "%s" is unknown and was ignored', left(sent.key, 64))
+                    || coalesce(queen.configure_suggest_v1(sent.key), '')
+            when n.number < spec.low
+                then format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
+            when n.number > spec.high
+                then format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
             when p_stored -> sent.key in (spec.default_value, spec.unset_value, '0') then null
-            when spec.needs_enforce is not null and not queen.options_enforce_v1(p_stored, spec.needs_enforce) then
-                format('option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
-            when sent.key = 'leaseScope' and (p_stored ->> 'spread')::int > 0 then
-                'option leaseScope has no effect until spread is 0'
-            when sent.key = 'jobHistory' and queen.spread_in_effect_v1((p_stored ->> 'spread')::int, p_stored ->> 'leaseScope') >= 0 then
-                'option jobHistory applies only to jobs without a partition, which need profile jobs or leaseScope message'
-            when spec.is_unused then
-                concat_ws('; ', format('option %s is stored but has no effect', sent.key), spec.instead)
-            when p_stored -> spec.needs_option = 'false' then
-                format('option %s has no effect until %s is true', sent.key, spec.needs_option)
+            when spec.needs_enforce is not null
+                and not queen.options_enforce_v1(p_stored, spec.needs_enforce)
+                then format(
+                    'option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
+            when sent.key = 'leaseScope' and (p_stored ->> 'spread')::int > 0
+                then 'option leaseScope has no effect until spread is 0'
+            when sent.key = 'jobHistory'
+                and queen.spread_in_effect_v1(
+                    (p_stored ->> 'spread')::int, p_stored ->> 'leaseScope') >= 0
+                then 'option jobHistory applies only to jobs without a partition, which need profile jobs or leaseScope message'
+            when spec.is_unused
+                then concat_ws(
+                    '; ', format('option %s is stored but has no effect', sent.key), spec.instead)
+            when p_stored -> spec.needs_option = 'false'
+                then format('option %s has no effect until %s is true', sent.key, spec.needs_option)
             when sent.key in ('deadLetterQueue', 'dlqAfterMaxRetries')
-                 and p_stored -> 'deadLetterQueue' <> p_stored -> 'dlqAfterMaxRetries' then
-                format('option %s has no effect until both deadLetterQueue and dlqAfterMaxRetries are false', sent.key)
+                and p_stored -> 'deadLetterQueue' <> p_stored -> 'dlqAfterMaxRetries'
+                then format(
+                    'option %s has no effect until both deadLetterQueue and dlqAfterMaxRetries are false',
+                    sent.key)
         end as warning
     ) as w
     where w.warning is not null;

@@ -1,34 +1,49 @@
 -- configure_v2: creates a queue or changes its options.
 --
 -- Parameters: p_queue  name ('' is allowed)
---             p_body   the request: namespace, task, options (or the options at top level), mode, override
+--             p_body   the request: namespace, task, options (or the options at top level), mode,
+--                 override
 --             p_admin  the caller may override the protection of a queue
 --             p_literal  every option is meant, so configure_meant_v1 does not apply
 -- Returns:    answer     of POST /api/v1/configure
 --             warnings   a JSON array of texts; those about protection and weakening come first
 --             changed    the names of the options that have a new value
 --             weakened   as configure_weakened_v1
--- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it; replace:
---             everything from the defaults, but for the options that queue_options_v1 marks as kept; create: a
---             queue that exists is refused with SQLSTATE 42710. A new queue is always made from the defaults.
---             Beside an options object, namespace and task count only as texts, and not when the object has
---             them too: clients always send them, also when nobody set them. So in a merge an empty one
---             removes only the label that the name gives. A value of
+-- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it;
+--             replace:
+--             everything from the defaults, but for the options that queue_options_v1 marks as
+--             kept; create: a queue that exists is refused with SQLSTATE 42710. A new queue is
+--             always made from the defaults.
+--             Beside an options object, namespace and task count only as texts, and not when the
+--             object has them too: clients always send them, also when nobody set them. So in a
+--             merge an empty one removes only the label that the name gives. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
---             A profile supplies other defaults. When it changes, options at their old default take the new one.
---             A job queue of 0.4.0 keeps that release's profile until a call sends spread: null. spread: 0 asks for order.
---             A protected queue keeps its options, unless an admin sends override. That may stand among the
---             options too, because the client libraries can send nothing beside them.
+--             A profile supplies other defaults. When it changes, options at their old default take
+--             the new one.
+--             A job queue of 0.4.0 keeps that release's profile until a call sends spread: null.
+--             spread: 0 asks for order.
+--             A protected queue keeps its options, unless an admin sends override. That may stand
+--             among the options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), queue_changes (insert), group_usage (read)
 -- Locks:      the queues row FOR UPDATE
-create or replace function queen.configure_v2(p_queue text, p_body jsonb, p_admin boolean, p_literal boolean default false,
-                                              out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
+create or replace function queen.configure_v2(
+    p_queue text,
+    p_body jsonb,
+    p_admin boolean,
+    p_literal boolean default false,
+    out answer jsonb,
+    out warnings jsonb,
+    out changed text[],
+    out weakened text[]
+)
 language plpgsql
 as $$
 declare
     v_mode text := coalesce(p_body ->> 'mode', 'merge');
-    v_options jsonb := case when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
-                            else p_body end;
+    v_options jsonb := case
+        when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
+        else p_body
+    end;
     c_override constant boolean :=
         array[lower(p_body ->> 'override'), lower(v_options ->> 'override')] && '{true,yes,on,1}';
     c_title constant text := format('queue "%s"', left(queen.name_plain_v1(p_queue), 48));
@@ -46,14 +61,20 @@ declare
     v_is_new boolean;
 begin
     if v_mode not in ('merge', 'replace', 'create') then
-        raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64) using errcode = '22023';
+        raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64)
+            using errcode = '22023';
     end if;
     if v_options ->> 'from' is not null or v_options ->> 'where' is not null then
-        raise exception 'from and where (queues that read other queues) are not supported' using errcode = '22023';
+        raise exception 'from and where (queues that read other queues) are not supported'
+            using errcode = '22023';
     end if;
-    while v_old is null loop -- again if the queue was deleted between the two statements
-        insert into queen.queues (id, name, namespace, task, lease_time) values (queen.uuid_v7_v1(), p_queue, '', '', 300)
-        on conflict (name) do nothing;
+    while
+        v_old is null
+    loop -- again if the queue was deleted between the two statements
+        insert into queen.queues (id, name, namespace, task, lease_time)
+        values (queen.uuid_v7_v1(), p_queue, '', '', 300)
+        on conflict (name)
+        do nothing;
         v_is_new := found;
         if v_is_new or queen.schedule_queue_adopt_v1(p_queue) then
             v_mode := 'replace';
@@ -61,13 +82,20 @@ begin
         elsif v_mode = 'create' then
             raise exception '% already exists', c_title using errcode = '42710';
         end if;
-        select to_jsonb(q), q.id into v_old, v_id from queen.queues q where q.name = p_queue for update;
+        select to_jsonb(q), q.id
+        into v_old, v_id
+        from queen.queues q
+        where q.name = p_queue
+        for update;
     end loop;
 
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
     v_sent := v_options;
-    v_options := case when p_literal then v_options else queen.configure_meant_v1(v_options, v_profile #>> '{}') end
-                 || jsonb_build_object('profile', v_profile);
+    v_options :=
+        case
+            when p_literal then v_options
+            else queen.configure_meant_v1(v_options, v_profile #>> '{}')
+        end || jsonb_build_object('profile', v_profile);
     v_spreads := (v_old ->> 'profile' = 'jobs' and v_old -> 'lease_scope' = 'null') is true;
     v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
     if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' then
@@ -75,86 +103,150 @@ begin
         v_options := '{"leaseScope": null}' || v_options;
     end if;
     v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads);
-    -- A profile must not start to delete unconsumed messages, by a period that has had no effect so far.
-    v_dormant := v_defaults ? 'retention_enabled' and v_mode = 'merge' and not v_options ?| '{retentionEnabled,retentionSeconds}'
-                 and v_old -> 'retention_enabled' = 'false' and v_old -> 'retention_seconds' <> '0';
+    -- A profile must not start to delete unconsumed messages, by a period that has had no effect so
+    -- far.
+    v_dormant :=
+        v_defaults ? 'retention_enabled'
+        and v_mode = 'merge'
+        and not v_options ?| '{retentionEnabled,retentionSeconds}'
+        and v_old -> 'retention_enabled' = 'false'
+        and v_old -> 'retention_seconds' <> '0';
 
     v_new := v_old;
     for v_spec in select * from queen.queue_options_v1() loop
         v_value := v_options -> v_spec.option;
-        if v_value is null and v_spec.is_label and jsonb_typeof(p_body -> v_spec.option) = 'string'
-           and (p_body ->> v_spec.option <> '' or v_mode <> 'merge'
-                or v_old ->> v_spec.col = queen.queue_default_label_v1(p_queue, v_spec.option)) then
+        if v_value is null
+            and v_spec.is_label
+            and jsonb_typeof(p_body -> v_spec.option) = 'string'
+            and (p_body ->> v_spec.option <> ''
+                 or v_mode <> 'merge'
+                 or v_old ->> v_spec.col = queen.queue_default_label_v1(p_queue, v_spec.option))
+        then
             v_value := p_body -> v_spec.option;
         end if;
-        continue when v_value is null and (v_mode = 'merge' or v_spec.is_kept)
-                      and (v_defaults -> v_spec.col is not distinct from v_old_defaults -> v_spec.col
-                           or v_old -> v_spec.col <> coalesce(v_old_defaults -> v_spec.col, v_spec.default_value)
-                           or (v_dormant and v_spec.col = 'retention_enabled'));
-        v_value := case when v_value <> 'null' then queen.configure_value_v1(v_spec, v_value)
-                        when v_spec.is_label then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
-                        else coalesce(v_defaults -> v_spec.col, v_spec.default_value) end;
+        continue when v_value is null
+            and (v_mode = 'merge' or v_spec.is_kept)
+            and (v_defaults -> v_spec.col is not distinct from v_old_defaults -> v_spec.col
+                 or v_old -> v_spec.col
+                     <> coalesce(v_old_defaults -> v_spec.col, v_spec.default_value)
+                 or (v_dormant and v_spec.col = 'retention_enabled'));
+        v_value := case
+            when v_value <> 'null' then queen.configure_value_v1(v_spec, v_value)
+            when v_spec.is_label then to_jsonb(queen.queue_default_label_v1(p_queue, v_spec.option))
+            else coalesce(v_defaults -> v_spec.col, v_spec.default_value)
+        end;
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
-    if v_options -> 'spread' <> 'null' and v_new -> 'spread' = '0' and not v_options ? 'leaseScope' and v_new ->> 'lease_scope' = 'message' then
+    if v_options -> 'spread' <> 'null'
+        and v_new -> 'spread' = '0'
+        and not v_options ? 'leaseScope'
+        and v_new ->> 'lease_scope' = 'message'
+    then
         v_new := v_new || '{"lease_scope": "partition"}';
     end if;
 
     -- Containment both ways is equality, but for the order within enforce.
-    changed := array(select s.option from queen.queue_options_v1() as s
-                     where not (v_new -> s.col <@ (v_old -> s.col) and v_new -> s.col @> (v_old -> s.col)));
+    changed := array(
+        select s.option
+        from queen.queue_options_v1() as s
+        where not (v_new -> s.col <@ (v_old -> s.col) and v_new -> s.col @> (v_old -> s.col))
+    );
     if v_old -> 'protected' = 'true' and not (c_override and p_admin) then
         if changed <> '{}' then
-            warnings := jsonb_build_array(format('%s is protected and was not changed: %s; the call differs in %s', c_title,
-                case when c_override then 'override needs the admin role' else 'an admin must send "override":true' end,
-                array_to_string(changed, ', ')));
+            warnings := jsonb_build_array(
+                format(
+                    '%s is protected and was not changed: %s; the call differs in %s',
+                    c_title,
+                    case
+                        when c_override then 'override needs the admin role'
+                        else 'an admin must send "override":true'
+                    end,
+                    array_to_string(changed, ', ')));
         end if;
         v_new := v_old;
         changed := '{}';
     else
-        execute format('update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
-                       ' unconfigured = null where id = $2',
-                       (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
-        using v_new, v_id;
+        execute format(
+                'update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
+                ' unconfigured = null where id = $2',
+                (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
+            using v_new,
+            v_id;
         perform queen.queue_change_add_v1(p_queue)
-        where queen.configure_is_listed_v1(jsonb_populate_record(null::queen.queues, v_old), jsonb_populate_record(null::queen.queues, v_new), v_is_new);
+        where queen.configure_is_listed_v1(
+                  jsonb_populate_record(null::queen.queues, v_old),
+                  jsonb_populate_record(null::queen.queues, v_new),
+                  v_is_new);
     end if;
 
-    answer := jsonb_build_object('configured', true, 'queueId', v_id, 'partitionId', null,
-                                 'queue', queen.name_plain_v1(p_queue),
-                                 'namespace', v_new ->> 'namespace', 'task', v_new ->> 'task',
-                                 'storage', 'segments',
-                                 'options', (select jsonb_object_agg(s.option, v_new -> s.col)
-                                             from queen.queue_options_v1() as s
-                                             where not s.is_label and v_new -> s.col <> 'null'));
-    if v_options ? 'paused' and v_new -> 'paused' <> 'true' and v_new -> 'paused_groups' <> 'null' then
+    answer := jsonb_build_object(
+        'configured', true,
+        'queueId', v_id,
+        'partitionId', null,
+        'queue', queen.name_plain_v1(p_queue),
+        'namespace', v_new ->> 'namespace',
+        'task', v_new ->> 'task',
+        'storage', 'segments',
+        'options', (
+            select jsonb_object_agg(s.option, v_new -> s.col)
+            from queen.queue_options_v1() as s
+            where not s.is_label and v_new -> s.col <> 'null'
+        ));
+    if v_options ? 'paused' and v_new -> 'paused' <> 'true' and v_new -> 'paused_groups' <> 'null'
+    then
         answer := answer || jsonb_build_object('pausedGroups', v_new -> 'paused_groups');
     end if;
-    weakened := queen.configure_weakened_v1(jsonb_populate_record(null::queen.queues, v_old),
-                                            jsonb_populate_record(null::queen.queues, v_new));
-    warnings := coalesce(warnings, to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
-                                   || queen.configure_ignored_v1(p_body, answer -> 'options'));
-    warnings := warnings || to_jsonb(array(
-        select format('%s stays %s: with a profile, the default that create() of a client sends does not change it; send it alone', s.key, answer -> 'options' -> s.key)
-        from jsonb_each(v_sent) as s
-        where not v_options ? s.key and s.value <> answer -> 'options' -> s.key));
-    if v_options -> 'spread' <> 'null' and v_new -> 'spread' = '0' and not v_options ? 'leaseScope' and changed <> '{}'
-       and v_new ->> 'lease_scope' is distinct from 'message' and (v_new ->> 'profile' = 'jobs' or v_old ->> 'lease_scope' = 'message') then
-        warnings := warnings || to_jsonb(text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
-                                              'to run them in parallel, set leaseScope to message');
+    weakened := queen.configure_weakened_v1(
+        jsonb_populate_record(null::queen.queues, v_old),
+        jsonb_populate_record(null::queen.queues, v_new));
+    warnings := coalesce(
+        warnings,
+        to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
+            || queen.configure_ignored_v1(p_body, answer -> 'options'));
+    warnings := warnings
+        || to_jsonb(
+            array(
+                select format(
+                    '%s stays %s: with a profile, the default that create() of a client sends does not change it; send it alone',
+                    s.key, answer -> 'options' -> s.key)
+                from jsonb_each(v_sent) as s
+                where not v_options ? s.key and s.value <> answer -> 'options' -> s.key
+            ));
+    if v_options -> 'spread' <> 'null'
+        and v_new -> 'spread' = '0'
+        and not v_options ? 'leaseScope'
+        and changed <> '{}'
+        and v_new ->> 'lease_scope' is distinct from 'message'
+        and (v_new ->> 'profile' = 'jobs' or v_old ->> 'lease_scope' = 'message')
+    then
+        warnings := warnings
+            || to_jsonb(
+                text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
+                'to run them in parallel, set leaseScope to message');
     end if;
     if v_dormant and 'profile' = any (changed) then
-        warnings := warnings || to_jsonb(format(
-            'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',
-            v_old -> 'retention_seconds'));
+        warnings := warnings
+            || to_jsonb(
+                format(
+                    'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',
+                    v_old -> 'retention_seconds'));
     end if;
-    -- A group keeps only the deliveries of its current window, because a longer record would cost every pop.
+    -- A group keeps only the deliveries of its current window, because a longer record would cost
+    -- every pop.
     if (v_new -> 'rate_limit' ->> 'perSeconds')::int > (v_old -> 'rate_limit' ->> 'perSeconds')::int
-       and exists (select from queen.group_usage u where u.queue_id = v_id and u.spent <> '{}') then
-        warnings := warnings || to_jsonb(format(
-            'rateLimit has a longer period now, but deliveries from more than %s s ago may not count: '
-            'during the next %s s, a group can receive up to %s more messages',
-            v_old -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'messages'));
+        and exists (
+            select
+            from queen.group_usage u
+            where u.queue_id = v_id and u.spent <> '{}'
+        )
+    then
+        warnings := warnings
+            || to_jsonb(
+                format(
+                    'rateLimit has a longer period now, but deliveries from more than %s s ago may not count: '
+                    'during the next %s s, a group can receive up to %s more messages',
+                    v_old -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'perSeconds',
+                    v_new -> 'rate_limit' ->> 'messages'));
     end if;
 end
 $$;

@@ -14,7 +14,8 @@ declare
 begin
     case p_spec.type
     when 'integer' then
-        return queen.configure_integer_v1(p_spec.option, p_value, p_spec.low, p_spec.high, p_spec.refuse, p_spec.unit);
+        return queen.configure_integer_v1(
+            p_spec.option, p_value, p_spec.low, p_spec.high, p_spec.refuse, p_spec.unit);
     when 'rate' then
         return queen.configure_rate_v1(p_spec.option, p_value, p_spec.fields);
     when 'boolean' then
@@ -26,9 +27,11 @@ begin
         if jsonb_typeof(p_value) <> 'string' then
             v_expected := 'a string';
         elsif c_text !~ ('^' || p_spec.pattern || '$') then
-            raise exception '% must match %, as "billing" does', p_spec.option, p_spec.pattern using errcode = '22023';
+            raise exception '% must match %, as "billing" does', p_spec.option, p_spec.pattern
+                using errcode = '22023';
         elsif octet_length(c_text) > p_spec.high then
-            raise exception '% has % bytes, the limit is %', p_spec.option, octet_length(c_text), p_spec.high
+            raise exception '% has % bytes, the limit is %',
+                p_spec.option, octet_length(c_text), p_spec.high
                 using errcode = '22023';
         end if;
     when 'object' then
@@ -42,16 +45,24 @@ begin
         end if;
     when 'choices' then
         v_choices := array(select c::text from jsonb_array_elements(p_spec.choices) as c);
-        if jsonb_typeof(p_value) <> 'array' or not p_value <@ p_spec.choices
-           or p_value -> cardinality(v_choices) is not null then
-            v_expected := format('an array with up to %s of %s', cardinality(v_choices), array_to_string(v_choices, ', '));
+        if jsonb_typeof(p_value) <> 'array'
+            or not p_value <@ p_spec.choices
+            or p_value -> cardinality(v_choices) is not null
+        then
+            v_expected := format(
+                'an array with up to %s of %s', cardinality(v_choices),
+                array_to_string(v_choices, ', '));
         end if;
     end case;
     if v_expected is not null then
-        raise exception '% must be %, found %', p_spec.option, v_expected, left(p_value::text, 64)
-            || case p_spec.type when 'boolean' then '; write true or false'
-                                when 'string' then '; write it in double quotes, such as "billing"'
-                                when 'choices' then format('; in JSON, write a list such as [%s]', v_choices[1]) else '' end
+        raise exception '% must be %, found %', p_spec.option, v_expected,
+            left(p_value::text, 64)
+                || case p_spec.type
+                    when 'boolean' then '; write true or false'
+                    when 'string' then '; write it in double quotes, such as "billing"'
+                    when 'choices' then format('; in JSON, write a list such as [%s]', v_choices[1])
+                    else ''
+                end
             using errcode = '22023';
     end if;
     return p_value;

@@ -7,7 +7,9 @@ returns boolean
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select exists (select from queen.queues queue,
-                               queen.label_subscriptions_of_v1(queue) as subscription
-                   where queue.name = p_queue and subscription.consumer_group = p_group);
+    select exists (
+        select
+        from queen.queues queue, queen.label_subscriptions_of_v1(queue) as subscription
+        where queue.name = p_queue and subscription.consumer_group = p_group
+    );
 $$;

@@ -8,6 +8,9 @@ returns boolean
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select exists (select from queen.queues queue, queen.log_group_v1(queue.id, p_group)
-                   where queue.name = p_queue);
+    select exists (
+        select
+        from queen.queues queue, queen.log_group_v1(queue.id, p_group)
+        where queue.name = p_queue
+    );
 $$;

@@ -8,8 +8,10 @@ returns boolean
 language sql stable
 as $$
     select exists (
-        select from queen.scope_queue_ids_v1() as queue (id),
-                    queen.group_metadata_v1(queue.id, p_group) as subscription,
-                    queen.log_group_v1(queue.id, p_group) as member
-        where member.cursors_from is not null or subscription.sought_from is not null);
+        select
+        from queen.scope_queue_ids_v1() as queue (id),
+             queen.group_metadata_v1(queue.id, p_group) as subscription,
+             queen.log_group_v1(queue.id, p_group) as member
+        where member.cursors_from is not null or subscription.sought_from is not null
+    );
 $$;

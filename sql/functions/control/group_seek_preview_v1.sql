@@ -2,31 +2,45 @@
 --
 -- Parameters: p_group, p_queue; p_partition  '' = all; p_moment  NULL = the end
 -- Returns:    the answer of a seek with dryRun, as text; NULL = no such queue or partition
--- Tables:     queues, log_catalog, log_partitions, log_segments, those of log_cursors_v1 and jobs_move_v1 (read)
+-- Tables:     queues, log_catalog, log_partitions, log_segments, those of log_cursors_v1 and
+--             jobs_move_v1 (read)
 -- Locks:      none
-create or replace function queen.group_seek_preview_v1(p_group text, p_queue text, p_partition text,
-                                                       p_moment timestamptz)
+create or replace function queen.group_seek_preview_v1(
+    p_group text, p_queue text, p_partition text, p_moment timestamptz
+)
 returns text
 language sql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with moves as materialized (
-        select m.skipped + coalesce(j.skipped, 0) as skipped, m.redelivered + coalesce(j.redelivered, 0) as redelivered,
-               greatest(queen.lease_is_live_v1(c.cursor, now())::int, j.leases) as leases, c.committed is null as is_new
+        select m.skipped + coalesce(j.skipped, 0) as skipped,
+               m.redelivered + coalesce(j.redelivered, 0) as redelivered,
+               greatest(queen.lease_is_live_v1(c.cursor, now())::int, j.leases) as leases,
+               c.committed is null as is_new
         from queen.queues q
         cross join lateral queen.log_partition_ids_v1(q.id, nullif(p_partition, '')) as k
         cross join lateral queen.log_partition_v1(k.id) as p
         left join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
-        cross join lateral (select queen.group_seek_target_v1(row(p.*), p_moment) as target offset 0) as t
+        cross join lateral (
+            select queen.group_seek_target_v1(row(p.*), p_moment) as target offset 0
+        ) as t
         cross join lateral queen.group_move_v1(row(p.*), coalesce(c.committed, -1), t.target) as m
-        left join lateral (select * from queen.jobs_move_v1(row(p.*), c.cursor, c.group_id, t.target, p_moment is null)
-                           where (c.cursor).jobs_floor is not null offset 0) as j on true
+        left join lateral (
+            select *
+            from queen.jobs_move_v1(row(p.*), c.cursor, c.group_id, t.target, p_moment is null)
+            where (c.cursor).jobs_floor is not null
+            offset 0
+        ) as j on true
         where q.name = p_queue
     )
-    select json_build_object('success', true, 'dryRun', true, 'partitions', count(*),
-                             'skipped', sum(m.skipped), 'redelivered', sum(m.redelivered),
-                             'leases', sum(m.leases),
-                             'newCursors', count(*) filter (where m.is_new))::text
+    select json_build_object(
+        'success', true,
+        'dryRun', true,
+        'partitions', count(*),
+        'skipped', sum(m.skipped),
+        'redelivered', sum(m.redelivered),
+        'leases', sum(m.leases),
+        'newCursors', count(*) filter (where m.is_new))::text
     from moves m
     having count(*) > 0;
 $$;

@@ -2,11 +2,15 @@
 --
 -- Parameters: p_partition; p_moment  NULL = the end
 -- Tables:     log_segments (read)
-create or replace function queen.group_seek_target_v1(p_partition queen.log_partitions, p_moment timestamptz)
+create or replace function queen.group_seek_target_v1(
+    p_partition queen.log_partitions, p_moment timestamptz
+)
 returns bigint
 language sql
 as $$
-    select case when p_moment is null or p_partition.last_created_at < p_moment then p_partition.last_offset
-                when p_partition.oldest_live_at >= p_moment then p_partition.log_start - 1
-                else queen.log_offset_at_v1(p_partition.id, p_moment) end;
+    select case
+        when p_moment is null or p_partition.last_created_at < p_moment then p_partition.last_offset
+        when p_partition.oldest_live_at >= p_moment then p_partition.log_start - 1
+        else queen.log_offset_at_v1(p_partition.id, p_moment)
+    end;
 $$;

@@ -1,4 +1,5 @@
--- job_queue_create_v1: creates a missing queue as a job queue, with these options as its first definition.
+-- job_queue_create_v1: creates a missing queue as a job queue, with these options as its first
+-- definition.
 -- A bare job queue counts as missing, and keeps its jobs (job_queue_is_bare_v1).
 --
 -- Parameters: p_options  as they would be stored, without nulls
@@ -14,21 +15,31 @@ declare
     v_id uuid;
     v_mode text := 'create';
 begin
-    perform from queen.queues q where q.name = p_queue and queen.job_queue_is_bare_v1(q) for update;
+    perform
+    from queen.queues q
+    where q.name = p_queue and queen.job_queue_is_bare_v1(q)
+    for update;
     if found then
         v_mode := 'replace';
     elsif exists (select from queen.queues q where q.name = p_queue) then
         return;
     end if;
     begin
-        select c.answer ->> 'queueId', c.changed, c.warnings into v_id, changed, warnings
-        from queen.configure_v2(p_queue, jsonb_build_object('mode', v_mode, 'options', c_options),
-                                p_admin => false, p_literal => true) as c;
+        select c.answer ->> 'queueId', c.changed, c.warnings
+        into v_id, changed, warnings
+        from queen.configure_v2(
+            p_queue,
+            jsonb_build_object('mode', v_mode, 'options', c_options),
+            p_admin => false,
+            p_literal => true) as c;
     exception when duplicate_object then
         return;
     end;
-    insert into queen.queue_definitions (queue_id, options) values (v_id, c_options)
-    on conflict (queue_id) do update set options = excluded.options;
+    insert into queen.queue_definitions (queue_id, options)
+    values (v_id, c_options)
+    on conflict (queue_id)
+    do update
+    set options = excluded.options;
     return next;
 end
 $$;

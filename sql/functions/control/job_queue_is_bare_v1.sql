@@ -1,4 +1,5 @@
--- job_queue_is_bare_v1: whether a job has created this job queue, and nobody has configured or read it since.
+-- job_queue_is_bare_v1: whether a job has created this job queue, and nobody has configured or read
+-- it since.
 -- To a task, such a queue counts as missing, so that its first use still sets its options.
 --
 -- Tables:     those of queue_readers_v1 (read)

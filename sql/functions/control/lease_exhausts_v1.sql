@@ -1,4 +1,5 @@
--- lease_exhausts_v1: whether the end of a group's lease uses up maxDeliveries, so that the next claim retires its message.
+-- lease_exhausts_v1: whether the end of a group's lease uses up maxDeliveries, so that the next
+-- claim retires its message.
 --
 -- Parameters: as of lease_end_v1
 -- Returns:    no row if it does not
@@ -6,12 +7,18 @@
 --             certain  false = only a pop for a single message retires it; see lease_expiries_v1
 -- Tables:     queues, log_catalog, log_partitions, log_consumers, log_jobs (read)
 -- Locks:      none
-create or replace function queen.lease_exhausts_v1(p_group text, p_queue text, p_partition text, p_ids text default '')
+create or replace function queen.lease_exhausts_v1(
+    p_group text, p_queue text, p_partition text, p_ids text default ''
+)
 returns table (outcome text, certain boolean)
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select case when q.dead_letter_queue or q.dlq_after_max_retries then 'dead_letter' else 'dropped' end, e.certain
+    select case
+               when q.dead_letter_queue or q.dlq_after_max_retries then 'dead_letter'
+               else 'dropped'
+           end,
+           e.certain
     from queen.queues q
     cross join lateral queen.lease_partitions_named_v1(q.id, p_partition) as k
     cross join lateral queen.log_partition_v1(k.id) as p
@@ -19,13 +26,23 @@ as $$
     cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as h
     cross join lateral (
         select (c.sizing).alone_upto is not null
-               or (queen.lease_expiries_v1(c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end, null)).exhausted is true as certain
-        where c.batch_end >= h.head and c.lease_conflated is not true
-          and (queen.lease_expiries_v1(c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end, 1)).exhausted
+        or (queen.lease_expiries_v1(
+                c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end,
+                null)).exhausted is true as certain
+        where c.batch_end >= h.head
+          and c.lease_conflated is not true
+          and (queen.lease_expiries_v1(
+                   c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end,
+                   1)).exhausted
         union all
-        select true from queen.jobs_in_state_v1(queen.log_group_id_v1(q.id, p_group), k.id, c.jobs_floor, 'running') as j
-        where (j."offset" = k.job) is not false and queen.change_ids_name_v1(p_ids, j)
-          and queen.job_expiries_v1(j, 'infinity') >= nullif(coalesce(q.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0)) as e
+        select true
+        from queen.jobs_in_state_v1(
+            queen.log_group_id_v1(q.id, p_group), k.id, c.jobs_floor, 'running') as j
+        where (j."offset" = k.job) is not false
+          and queen.change_ids_name_v1(p_ids, j)
+          and queen.job_expiries_v1(j, 'infinity') >= nullif(
+              coalesce(q.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0)
+    ) as e
     where q.name = p_queue and queen.change_ids_misfit_v1(p_ids, k.id, p_group, k.job) is null
     limit 1;
 $$;

@@ -1,4 +1,5 @@
--- lease_partitions_named_v1: partitions_named_v1 for the end of a lease, where the partitionId of a job may stand for the name.
+-- lease_partitions_named_v1: partitions_named_v1 for the end of a lease, where the partitionId of a
+-- job may stand for the name.
 --
 -- Returns:    job  its offset; NULL = the whole partition is meant
 -- Tables:     log_catalog (read)
@@ -7,9 +8,12 @@ create or replace function queen.lease_partitions_named_v1(p_queue_id uuid, p_na
 returns table (id uuid, job bigint)
 language sql stable
 as $$
-    select k.id, null::bigint from queen.partitions_named_v1(p_queue_id, p_name) as k (id)
+    select k.id, null::bigint
+    from queen.partitions_named_v1(p_queue_id, p_name) as k (id)
     union all
     select k.id, queen.job_offset_v1(j.id)
-    from queen.job_id_read_v1(p_name) as j (id), queen.log_catalog_v1(queen.job_partition_v1(j.id)) as k
-    where k.queue_id = p_queue_id and not exists (select from queen.log_catalog_named_v1(p_queue_id, p_name));
+    from queen.job_id_read_v1(p_name) as j (id),
+         queen.log_catalog_v1(queen.job_partition_v1(j.id)) as k
+    where k.queue_id = p_queue_id
+      and not exists (select from queen.log_catalog_named_v1(p_queue_id, p_name));
 $$;

@@ -1,27 +1,41 @@
 -- lenient_configure_v1: POST /api/v1/configure.
 --
 -- Parameters, Returns: as configure_v2
--- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the name sqs.
---             An invalid value of that option is left out with a warning. A lack of access stays an error.
+-- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the
+--             name sqs.
+--             An invalid value of that option is left out with a warning. A lack of access stays an
+--             error.
 -- Tables, Locks: those of configure_v2
 create or replace function queen.lenient_configure_v1(
-    p_queue text, p_body jsonb, p_admin boolean,
-    out answer jsonb, out warnings jsonb, out changed text[], out weakened text[])
+    p_queue text,
+    p_body jsonb,
+    p_admin boolean,
+    out answer jsonb,
+    out warnings jsonb,
+    out changed text[],
+    out weakened text[]
+)
 language plpgsql
 as $$
 declare
     v_constraint text;
     v_rest jsonb;
 begin
-    select * into answer, warnings, changed, weakened from queen.configure_v2(p_queue, p_body, p_admin);
+    select *
+    into answer, warnings, changed, weakened
+    from queen.configure_v2(p_queue, p_body, p_admin);
 exception when invalid_parameter_value then
     get stacked diagnostics v_constraint = constraint_name;
-    v_rest := case when jsonb_typeof(p_body -> 'options') = 'object' then p_body #- '{options,sqs}'
-                   else p_body - 'sqs' end;
+    v_rest := case
+        when jsonb_typeof(p_body -> 'options') = 'object' then p_body #- '{options,sqs}'
+        else p_body - 'sqs'
+    end;
     if split_part(sqlerrm, ' ', 1) <> 'sqs' or v_constraint = 'access' or v_rest = p_body then
         raise;
     end if;
-    select * into answer, warnings, changed, weakened from queen.configure_v2(p_queue, v_rest, p_admin);
+    select *
+    into answer, warnings, changed, weakened
+    from queen.configure_v2(p_queue, v_rest, p_admin);
     warnings := warnings || to_jsonb('option sqs was ignored: ' || sqlerrm);
 end
 $$;

@@ -4,5 +4,5 @@ returns boolean
 language sql stable
 as $$
     select coalesce(p_options -> 'enforce' ? p_option, queen.queue_enforces_v1(null, p_option))
-           or (p_option = 'retryDelay' and p_options @> '{"retryMode": "later"}');
+    or (p_option = 'retryDelay' and p_options @> '{"retryMode": "later"}');
 $$;

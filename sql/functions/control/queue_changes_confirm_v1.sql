@@ -9,5 +9,11 @@ language sql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     delete from queen.queue_changes c
-    where c.id = any (array(select x.id from queen.queue_changes x where x.id = any (p_ids) order by x.id for update));
+    where c.id = any (array(
+                  select x.id
+                  from queen.queue_changes x
+                  where x.id = any (p_ids)
+                  order by x.id
+                  for update
+              ));
 $$;

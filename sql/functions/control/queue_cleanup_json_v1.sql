@@ -8,7 +8,11 @@ create or replace function queen.queue_cleanup_json_v1(p_queue queen.queues, p_p
 returns json
 language sql stable
 as $$
-    select json_build_object('clearing', p_queue.cleared_before is not null, 'removedGroups', p_queue.removed_groups,
-                             'partitionsDone', least(w.passed, p_partitions), 'partitions', p_partitions)
-    from queen.log_walks w where w.queue_id = p_queue.id and w.group_id = 0;
+    select json_build_object(
+        'clearing', p_queue.cleared_before is not null,
+        'removedGroups', p_queue.removed_groups,
+        'partitionsDone', least(w.passed, p_partitions),
+        'partitions', p_partitions)
+    from queen.log_walks w
+    where w.queue_id = p_queue.id and w.group_id = 0;
 $$;

@@ -1,25 +1,46 @@
 -- queue_options_list_v1: queue_options_v1 for those who build a form from it.
 --
 -- Returns:    the answer of GET /api/v1/resources/queue-options, as text
--- Algorithm:  default is what applies when nobody sets the option, so it includes the calling host's settings.
+-- Algorithm:  default is what applies when nobody sets the option, so it includes the calling
+--             host's settings.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_options_list_v1()
 returns text
 language sql stable
 as $$
-    select json_build_object('options', json_agg(queen.json_extend_v1(
-        json_build_object(
-            'name', o.option, 'type', o.type,
-            'default', coalesce(case o.type when 'integer' then to_jsonb(setting::int)
-                                            when 'choices' then to_jsonb(array_remove(regexp_split_to_array(setting, e'[,\\s]+'), ''))
-                                            else to_jsonb(setting) end, o.unset_value, o.default_value)),
-        json_strip_nulls(json_build_object(
-            'min', o.low, 'max', o.high, 'unit', o.unit, 'pattern', o.pattern, 'choices', o.choices, 'fields', o.fields,
-            'optional', o.default_value = 'null', 'keptByReplace', o.is_kept, 'hasEffect', not o.is_unused,
-            'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
-            'needsEnforce', o.needs_enforce, 'needsOption', o.needs_option,
-            'section', o.section, 'description', o.description))) order by o.place))::text
+    select json_build_object(
+        'options', json_agg(
+            queen.json_extend_v1(
+                json_build_object(
+                    'name', o.option,
+                    'type', o.type,
+                    'default', coalesce(
+                        case o.type
+                            when 'integer' then to_jsonb(setting::int)
+                            when 'choices'
+                                then to_jsonb(
+                                    array_remove(regexp_split_to_array(setting, e'[,\\s]+'), ''))
+                            else to_jsonb(setting)
+                        end,
+                        o.unset_value, o.default_value)),
+                json_strip_nulls(
+                    json_build_object(
+                        'min', o.low,
+                        'max', o.high,
+                        'unit', o.unit,
+                        'pattern', o.pattern,
+                        'choices', o.choices,
+                        'fields', o.fields,
+                        'optional', o.default_value = 'null',
+                        'keptByReplace', o.is_kept,
+                        'hasEffect', not o.is_unused,
+                        'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
+                        'needsEnforce', o.needs_enforce,
+                        'needsOption', o.needs_option,
+                        'section', o.section,
+                        'description', o.description)))
+            order by o.place))::text
     from queen.queue_options_v1() as o, queen.host_default_v1(o.col) as setting
     where o.type <> 'object';
 $$;

@@ -8,7 +8,9 @@ returns table (digest bigint, name text, max_size bigint)
 language sql stable
 as $$
     with limited as (
-        select q.id, q.name, q.max_size from queen.queues q where queen.queue_is_limited_v1(q.max_size, q.enforce)
+        select q.id, q.name, q.max_size
+        from queen.queues q
+        where queen.queue_is_limited_v1(q.max_size, q.enforce)
     )
     select d.digest, l.name, l.max_size::bigint
     from (select coalesce(bit_xor(uuid_hash_extended(id, max_size)), 0) as digest from limited) as d

@@ -1,7 +1,10 @@
--- claim_is_restricted_v1: whether a pause or a limit applies to a group, so that claim_room_v1 must be asked. Never NULL.
+-- claim_is_restricted_v1: whether a pause or a limit applies to a group, so that claim_room_v1 must
+-- be asked. Never NULL.
 create or replace function queen.claim_is_restricted_v1(p_queue queen.queues, p_group text)
 returns boolean
 language sql immutable
 as $$
-    select (p_queue.max_concurrency > 0 or p_queue.rate_limit is not null or queen.claim_pause_v1(p_queue, p_group) is not null) is true;
+    select (p_queue.max_concurrency > 0
+            or p_queue.rate_limit is not null
+            or queen.claim_pause_v1(p_queue, p_group) is not null) is true;
 $$;

@@ -3,5 +3,8 @@ create or replace function queen.claim_pause_v1(p_queue queen.queues, p_group te
 returns text
 language sql immutable
 as $$
-    select case when p_queue.paused then 'paused' when p_group = any (p_queue.paused_groups) then 'group_paused' end;
+    select case
+        when p_queue.paused then 'paused'
+        when p_group = any (p_queue.paused_groups) then 'group_paused'
+    end;
 $$;

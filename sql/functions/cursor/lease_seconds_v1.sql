@@ -1,4 +1,5 @@
--- lease_seconds_v1: the length of a new lease: what the pop asks for, or else the queue's leaseTime.
+-- lease_seconds_v1: the length of a new lease: what the pop asks for, or else the queue's
+-- leaseTime.
 create or replace function queen.lease_seconds_v1(p_queue queen.queues, p_asked int)
 returns int
 language sql immutable

@@ -12,11 +12,19 @@ declare
     c_until_first_heartbeat constant interval := '40 seconds';
 begin
     return statement_timestamp() < coalesce(
-        (select case w.state when 'working' then w.seen_at + c_after_heartbeat
-                             else coalesce(w.stopping_at, w.seen_at) + c_after_stop end
-         from queen.workers w where w.key = p_key),
-        (select d.sent_at + c_until_first_heartbeat
-         from queen.defining_workers d where d.key = p_key),
-        '-infinity');
+            (
+                select case w.state
+                    when 'working' then w.seen_at + c_after_heartbeat
+                    else coalesce(w.stopping_at, w.seen_at) + c_after_stop
+                end
+                from queen.workers w
+                where w.key = p_key
+            ),
+            (
+                select d.sent_at + c_until_first_heartbeat
+                from queen.defining_workers d
+                where d.key = p_key
+            ),
+            '-infinity');
 end
 $$;

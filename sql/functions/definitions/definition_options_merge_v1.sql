@@ -4,7 +4,9 @@
 -- Returns:    as queues_apply_v1
 -- Tables:     queue_definitions (update), those of configure_v2
 -- Locks:      the caller holds the queue
-create or replace function queen.definition_options_merge_v1(p_queue queen.queues, p_last jsonb, p_new jsonb)
+create or replace function queen.definition_options_merge_v1(
+    p_queue queen.queues, p_last jsonb, p_new jsonb
+)
 returns table (kind text, subject text, old_value text, new_value text)
 language plpgsql
 as $$
@@ -13,8 +15,11 @@ declare
     v_result record;
 begin
     if p_last is null and queen.queue_is_read_in_order_v1(p_queue) then
-        return query select 'warning', 'its options stay as they are, because others read this ordered queue; '
-                                       'rename the task, or configure profile=jobs to end the order', null, null;
+        return query
+        select 'warning',
+               'its options stay as they are, because others read this ordered queue; '
+               'rename the task, or configure profile=jobs to end the order',
+               null, null;
         return;
     end if;
     -- Only an explicit false turns encryption off.
@@ -23,18 +28,29 @@ begin
     end if;
 
     return query
-    select 'warning', format('%1$s stays %2$s, as an operator has set it; to hand it back to the definition, '
-                             'configure %1$s=%3$s', o.option, o.stored, coalesce(o.wanted, 'null')), null, null
-    from queen.definition_options_v1(p_queue, p_last, p_new) as o where o.is_overridden;
+    select 'warning',
+           format(
+               '%1$s stays %2$s, as an operator has set it; to hand it back to the definition, '
+               'configure %1$s=%3$s',
+               o.option, o.stored, coalesce(o.wanted, 'null')),
+           null, null
+    from queen.definition_options_v1(p_queue, p_last, p_new) as o
+    where o.is_overridden;
 
-    select jsonb_object_agg(o.option, o.wanted) into v_changes
-    from queen.definition_options_v1(p_queue, p_last, p_new) as o where not o.is_overridden;
+    select jsonb_object_agg(o.option, o.wanted)
+    into v_changes
+    from queen.definition_options_v1(p_queue, p_last, p_new) as o
+    where not o.is_overridden;
     if v_changes is not null then
-        -- A queue that a push or a pop has created has other defaults, which would look like an operator's values.
+        -- A queue that a push or a pop has created has other defaults, which would look like an
+        -- operator's values.
         v_result := queen.configure_v2(
             p_queue.name,
-            jsonb_build_object('mode', case when p_queue.unconfigured then 'replace' end, 'options', v_changes),
-            p_admin => false, p_literal => true);
+            jsonb_build_object(
+                'mode', case when p_queue.unconfigured then 'replace' end,
+                'options', v_changes),
+            p_admin => false,
+            p_literal => true);
         return query select 'warning', jsonb_array_elements_text(v_result.warnings), null, null;
         if p_queue.protected and v_result.warnings <> '[]' then
             return;
@@ -42,12 +58,16 @@ begin
         return query
         select 'option', o.option, (to_jsonb(p_queue) -> o.col)::text, (to_jsonb(q) -> o.col)::text
         from queen.queue_options_v1() as o, queen.queues q
-        where q.id = p_queue.id and o.option = any (v_result.changed) order by o.place;
+        where q.id = p_queue.id and o.option = any (v_result.changed)
+        order by o.place;
         return query
-        select 'audit', array_to_string(v_result.changed, ','), array_to_string(v_result.weakened, '; '), null
+        select 'audit', array_to_string(v_result.changed, ','),
+               array_to_string(v_result.weakened, '; '),
+               null
         where v_result.changed <> '{}';
     end if;
-    update queen.queue_definitions d set options = p_new
+    update queen.queue_definitions d
+    set options = p_new
     where d.queue_id = p_queue.id and d.options is distinct from p_new;
 end
 $$;

@@ -6,7 +6,8 @@
 -- Tables:     defining_workers, those of the functions that it calls (read)
 -- Locks:      none
 create or replace function queen.definition_sender_has_ended_v1(
-    p_definition queen.queue_definitions, p_after timestamptz)
+    p_definition queen.queue_definitions, p_after timestamptz
+)
 returns boolean
 language plpgsql stable
 as $$
@@ -15,18 +16,25 @@ declare
 begin
     -- Without a worker that may have sent it, it is a script's.
     if not exists (
-        select from queen.library_workers_of_v1(p_definition.queue_id, null) as worker
-        where worker.started_at between p_definition.started_at and c_prepared_by
-          and (select named.sent_at < p_definition.started_at
-               from queen.defining_workers named where named.key = worker.key) is not true)
+            select
+            from queen.library_workers_of_v1(p_definition.queue_id, null) as worker
+            where worker.started_at between p_definition.started_at and c_prepared_by
+              and (
+                  select named.sent_at < p_definition.started_at
+                  from queen.defining_workers named
+                  where named.key = worker.key
+              ) is not true
+        )
     then
         return false;
     end if;
     -- Any live worker that has not named itself may have the same definition.
     return not exists (
-        select from queen.library_workers_of_v1(p_definition.queue_id, null) as worker
+        select
+        from queen.library_workers_of_v1(p_definition.queue_id, null) as worker
         where worker.started_at between p_after and c_prepared_by
           and (select true from queen.defining_workers named where named.key = worker.key) is null
-          and queen.defining_worker_is_live_v1(worker.key));
+          and queen.defining_worker_is_live_v1(worker.key)
+    );
 end
 $$;

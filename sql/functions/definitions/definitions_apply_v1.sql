@@ -1,18 +1,31 @@
 -- definitions_apply_v1: merges definitions into their queues, all or none (README.md).
 --
 -- Parameters: p_queues, p_options  distinct names, and a JSON object for each
---             p_worker     the id of the worker that sends them; NULL = they apply whichever workers run
+--             p_worker     the id of the worker that sends them; NULL = they apply whichever
+--                 workers run
 --             p_uptime_ms  how long that worker has run
 -- Returns:    as queues_apply_v1
--- Algorithm:  calls for one queue take turns. Otherwise one could hold a schedule that has just been created, and wait
---             for the queue, which an earlier call holds that has not seen the schedule.
+-- Algorithm:  calls for one queue take turns. Otherwise one could hold a schedule that has just
+--             been created, and wait for the queue, which an earlier call holds that has not seen
+--             the schedule.
 -- Tables:     queue_definitions (insert, update), those of the functions that it calls
--- Locks, in order: advisory locks ascending, the defined schedules by (queue, key), new queues by name,
---             the queues FOR UPDATE by id, the row of defining_workers, new schedules
-create or replace function queen.definitions_apply_v1(p_queues text[], p_options text[],
-                                                      p_schedules queen.defined_schedule[],
-                                                      p_worker text default null, p_uptime_ms bigint default 0)
-returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
+-- Locks, in order: advisory locks ascending, the defined schedules by (queue, key), new queues by
+--             name, the queues FOR UPDATE by id, the row of defining_workers, new schedules
+create or replace function queen.definitions_apply_v1(
+    p_queues text[],
+    p_options text[],
+    p_schedules queen.defined_schedule[],
+    p_worker text default null,
+    p_uptime_ms bigint default 0
+)
+returns table (
+    queue_name text,
+    kind text,
+    subject text,
+    old_value text,
+    new_value text,
+    schedule queen.schedules
+)
 language plpgsql
 as $$
 declare
@@ -27,19 +40,38 @@ declare
 begin
     perform pg_advisory_xact_lock(hashtext('queen.definitions'), l.slot)
     from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as l;
-    perform from (select n.queue collate "C", n.key collate "C" from unnest(p_schedules) as n
-                  union
-                  select q.name, jsonb_object_keys(d.schedules)
-                  from queen.queues q join queen.queue_definitions d on d.queue_id = q.id where q.name = any (p_queues)
-                  order by 1, 2) as k (queue, key),
-                 lateral (select from queen.schedules s where s.queue = k.queue and s.key = k.key for update) as l;
+    perform
+    from (
+             select n.queue collate "C", n.key collate "C"
+             from unnest(p_schedules) as n
+             union
+             select q.name, jsonb_object_keys(d.schedules)
+             from queen.queues q
+             join queen.queue_definitions d on d.queue_id = q.id
+             where q.name = any (p_queues)
+             order by 1, 2
+         ) as k (queue, key),
+         lateral (
+             select
+             from queen.schedules s
+             where s.queue = k.queue and s.key = k.key
+             for update
+         ) as l;
     return query
-    select * from queen.definitions_create_v1(p_queues, p_options, p_may_configure => true, p_locks_all => true);
+    select *
+    from queen.definitions_create_v1(
+        p_queues, p_options, p_may_configure => true, p_locks_all => true);
     -- Another call may have created one of them meanwhile.
-    perform from queen.queues q where q.name = any (p_queues) order by q.id for update;
+    perform
+    from queen.queues q
+    where q.name = any (p_queues)
+    order by q.id
+    for update;
     if p_worker is not null then
-        select named.queues into v_sent_before
-        from queen.defining_workers named where named.key = queen.worker_key_v1(p_worker);
+        select named.queues
+        into v_sent_before
+        from queen.defining_workers named
+        where named.key = queen.worker_key_v1(p_worker);
         v_worker := queen.defining_worker_add_v1(p_worker, p_uptime_ms, p_queues);
         v_replaceable := queen.definitions_replaceable_v1(v_worker, p_queues);
     end if;
@@ -49,23 +81,33 @@ begin
         if not found then
             raise serialization_failure using message = 'the queue was deleted meanwhile';
         end if;
-        select * into v_last from queen.queue_definitions d where d.queue_id = v_queue.id;
-        continue when queue_name <> all (v_replaceable) and v_last.worker is distinct from v_worker.key;
+        select *
+        into v_last
+        from queen.queue_definitions d
+        where d.queue_id = v_queue.id;
+        continue when queue_name <> all (v_replaceable)
+            and v_last.worker is distinct from v_worker.key;
         -- A worker that the broker has forgotten also seems to send its first definition.
-        v_is_start := (queue_name = any (v_sent_before) or v_last.worker = v_worker.key
-                       or v_last.started_at >= v_worker.started_at) is not true;
+        v_is_start :=
+            (queue_name = any (v_sent_before)
+             or v_last.worker = v_worker.key
+             or v_last.started_at >= v_worker.started_at) is not true;
         insert into queen.queue_definitions (queue_id, worker, started_at)
         values (v_queue.id, v_worker.key, coalesce(v_worker.started_at, clock_timestamp()))
-        on conflict (queue_id) do update set worker = excluded.worker, started_at = excluded.started_at;
+        on conflict (queue_id)
+        do update
+        set worker = excluded.worker, started_at = excluded.started_at;
         return query
         select queue_name, m.*, null::queen.schedules
         from queen.definition_options_merge_v1(
             v_queue, v_last.options,
-            queen.job_queue_options_v1() || queen.queue_file_options_v1(queue_name, v_options)) as m;
+            queen.job_queue_options_v1()
+                || queen.queue_file_options_v1(queue_name, v_options)) as m;
         return query
         select queue_name, m.kind, m.subject, null, null, m.schedule
         from queen.definition_schedules_merge_v1(
-            v_queue, v_last.schedules, array(select n from unnest(p_schedules) as n where n.queue = queue_name),
+            v_queue, v_last.schedules,
+            array(select n from unnest(p_schedules) as n where n.queue = queue_name),
             v_is_start) as m;
     end loop;
 end

@@ -1,15 +1,24 @@
 -- definitions_create_v1: creates the missing ones among the queues of some definitions.
 --
 -- Parameters: p_queues, p_options  distinct names, and a JSON object for each
---             p_may_configure      false = the caller may only push, so encryptionEnabled is the only option to be set
+--             p_may_configure      false = the caller may only push, so encryptionEnabled is the
+--                 only option to be set
 --             p_locks_all          it locks every queue that exists, not only the bare ones
 -- Returns:    as queues_apply_v1
 -- Raises:     as queue_file_options_v1, also for a queue that exists
 -- Tables:     those of job_queue_create_v1
 -- Locks, in order: new queues by name, existing ones FOR UPDATE by id
-create or replace function queen.definitions_create_v1(p_queues text[], p_options text[], p_may_configure boolean,
-                                                       p_locks_all boolean default false)
-returns table (queue_name text, kind text, subject text, old_value text, new_value text, schedule queen.schedules)
+create or replace function queen.definitions_create_v1(
+    p_queues text[], p_options text[], p_may_configure boolean, p_locks_all boolean default false
+)
+returns table (
+    queue_name text,
+    kind text,
+    subject text,
+    old_value text,
+    new_value text,
+    schedule queen.schedules
+)
 language plpgsql
 as $$
 declare
@@ -21,18 +30,27 @@ begin
         from unnest(p_queues, p_options) as u (name, options)
         order by (select q.id from queen.queues q where q.name = u.name) nulls first, u.name
     loop
-        perform from queen.queues q where p_locks_all and q.name = queue_name for update;
-        v_withheld := array(select jsonb_object_keys(v_options - 'encryptionEnabled') where not p_may_configure);
+        perform
+        from queen.queues q
+        where p_locks_all and q.name = queue_name
+        for update;
+        v_withheld := array(
+            select jsonb_object_keys(v_options - 'encryptionEnabled') where not p_may_configure
+        );
         return query
         select queue_name, r.*, '', null::text, null::queen.schedules
         from queen.job_queue_create_v1(queue_name, v_options - v_withheld) as c,
-             lateral (values ('queue', ''), ('audit', array_to_string(c.changed, ','))
-                      union all
-                      select 'warning', jsonb_array_elements_text(c.warnings)
-                      union all
-                      select 'warning', format('this token cannot set %s, so the defaults apply until a worker starts',
-                                               array_to_string(v_withheld, ', '))
-                      where v_withheld <> '{}') as r;
+             lateral (
+                 values ('queue', ''), ('audit', array_to_string(c.changed, ','))
+                 union all
+                 select 'warning', jsonb_array_elements_text(c.warnings)
+                 union all
+                 select 'warning',
+                        format(
+                            'this token cannot set %s, so the defaults apply until a worker starts',
+                            array_to_string(v_withheld, ', '))
+                 where v_withheld <> '{}'
+             ) as r;
     end loop;
 end
 $$;

@@ -6,19 +6,35 @@
 -- Tables:     queues, consumer_groups_metadata, those of job_groups_v1 (read)
 -- Locks:      none
 create or replace function queen.definitions_describe_v1(p_queues text[])
-returns table (queue_name text, kind text, subject text, old_value text, new_value text,
-               schedule queen.schedules)
+returns table (
+    queue_name text,
+    kind text,
+    subject text,
+    old_value text,
+    new_value text,
+    schedule queen.schedules
+)
 language sql volatile
 as $$
     select '', 'description',
-           coalesce(json_object_agg(queen.name_plain_v1(q.name), json_build_object(
-               'options', (select json_object_agg(o.option, c.columns -> o.col)
-                           from queen.queue_options_v1() as o where c.columns -> o.col <> 'null'),
-               'consumerGroups', array(
-                   select g.consumer_group from queen.job_groups_v1(q.id) as g
-                   left join queen.consumer_groups_metadata m
-                       on m.queue_id = q.id and m.consumer_group = g.consumer_group
-                   order by m.created_at, g.consumer_group))), '{}')::text,
+           coalesce(
+               json_object_agg(
+                   queen.name_plain_v1(q.name),
+                   json_build_object(
+                       'options', (
+                           select json_object_agg(o.option, c.columns -> o.col)
+                           from queen.queue_options_v1() as o
+                           where c.columns -> o.col <> 'null'
+                       ),
+                       'consumerGroups', array(
+                           select g.consumer_group
+                           from queen.job_groups_v1(q.id) as g
+                           left join queen.consumer_groups_metadata m
+                               on m.queue_id = q.id and m.consumer_group = g.consumer_group
+                           order by m.created_at, g.consumer_group
+                       ))),
+               '{}')::text,
            null, null, null::queen.schedules
-    from queen.queues q, to_jsonb(q) as c (columns) where q.name = any (p_queues);
+    from queen.queues q, to_jsonb(q) as c (columns)
+    where q.name = any (p_queues);
 $$;

@@ -17,9 +17,11 @@ begin
     if not found then
         return null;
     end if;
-    return to_json(array(
-        select queen.name_plain_v1(u.name)
-        from unnest(queen.definitions_replaceable_v1(v_worker, v_worker.queues)) as u (name)
-        order by 1));
+    return to_json(
+        array(
+            select queen.name_plain_v1(u.name)
+            from unnest(queen.definitions_replaceable_v1(v_worker, v_worker.queues)) as u (name)
+            order by 1
+        ));
 end
 $$;

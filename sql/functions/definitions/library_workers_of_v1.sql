@@ -3,5 +3,7 @@ create or replace function queen.library_workers_of_v1(p_queue_id uuid, p_group 
 returns setof queen.workers
 language sql stable
 as $$
-    select * from queen.workers_of_v1(p_queue_id, p_group) as w where w.kind in ('node', 'python');
+    select *
+    from queen.workers_of_v1(p_queue_id, p_group) as w
+    where w.kind in ('node', 'python');
 $$;

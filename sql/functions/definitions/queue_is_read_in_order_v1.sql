@@ -14,9 +14,14 @@ begin
     end if;
     return exists (select from queen.queue_fetches f where f.queue_id = p_queue.id)
         or exists (
-            select from queen.queue_readers_v1(p_queue.id) as g
+            select
+            from queen.queue_readers_v1(p_queue.id) as g
             where not exists (
-                select from queen.library_workers_of_v1(p_queue.id, g.consumer_group) as w
-                where p_queue.unconfigured and p_queue.created_at between w.started_at and w.seen_at));
+                      select
+                      from queen.library_workers_of_v1(p_queue.id, g.consumer_group) as w
+                      where p_queue.unconfigured
+                        and p_queue.created_at between w.started_at and w.seen_at
+                  )
+        );
 end
 $$;

@@ -9,6 +9,7 @@ as $$
 begin
     return '{"maxBytes": 16777216, "maxLength": 10000, "policy": "reject", "ttlSeconds": 0, "leaseSeconds": 30,
              "retryLimit": 5, "windowBuffer": {"ms": 0, "count": 0}}'
-           || coalesce((select d.options from queen.ephemeral_declarations d where d.name = p_name), '{}');
+        || coalesce(
+            (select d.options from queen.ephemeral_declarations d where d.name = p_name), '{}');
 end
 $$;

@@ -6,14 +6,28 @@
 --             p_max_records  per entry
 --             p_partition_ids  aligned: the partition that each offset comes from, or NULL.
 --                            Offsets start again at 0 in a later partition of the same name.
--- Returns:    for each entry in order: its segments, then a row without a blob that has its bounds and error
+-- Returns:    for each entry in order: its segments, then a row without a blob that has its bounds
+--             and error
 -- Tables:     queues, log_partitions, log_segments (read)
 -- Locks:      none
-create or replace function queen.fetch_v1(p_queues text[], p_partitions text[], p_offsets bigint[],
-                                          p_max_bytes bigint[], p_budget bigint, p_max_records int,
-                                          p_partition_ids uuid[] default null)
-returns table (base_offset bigint, created_at timestamptz, blob bytea, log_start bigint,
-               high bigint, error text, partition_id uuid)
+create or replace function queen.fetch_v1(
+    p_queues text[],
+    p_partitions text[],
+    p_offsets bigint[],
+    p_max_bytes bigint[],
+    p_budget bigint,
+    p_max_records int,
+    p_partition_ids uuid[] default null
+)
+returns table (
+    base_offset bigint,
+    created_at timestamptz,
+    blob bytea,
+    log_start bigint,
+    high bigint,
+    error text,
+    partition_id uuid
+)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_sort = off
@@ -27,18 +41,22 @@ declare
     v_bytes bigint;
 begin
     for i, v_id, log_start, high, error, v_queue_id, v_own_from in
-        select e.ord, b.* from unnest(p_queues, p_partitions) with ordinality as e (queue, partition, ord)
+        select e.ord, b.*
+        from unnest(p_queues, p_partitions) with ordinality as e (queue, partition, ord)
         cross join lateral queen.fetch_bounds_v1(e.queue, e.partition) as b
         order by e.ord
     loop
         partition_id := v_id;
         -- The entry's id must be this partition's, or that of the one whose offsets it continues.
-        if error is null and p_partition_ids[i] is not null
-           and queen.job_partition_v1(p_partition_ids[i]) is distinct from v_id
-           and not exists (select
-                           from queen.partitions_named_v1(v_queue_id, p_partitions[i]) as named (id)
-                           where v_own_from > 0
-                             and named.id = queen.job_partition_v1(p_partition_ids[i])) then
+        if error is null
+            and p_partition_ids[i] is not null
+            and queen.job_partition_v1(p_partition_ids[i]) is distinct from v_id
+            and not exists (
+                select
+                from queen.partitions_named_v1(v_queue_id, p_partitions[i]) as named (id)
+                where v_own_from > 0 and named.id = queen.job_partition_v1(p_partition_ids[i])
+            )
+        then
             error := 'PARTITION_REPLACED';
         end if;
         if error is null and p_offsets[i] not between log_start and high then
@@ -46,19 +64,28 @@ begin
         end if;
         if error is null and p_offsets[i] < high and p_budget > 0 then
             if p_offsets[i] < v_own_from then
-                select u.id into v_id from queen.partitions_named_v1(v_queue_id, 'Default') as u (id) where u.id <> v_id;
+                select u.id
+                into v_id
+                from queen.partitions_named_v1(v_queue_id, 'Default') as u (id)
+                where u.id <> v_id;
             end if;
-            select s.base_offset into v_first from queen.log_segments s
+            select s.base_offset
+            into v_first
+            from queen.log_segments s
             where s.partition_id = v_id and s.base_offset <= p_offsets[i]
-            order by s.base_offset desc limit 1;
+            order by s.base_offset desc
+            limit 1;
             v_bytes := 0;
             for base_offset, created_at, blob in
-                select s.base_offset, s.created_at, s.blob from queen.log_segments s
-                where s.partition_id = v_id and s.base_offset >= coalesce(v_first, 0)
+                select s.base_offset, s.created_at, s.blob
+                from queen.log_segments s
+                where s.partition_id = v_id
+                  and s.base_offset >= coalesce(v_first, 0)
                   and s.base_offset < p_offsets[i] + p_max_records
                 order by s.base_offset
             loop
-                exit when p_budget <= 0 or (v_bytes > 0 and v_bytes + length(blob) > p_max_bytes[i]);
+                exit when p_budget <= 0
+                    or (v_bytes > 0 and v_bytes + length(blob) > p_max_bytes[i]);
                 v_bytes := v_bytes + length(blob);
                 p_budget := p_budget - greatest(queen.log_segment_size_v1(blob), length(blob));
                 return next;

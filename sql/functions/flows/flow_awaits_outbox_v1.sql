@@ -10,13 +10,20 @@ declare
     c_first constant bigint := queen.outbox_first_id_v1();
 begin
     -- The array keeps the key in the order, so that only outbox_flow can serve it.
-    return (select true from queen.outbox b
-            where b.flow is not null and b.id >= c_first
+    return (
+            select true
+            from queen.outbox b
+            where b.flow is not null
+              and b.id >= c_first
               and (b.flow ->> 'key') collate "C" = any (array[queen.name_plain_v1(p_job.key)])
               and (not b.flow ? 'after'
-                   or p_job.due_at >= case when queen.flow_has_fixed_turn_v1(b.flow) then b.pushed_at
-                                           else b.deliver_at end)
+                   or p_job.due_at >= case
+                       when queen.flow_has_fixed_turn_v1(b.flow) then b.pushed_at
+                       else b.deliver_at
+                   end)
               and queen.name_tenant_v1(b.queue) = queen.name_tenant_v1(p_job.key)
-            order by (b.flow ->> 'key') collate "C", b.id limit 1) is not null;
+            order by (b.flow ->> 'key') collate "C", b.id
+            limit 1
+        ) is not null;
 end
 $$;

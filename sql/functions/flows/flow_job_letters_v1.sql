@@ -10,8 +10,10 @@ set enable_sort = off
 as $$
 begin
     return query
-    select d.id from queen.log_dlq d
-    where d.partition_id = p_job.partition_id and d."offset" between p_job."offset" and p_job."offset"
+    select d.id
+    from queen.log_dlq d
+    where d.partition_id = p_job.partition_id
+      and d."offset" between p_job."offset" and p_job."offset"
     order by d."offset";
 end
 $$;

@@ -1,4 +1,5 @@
--- flow_jobs_retract_v1: undoes this transaction's flow_jobs_add_v1 for jobs that have turned out to be duplicates.
+-- flow_jobs_retract_v1: undoes this transaction's flow_jobs_add_v1 for jobs that have turned out to
+-- be duplicates.
 --
 -- Parameters: p_message_ids  NULL = none
 -- Tables:     flow_jobs (update, delete)
@@ -11,9 +12,13 @@ declare
     v_failures uuid[];
 begin
     with removed as (
-        delete from queen.flow_jobs f where f.message_id = any (p_message_ids) returning f.replaces
+        delete from queen.flow_jobs f
+        where f.message_id = any (p_message_ids)
+        returning f.replaces
     )
-    select array_agg(u.id) into v_failures from removed r, unnest(r.replaces) as u (id);
+    select array_agg(u.id)
+    into v_failures
+    from removed r, unnest(r.replaces) as u (id);
     perform queen.flow_jobs_replace_v1(v_failures, p_replaced => false);
 end
 $$;

@@ -4,5 +4,5 @@ returns boolean
 language sql immutable
 as $$
     select (p_key.open, p_key.cooling, p_key.resting, p_key.delayed) = (0, 0, 0, 0)
-           and coalesce(p_key.limited_due_at, p_key.final_due_at, p_key.rests_since) is null;
+    and coalesce(p_key.limited_due_at, p_key.final_due_at, p_key.rests_since) is null;
 $$;

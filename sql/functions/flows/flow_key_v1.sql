@@ -6,5 +6,9 @@ create or replace function queen.flow_key_v1(p_key text)
 returns setof queen.flow_keys
 language sql stable
 as $$
-    select k.* from queen.flow_keys k where k.key = p_key collate "C" order by k.written_at desc limit 1;
+    select k.*
+    from queen.flow_keys k
+    where k.key = p_key collate "C"
+    order by k.written_at desc
+    limit 1;
 $$;

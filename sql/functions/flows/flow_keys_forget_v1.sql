@@ -10,8 +10,17 @@ language plpgsql strict
 as $$
 begin
     delete from queen.flow_keys k
-    where k.ctid = any (array(select (select x.ctid from queen.flow_keys x where x.key = u.key collate "C"
-                                      order by x.written_at desc limit 1) from unnest(p_keys) as u (key)))
-      and (queen.flow_key_is_idle_v1(k) and k.written_at < p_now - queen.flow_idle_time_v1() / 2) is true;
+    where k.ctid = any (array(
+                  select (
+                      select x.ctid
+                      from queen.flow_keys x
+                      where x.key = u.key collate "C"
+                      order by x.written_at desc
+                      limit 1
+                  )
+                  from unnest(p_keys) as u (key)
+              ))
+      and (queen.flow_key_is_idle_v1(k)
+           and k.written_at < p_now - queen.flow_idle_time_v1() / 2) is true;
 end
 $$;

@@ -15,8 +15,13 @@ begin
     when 'any' then
         return case when v_key.open > c_crowd then 'crowd' else 'place' end;
     when 'last' then
-        return case when p_job.message_id = (select r.message_id from queen.flow_resting_v1(v_key, p_limit => 1) as r)
-                    then 'final' else 'rest' end;
+        return case
+            when p_job.message_id = (
+                    select r.message_id from queen.flow_resting_v1(v_key, p_limit => 1) as r
+                )
+                then 'final'
+            else 'rest'
+        end;
     else
         return 'rest';
     end case;

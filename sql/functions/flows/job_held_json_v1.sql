@@ -1,4 +1,5 @@
--- job_held_json_v1: the member `held` of a queue's counts, as an object; NULL if it has no held job.
+-- job_held_json_v1: the member `held` of a queue's counts, as an object; NULL if it has no held
+-- job.
 --
 -- Tables, Locks: those of job_held_v1
 create or replace function queen.job_held_json_v1(p_queue text)

@@ -1,4 +1,5 @@
--- job_dying_v1: the rows that an ack under retryMode "later" has left for job_dead_letters_v1, as [{"off","hash"}]; NULL = none.
+-- job_dying_v1: the rows that an ack under retryMode "later" has left for job_dead_letters_v1, as
+-- [{"off","hash"}]; NULL = none.
 --
 -- Tables:     log_jobs (read)
 -- Locks:      none
@@ -7,7 +8,12 @@ returns jsonb
 language plpgsql stable
 as $$
 begin
-    return (select jsonb_agg(jsonb_build_object('off', j."offset", 'hash', encode(j.hash, 'hex')) order by j."offset")
-            from queen.jobs_leased_v1(p_worker) as j where j.partition_id = p_partition_id);
+    return (
+        select jsonb_agg(
+            jsonb_build_object('off', j."offset", 'hash', encode(j.hash, 'hex'))
+            order by j."offset")
+        from queen.jobs_leased_v1(p_worker) as j
+        where j.partition_id = p_partition_id
+    );
 end
 $$;

@@ -8,10 +8,15 @@
 -- Tables:     log_jobs (insert), log_consumers (update), log_groups, log_segments (read), those of
 --             job_position_v1, log_txns_between_v1, jobs_front_v1 and job_cursor_settle_v1
 -- Locks:      the caller holds the cursor
-create or replace function queen.job_nack_open_v1(p_queue queen.queues,
-                                                  p_cursor queen.log_consumers, p_group_id bigint,
-                                                  p_offsets bigint[], p_hashes bytea[],
-                                                  p_statuses text[], p_delays_ms bigint[])
+create or replace function queen.job_nack_open_v1(
+    p_queue queen.queues,
+    p_cursor queen.log_consumers,
+    p_group_id bigint,
+    p_offsets bigint[],
+    p_hashes bytea[],
+    p_statuses text[],
+    p_delays_ms bigint[]
+)
 returns queen.log_consumers
 language plpgsql
 as $$
@@ -28,14 +33,18 @@ begin
     -- Find the last such job whose id is right, or no longer on record.
     v_at := queen.job_position_v1(
         (select own from queen.log_groups as own where own.id = p_group_id), c_id, c_now);
-    select max(item.place) into v_upto
-    from unnest(p_offsets, p_hashes, p_statuses, p_delays_ms)
-         as item (place, hash, status, delay_ms)
+    select max(item.place)
+    into v_upto
+    from unnest(p_offsets, p_hashes, p_statuses, p_delays_ms) as item (
+        place, hash, status, delay_ms)
     where (item.status = 'failed' or item.status = 'retry' and item.delay_ms is not null)
       and item.place between v_at.committed + 1 and least(v_at.last, v_at.committed + c_reach)
       and not exists (select from queen.job_row_v1(p_group_id, c_id, item.place))
-      and not exists (select from queen.log_txns_between_v1(c_id, item.place, item.place) as known
-                      where known.hash <> item.hash);
+      and not exists (
+          select
+          from queen.log_txns_between_v1(c_id, item.place, item.place) as known
+          where known.hash <> item.hash
+      );
     if v_upto is null then
         return p_cursor;
     end if;
@@ -44,25 +53,32 @@ begin
     v_front := queen.jobs_front_v1(p_cursor, p_group_id, c_now);
     insert into queen.log_jobs (group_id, partition_id, "offset", due_at, hash, created_at)
     select p_group_id, c_id, place,
-           case when segment.created_at + c_delay > c_now then segment.created_at + c_delay
-                else v_front end,
+           case
+               when segment.created_at + c_delay > c_now then segment.created_at + c_delay
+               else v_front
+           end,
            known.hash, segment.created_at
     from generate_series(v_at.committed + 1, v_upto) as job (place)
     full join queen.log_txns_between_v1(c_id, v_at.committed + 1, v_upto) as known using (place)
     cross join lateral queen.log_head_v1(c_id, place) as segment
-    on conflict do nothing;
+    on conflict
+    do nothing;
     get diagnostics v_opened = row_count;
 
     -- Move the cursor past them.
     update queen.log_consumers as cursor
-    set committed = v_upto, total_consumed = cursor.total_consumed + v_opened,
+    set committed = v_upto,
+        total_consumed = cursor.total_consumed + v_opened,
         last_change = nextval('queen.log_cursor_changes'),
         shelved = queen.log_unshelve_v1(row(cursor.*))
-    where cursor.partition_id = c_id and cursor.consumer_group = p_cursor.consumer_group
+    where cursor.partition_id = c_id
+      and cursor.consumer_group = p_cursor.consumer_group
       and cursor.generation = p_cursor.generation;
     perform queen.retry_tallies_void_v1(p_group_id);
     perform queen.job_cursor_settle_v1(c_id, p_cursor.consumer_group, p_group_id, v_front);
-    select * into p_cursor from queen.log_cursor_v1(c_id, p_cursor.consumer_group);
+    select *
+    into p_cursor
+    from queen.log_cursor_v1(c_id, p_cursor.consumer_group);
     return p_cursor;
 end
 $$;

@@ -13,10 +13,15 @@ declare
 begin
     update queen.log_jobs j
     set due_at = queen.lease_renew_at_v1(c_now, j.renews) + make_interval(secs => j.renews)
-    where j.ctid = any (array(select x.ctid from queen.log_jobs x
-                              where x.worker_id = any (p_workers) and x.leased_at is not null
-                                and (x.due_at >= c_now) is true and queen.job_renews_v1(x, c_now)
-                              for no key update skip locked));
+    where j.ctid = any (array(
+                  select x.ctid
+                  from queen.log_jobs x
+                  where x.worker_id = any (p_workers)
+                    and x.leased_at is not null
+                    and (x.due_at >= c_now) is true
+                    and queen.job_renews_v1(x, c_now)
+                  for no key update skip locked
+              ));
     return true;
 end
 $$;

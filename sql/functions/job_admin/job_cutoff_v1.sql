@@ -11,7 +11,9 @@ as $$
 declare
     c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);
 begin
-    return case when p_state in ('scheduled', 'held') then queen.job_number_v1(clock_timestamp())
-                else coalesce((select p.last_offset from queen.log_partition_v1(c_jobs) as p), -1) end;
+    return case
+        when p_state in ('scheduled', 'held') then queen.job_number_v1(clock_timestamp())
+        else coalesce((select p.last_offset from queen.log_partition_v1(c_jobs) as p), -1)
+    end;
 end
 $$;

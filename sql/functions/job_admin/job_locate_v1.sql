@@ -1,13 +1,25 @@
--- job_locate_v1: job_find_v1, but also among the jobs of which only a record is left (job_history/README.md).
+-- job_locate_v1: job_find_v1, but also among the jobs of which only a record is left
+-- (job_history/README.md).
 --
 -- Parameters: p_records  not used, but 0.7.0 passes it
 --             p_scanned  the worker has searched the segments without hashes in vain
--- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter or a cancelled timer may be earlier.
+-- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter or a
+--             cancelled timer may be earlier.
 -- Tables:     job_attempts, queues, log_dlq, cancelled_timers, those of job_find_v1 (read)
 -- Locks:      none
-create or replace function queen.job_locate_v1(p_group queen.log_groups, p_txn bytea, p_key text, p_hash bytea, p_partition text,
-                                               p_offset bigint, p_records boolean, p_scanned boolean default false,
-                                               out source text, out id uuid, out number bigint)
+create or replace function queen.job_locate_v1(
+    p_group queen.log_groups,
+    p_txn bytea,
+    p_key text,
+    p_hash bytea,
+    p_partition text,
+    p_offset bigint,
+    p_records boolean,
+    p_scanned boolean default false,
+    out source text,
+    out id uuid,
+    out number bigint
+)
 language plpgsql stable
 as $$
 declare
@@ -18,23 +30,37 @@ declare
     v_after timestamptz;
     v_offset bigint;
 begin
-    select f.* into source, id, number from queen.job_find_v1(p_group, p_txn, p_key, p_hash, p_partition, p_offset) as f
+    select f.*
+    into source, id, number
+    from queen.job_find_v1(p_group, p_txn, p_key, p_hash, p_partition, p_offset) as f
     where not (p_scanned and f.source = 'unhashed');
     if p_partition not in ('', 'Default') or source in ('log', 'timer', 'unhashed') then
         return;
     elsif source = 'letter' then
         v_after := (select d.created_at from queen.log_dlq d where d.id = job_locate_v1.id);
     elsif source = 'cancelled' then
-        v_after := (select t.cancelled_at from queen.cancelled_timers t where t.queue_id = p_group.queue_id and t.message_id = job_locate_v1.id);
+        v_after := (
+            select t.cancelled_at
+            from queen.cancelled_timers t
+            where t.queue_id = p_group.queue_id and t.message_id = job_locate_v1.id
+        );
     end if;
     select * into v_queue from queen.queues q where q.id = p_group.queue_id;
     v_jobs := queen.job_partition_of_v1(p_group.queue_id);
-    select max(r."offset") into v_offset
-    from (select a."offset" from queen.job_attempts a where p_offset is null and a.hash = c_hash and (a.group_id = p_group.id) is true
-          union all -- a job that was cancelled after its hash was purged may have none
-          select p_offset from queen.job_entries_v1(p_group.id, v_jobs, p_offset) as e having bool_or(e.hash = c_hash) is not false) as o
+    select max(r."offset")
+    into v_offset
+    from (
+        select a."offset"
+        from queen.job_attempts a
+        where p_offset is null and a.hash = c_hash and (a.group_id = p_group.id) is true
+        union all -- a job that was cancelled after its hash was purged may have none
+        select p_offset
+        from queen.job_entries_v1(p_group.id, v_jobs, p_offset) as e
+        having bool_or(e.hash = c_hash) is not false
+    ) as o
     cross join lateral queen.job_record_v1(v_queue, p_group.id, v_jobs, o."offset", c_now) as r
-    where (r.created_at <= v_after) is not true and o."offset" < (select p.first from queen.job_position_v1(p_group, v_jobs, c_now) as p);
+    where (r.created_at <= v_after) is not true
+      and o."offset" < (select p.first from queen.job_position_v1(p_group, v_jobs, c_now) as p);
     if v_offset is not null then
         select 'log', v_jobs, v_offset into source, id, number;
     end if;

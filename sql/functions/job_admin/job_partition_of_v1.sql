@@ -7,6 +7,8 @@ returns uuid
 language plpgsql stable
 as $$
 begin
-    return (select k.id from queen.log_catalog_named_v1(p_queue_id, queen.job_partition_name_v1()) as k);
+    return (
+        select k.id from queen.log_catalog_named_v1(p_queue_id, queen.job_partition_name_v1()) as k
+    );
 end
 $$;

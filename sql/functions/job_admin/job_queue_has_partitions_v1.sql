@@ -7,5 +7,9 @@ returns boolean
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select exists (select from queen.log_catalog k where k.queue_id = p_queue_id and queen.partition_label_v1(k.name) <> 'Default');
+    select exists (
+        select
+        from queen.log_catalog k
+        where k.queue_id = p_queue_id and queen.partition_label_v1(k.name) <> 'Default'
+    );
 $$;

@@ -3,8 +3,9 @@
 -- Returns:    how many there were
 -- Tables:     log_jobs (update), those of job_cursor_settle_v1
 -- Locks:      those of job_rows_lock_v1
-create or replace function queen.job_run_v1(p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[],
-                                            p_at timestamptz default null)
+create or replace function queen.job_run_v1(
+    p_group queen.log_groups, p_partition_id uuid, p_offsets bigint[], p_at timestamptz default null
+)
 returns bigint
 language plpgsql
 as $$
@@ -18,12 +19,14 @@ begin
     end if;
     v_now := clock_timestamp();
     p_at := greatest(p_at, v_now - interval '1 microsecond');
-    update queen.log_jobs j set due_at = p_at
+    update queen.log_jobs j
+    set due_at = p_at
     where j.ctid = any (c_tids) and queen.job_state_v1(j, v_now) = 'retrying';
     get diagnostics v_rows = row_count;
     if v_rows > 0 then
         perform queen.retry_tallies_void_v1(p_group.id);
-        perform queen.job_cursor_settle_v1(p_partition_id, p_group.consumer_group, p_group.id, p_at);
+        perform queen.job_cursor_settle_v1(
+            p_partition_id, p_group.consumer_group, p_group.id, p_at);
     end if;
     return v_rows;
 end

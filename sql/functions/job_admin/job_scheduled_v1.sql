@@ -7,5 +7,7 @@ returns bigint
 language sql stable
 set enable_sort = off set enable_incremental_sort = off
 as $$
-    select count(*) from queen.queues q, queen.timers_scheduled_v1(q.name) as t where q.id = p_queue_id;
+    select count(*)
+    from queen.queues q, queen.timers_scheduled_v1(q.name) as t
+    where q.id = p_queue_id;
 $$;

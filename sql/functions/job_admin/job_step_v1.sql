@@ -1,14 +1,28 @@
--- job_step_v1: one step of cancelling or running all jobs in a state. Dead ones have job_letters_v1.
+-- job_step_v1: one step of cancelling or running all jobs in a state. Dead ones have
+-- job_letters_v1.
 --
--- Parameters: p_action .. p_state  as of job_change_v1; p_id, p_number  where the step before has ended; NULL = none
+-- Parameters: p_action .. p_state  as of job_change_v1; p_id, p_number  where the step before has
+--                 ended; NULL = none
 --             p_began  of job_cutoff_v1, at a dry run or the first step; NULL = now
 -- Returns:    changed, fired  as of job_change_v1
 --             id, number  where it has ended; NULL = it was the last
--- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed after p_began is
---             left alone, so that the steps end. The jobs that delayedProcessing holds get steps of their own, after the timers.
+-- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed
+--             after p_began is left alone, so that the steps end. The jobs that delayedProcessing
+--             holds get steps of their own, after the timers.
 -- Tables, Locks: those of job_places_v1, job_change_v1 and job_cursor_pass_v1
-create or replace function queen.job_step_v1(p_action text, p_queue_id uuid, p_group text, p_state text, p_id uuid, p_number bigint,
-                                             inout p_began bigint, out changed bigint, out fired bigint, out id uuid, out number bigint)
+create or replace function queen.job_step_v1(
+    p_action text,
+    p_queue_id uuid,
+    p_group text,
+    p_state text,
+    p_id uuid,
+    p_number bigint,
+    inout p_began bigint,
+    out changed bigint,
+    out fired bigint,
+    out id uuid,
+    out number bigint
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -17,44 +31,74 @@ as $$
 declare
     c_step constant int := 1000;
     c_jobs constant uuid := queen.job_partition_of_v1(p_queue_id);
-    c_source constant text := case when p_state in ('scheduled', 'held') and (p_id = c_jobs) is not true
-                                   then 'timer' else 'log' end;
-    c_delayed constant boolean := p_state = 'scheduled' and p_action = 'cancel' and queen.job_due_upto_v1(p_queue_id, c_jobs, now()) is not null
-                                  and queen.job_delayed_cancels_v1(p_queue_id, p_group);
+    c_source constant text := case
+        when p_state in ('scheduled', 'held') and (p_id = c_jobs) is not true then 'timer'
+        else 'log'
+    end;
+    c_delayed constant boolean :=
+        p_state = 'scheduled'
+        and p_action = 'cancel'
+        and queen.job_due_upto_v1(p_queue_id, c_jobs, now()) is not null
+        and queen.job_delayed_cancels_v1(p_queue_id, p_group);
     v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     v_last bigint; -- of the job partition at p_began
     v_places record;
 begin
     p_began := least(p_began, queen.job_cutoff_v1(p_queue_id, p_state));
-    v_last := case when p_state = 'scheduled' then queen.log_offset_at_v1(c_jobs, queen.job_time_v1(p_began)) else p_began end;
+    v_last := case
+        when p_state = 'scheduled' then queen.log_offset_at_v1(c_jobs, queen.job_time_v1(p_began))
+        else p_began
+    end;
     if p_group is null and p_state = 'ready' and p_id is null then
-        perform queen.jobs_early_check_v1(least(v_last, queen.job_due_upto_v1(p_queue_id, c_jobs, now())) - p.first + 1)
+        perform queen.jobs_early_check_v1(
+            least(v_last, queen.job_due_upto_v1(p_queue_id, c_jobs, now())) - p.first + 1)
         from queen.job_position_v1(v_group, c_jobs, now()) as p;
     elsif p_group is null and c_delayed and p_id is null then
-        perform queen.jobs_early_check_v1(v_last - greatest(queen.job_due_upto_v1(p_queue_id, c_jobs, now()), p.first - 1))
+        perform queen.jobs_early_check_v1(
+            v_last - greatest(queen.job_due_upto_v1(p_queue_id, c_jobs, now()), p.first - 1))
         from queen.job_position_v1(v_group, c_jobs, now()) as p;
     end if;
-    select count(*) as seen, array_agg(p.id order by p.ord) filter (where w.wanted) as ids,
+    select count(*) as seen,
+           array_agg(p.id order by p.ord) filter (where w.wanted) as ids,
            array_agg(p.number order by p.ord) filter (where w.wanted) as numbers,
-           (array_agg(p.id order by p.ord desc))[1] as id, (array_agg(p.number order by p.ord desc))[1] as number,
+           (array_agg(p.id order by p.ord desc))[1] as id,
+           (array_agg(p.number order by p.ord desc))[1] as number,
            max(p.number) filter (where w.wanted and p.id = c_jobs) as upto
     into v_places
-    from queen.job_places_v1(v_group, p_state, c_source, p_id, p_number, c_step, clock_timestamp()) with ordinality as p (source, id, number, ord)
+    from queen.job_places_v1(v_group, p_state, c_source, p_id, p_number, c_step, clock_timestamp())
+        with ordinality as p (source, id, number, ord)
     cross join lateral (
-        select case when c_source = 'timer'
-                    then (select t.created_at <= queen.job_time_v1(p_began) from queen.job_timer_v1(p_queue_id, p.id, p.number) as t)
-                    when p.id = c_jobs then p.number <= v_last
-                    else exists (select from queen.job_row_v1(v_group.id, p.id, p.number)) end as wanted
-        offset 0) as w
+        select case
+            when c_source = 'timer'
+                then (
+                    select t.created_at <= queen.job_time_v1(p_began)
+                    from queen.job_timer_v1(p_queue_id, p.id, p.number) as t
+                )
+            when p.id = c_jobs then p.number <= v_last
+            else exists (select from queen.job_row_v1(v_group.id, p.id, p.number))
+        end as wanted
+        offset 0
+    ) as w
     where p.source = c_source and (p_state <> 'scheduled' or c_source = 'timer' or p.id = c_jobs);
-    select c.* into changed, fired
-    from queen.job_change_v1(p_action, p_queue_id, p_group, p_state, c_source, coalesce(v_places.ids, '{}'), v_places.numbers) as c;
-    if p_state <> 'retrying' and changed > 0 and v_places.upto is not null and queen.job_cursor_is_v1(c_jobs, p_group) then
-        perform queen.job_cursor_pass_v1(queen.job_group_v1(p_queue_id, p_group), c_jobs, v_places.upto);
+    select c.*
+    into changed, fired
+    from queen.job_change_v1(
+        p_action, p_queue_id, p_group, p_state, c_source, coalesce(v_places.ids, '{}'),
+        v_places.numbers) as c;
+    if p_state <> 'retrying'
+        and changed > 0
+        and v_places.upto is not null
+        and queen.job_cursor_is_v1(c_jobs, p_group)
+    then
+        perform queen.job_cursor_pass_v1(
+            queen.job_group_v1(p_queue_id, p_group), c_jobs, v_places.upto);
     end if;
     if v_places.seen = c_step then
         id := v_places.id;
-        number := case when id = c_jobs and v_places.number >= v_last then 1::bigint << 62 else v_places.number end;
+        number := case
+            when id = c_jobs and v_places.number >= v_last then 1::bigint << 62
+            else v_places.number
+        end;
     elsif c_source = 'timer' and c_delayed then
         select c_jobs, -1 into id, number;
     end if;

@@ -3,8 +3,9 @@
 -- Parameters: p_state  scheduled, held, or waiting for both; the others as of job_places_v1
 -- Tables:     queues, log_timers (read)
 -- Locks:      none
-create or replace function queen.job_timer_places_v1(p_queue_id uuid, p_state text, p_id uuid, p_number bigint,
-                                                     p_limit int, p_partition text)
+create or replace function queen.job_timer_places_v1(
+    p_queue_id uuid, p_state text, p_id uuid, p_number bigint, p_limit int, p_partition text
+)
 returns table (id uuid, due timestamptz)
 language plpgsql stable
 set enable_sort = off set enable_incremental_sort = off
@@ -21,16 +22,22 @@ begin
         where p_partition in ('', 'Default');
     elsif p_state = 'scheduled' and queen.timers_are_sparse_v1(c_queue) then
         return query
-        select t.message_id, t.deliver_at from queen.timers_scheduled_v1(c_queue) as t
+        select t.message_id, t.deliver_at
+        from queen.timers_scheduled_v1(c_queue) as t
         where (t.deliver_at, t.message_id) > (c_at, c_id) and p_partition in ('', t.partition)
-        order by t.deliver_at, t.message_id limit p_limit;
+        order by t.deliver_at, t.message_id
+        limit p_limit;
     else
         return query
-        select t.message_id, t.deliver_at from queen.log_timers t
-        where t.queue = c_queue and t.deliver_at <= 'infinity' and (t.deliver_at, t.message_id) > (c_at, c_id)
+        select t.message_id, t.deliver_at
+        from queen.log_timers t
+        where t.queue = c_queue
+          and t.deliver_at <= 'infinity'
+          and (t.deliver_at, t.message_id) > (c_at, c_id)
           and p_partition in ('', t.partition)
           and (p_state = 'waiting' or not queen.timer_is_held_v1(t.visible_at, t.deliver_at))
-        order by t.deliver_at, t.message_id limit p_limit;
+        order by t.deliver_at, t.message_id
+        limit p_limit;
     end if;
 end
 $$;

@@ -2,18 +2,37 @@
 --
 -- Parameters: p_queue, p_group  as of job_queue_v1; p_txn .. p_offset  as of job_find_v1
 --             source, id, number  the job's place at the last look; source '' = it has none yet
---             p_from, p_since  as of job_arrival_v1, the latter as in a place; -1 and NULL at the first look
---             followed  the group of the last look; '' = there was none; NULL = this is the first look
+--             p_from, p_since  as of job_arrival_v1, the latter as in a place; -1 and NULL at the
+--                 first look
+--             followed  the group of the last look; '' = there was none; NULL = this is the first
+--             look
 --             p_records  as of job_get_v1
--- Returns:    ended  the call should answer, or search the segments if source is 'unhashed'; partition  of a job in the log
--- Algorithm:  only the first look searches the whole queue. An id can be used again, so the others follow that job.
---             They also keep their group when the queue gets another, or take the first one that it gets.
+-- Returns:    ended  the call should answer, or search the segments if source is 'unhashed';
+--             partition  of a job in the log
+-- Algorithm:  only the first look searches the whole queue. An id can be used again, so the others
+--             follow that job.
+--             They also keep their group when the queue gets another, or take the first one that it
+--             gets.
 -- Tables:     log_timers, cancelled_timers (read), those of the functions called
 -- Locks:      none
-create or replace function queen.job_wait_v1(p_queue text, p_group text, p_txn bytea, p_key text, p_hash bytea, p_partition text,
-                                             p_offset bigint, inout source text, inout id uuid, inout number bigint, inout p_from bigint,
-                                             inout p_since bigint default null, inout followed text default null,
-                                             p_records boolean default false, out ended boolean, out partition text)
+create or replace function queen.job_wait_v1(
+    p_queue text,
+    p_group text,
+    p_txn bytea,
+    p_key text,
+    p_hash bytea,
+    p_partition text,
+    p_offset bigint,
+    inout source text,
+    inout id uuid,
+    inout number bigint,
+    inout p_from bigint,
+    inout p_since bigint default null,
+    inout followed text default null,
+    p_records boolean default false,
+    out ended boolean,
+    out partition text
+)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -28,8 +47,11 @@ declare
 begin
     select * into v_queue from queen.job_queue_v1(p_queue, p_group);
     if v_queue.obstacle = 'several_groups' and followed is not null then
-        select null, g.consumer_group into v_queue.obstacle, v_queue.consumer_group
-        from queen.job_groups_v1(v_queue.id) as g order by g.consumer_group <> followed, g.id limit 1;
+        select null, g.consumer_group
+        into v_queue.obstacle, v_queue.consumer_group
+        from queen.job_groups_v1(v_queue.id) as g
+        order by g.consumer_group <> followed, g.id
+        limit 1;
     end if;
     followed := coalesce(v_queue.consumer_group, '');
     p_since := queen.job_number_v1(statement_timestamp());
@@ -39,26 +61,50 @@ begin
     end if;
     v_group := queen.job_group_v1(v_queue.id, v_queue.consumer_group);
     if source <> '' then
-        select s.state, s.partition into v_state, partition from queen.job_status_v1(v_group, source, id, number, clock_timestamp()) as s;
+        select s.state, s.partition
+        into v_state, partition
+        from queen.job_status_v1(v_group, source, id, number, clock_timestamp()) as s;
     end if;
     if source <> 'log' then
-        v_new := queen.job_arrival_v1(v_queue.id, p_hash, p_partition, p_offset, case when v_state is null then p_from else -1 end, c_since);
+        v_new := queen.job_arrival_v1(
+            v_queue.id, p_hash, p_partition, p_offset,
+            case when v_state is null then p_from else -1 end,
+            c_since);
         if v_new.id is not null then
             select 'log', v_new.id, v_new.number into source, id, number;
-        elsif v_state is null and (p_from < 0 or source = 'timer' or p_offset is null and (
-                  exists (select from queen.log_timers t where t.queue = p_queue collate "C" and t.timer_key = p_key collate "C" and t.txn = p_txn)
-                  or exists (select from queen.cancelled_timers t
-                             where t.hash = p_hash and (t.queue_id = v_queue.id and p_partition in ('', t.partition)) is true))) then
+        elsif v_state is null
+            and (p_from < 0
+                 or source = 'timer'
+                 or p_offset is null
+                 and (exists (
+                          select
+                          from queen.log_timers t
+                          where t.queue = p_queue collate "C"
+                            and t.timer_key = p_key collate "C"
+                            and t.txn = p_txn
+                      )
+                      or exists (
+                          select
+                          from queen.cancelled_timers t
+                          where t.hash = p_hash
+                            and (t.queue_id = v_queue.id
+                                 and p_partition in ('', t.partition)) is true
+                      )))
+        then
             ended := source = 'timer'; -- unless it has moved, it was deleted
-            select coalesce(f.source, ''), coalesce(f.id, id), coalesce(f.number, 0) into source, id, number
-            from queen.job_locate_v1(v_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records) as f;
+            select coalesce(f.source, ''), coalesce(f.id, id), coalesce(f.number, 0)
+            into source, id, number
+            from queen.job_locate_v1(
+                v_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records) as f;
         end if;
         p_from := v_new.p_from;
         if source in ('', 'unhashed') then
             ended := ended or source = 'unhashed';
             return;
         end if;
-        select s.state, s.partition into v_state, partition from queen.job_status_v1(v_group, source, id, number, clock_timestamp()) as s;
+        select s.state, s.partition
+        into v_state, partition
+        from queen.job_status_v1(v_group, source, id, number, clock_timestamp()) as s;
         source := case when source = 'timer' and v_state = 'cancelled' then v_state else source end;
     end if;
     ended := (v_state in ('scheduled', 'held', 'ready', 'running', 'retrying')) is not true;

@@ -1,4 +1,5 @@
--- jobs_returned_v1: a group's rows of a transaction id, but for those in their first delivery, which no index has by hash.
+-- jobs_returned_v1: a group's rows of a transaction id, but for those in their first delivery,
+-- which no index has by hash.
 --
 -- Tables:     log_jobs (read)
 -- Locks:      none
@@ -6,7 +7,10 @@ create or replace function queen.jobs_returned_v1(p_group_id bigint, p_hash byte
 returns setof queen.log_jobs
 language sql stable
 as $$
-    select j.* from queen.log_jobs j
-    where j.hash = p_hash and (coalesce(j.ended_at, j.copied_at) is not null or j.attempts <> 1) and (j.group_id = p_group_id) is true
+    select j.*
+    from queen.log_jobs j
+    where j.hash = p_hash
+      and (coalesce(j.ended_at, j.copied_at) is not null or j.attempts <> 1)
+      and (j.group_id = p_group_id) is true
     offset 0;
 $$;

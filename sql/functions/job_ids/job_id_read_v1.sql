@@ -1,4 +1,5 @@
--- job_id_read_v1: the partitionId of a job that a client sends in place of a partition's name; NULL = the text is none.
+-- job_id_read_v1: the partitionId of a job that a client sends in place of a partition's name; NULL
+-- = the text is none.
 create or replace function queen.job_id_read_v1(p_text text)
 returns uuid
 language plpgsql immutable

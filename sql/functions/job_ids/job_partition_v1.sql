@@ -1,4 +1,5 @@
--- job_partition_v1: the stored partition that a client's partitionId means. Only the id of a job differs from it.
+-- job_partition_v1: the stored partition that a client's partitionId means. Only the id of a job
+-- differs from it.
 create or replace function queen.job_partition_v1(p_id uuid)
 returns uuid
 language sql immutable

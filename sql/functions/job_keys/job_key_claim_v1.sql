@@ -1,15 +1,25 @@
--- job_key_claim_v1: points a key to a job that is about to be stored, unless another one can stand for it.
+-- job_key_claim_v1: points a key to a job that is about to be stored, unless another one can stand
+-- for it.
 --
 -- Parameters: p_patient  a job that may be on its way counts too
 -- Returns:    the row of that other job; NULL = the job must be stored
 -- Raises:     55P03 for a job on its way
--- Algorithm:  a job that loses the key, but can still stand for pushes with another time, is kept in a row of its own.
---             Claims that follow each other without a job share one wait. Once nobody waits, a job on its way keeps the key,
---             or else the claims of a busy key would displace each other before any of their jobs is stored.
+-- Algorithm:  a job that loses the key, but can still stand for pushes with another time, is kept
+--             in a row of its own.
+--             Claims that follow each other without a job share one wait. Once nobody waits, a job
+--             on its way keeps the key, or else the claims of a busy key would displace each other
+--             before any of their jobs is stored.
 -- Tables:     job_keys (insert, update, delete), those of job_key_state_v1
 -- Locks:      the key's row of job_keys; then its kept rows, never waiting
-create or replace function queen.job_key_claim_v1(p_queue text, p_key bytea, p_hash bytea, p_txn bytea, p_message_id uuid,
-                                                  p_due_at timestamptz, p_patient boolean)
+create or replace function queen.job_key_claim_v1(
+    p_queue text,
+    p_key bytea,
+    p_hash bytea,
+    p_txn bytea,
+    p_message_id uuid,
+    p_due_at timestamptz,
+    p_patient boolean
+)
 returns queen.job_keys
 language plpgsql
 as $$
@@ -27,10 +37,14 @@ begin
     loop
         v_old := queen.job_key_lock_v1(c_digest);
         exit when v_old.digest is not null;
-        insert into queen.job_keys as k (digest, queue, hash, txn, message_id, claimed_at, due_at, check_at)
+        insert into queen.job_keys as k (
+            digest, queue, hash, txn, message_id, claimed_at, due_at, check_at)
         values (c_digest, p_queue, p_hash, p_txn, p_message_id, clock_timestamp(), p_due_at,
                 now() + interval '1 minute')
-        on conflict do nothing returning k.generation into v_generation;
+        on conflict
+        do nothing
+        returning k.generation
+        into v_generation;
         continue when not found;
         -- A row that was made and claimed again since the look-up causes no conflict.
         exit when queen.job_key_row_v1(c_digest, p_below => v_generation) is null;
@@ -45,17 +59,31 @@ begin
         end if;
     end if;
     for v_kept in
-        select * from queen.job_keys k where k.kept_for = c_digest and k.kept_due_at <= v_due_at order by k.kept_due_at desc limit c_most_kept
+        select *
+        from queen.job_keys k
+        where k.kept_for = c_digest and k.kept_due_at <= v_due_at
+        order by k.kept_due_at desc
+        limit c_most_kept
     loop
         case queen.job_key_state_v1(v_kept, v_due_at)
         when 'waiting' then
             update queen.job_keys k
-            set hash = v_kept.hash, txn = v_kept.txn, message_id = v_kept.message_id, claimed_at = v_kept.claimed_at, due_at = v_kept.due_at
-            where k.digest = c_digest and k.generation = v_generation
-              and v_old.digest is null; -- the new row must not point to a job that will not come
+            set hash = v_kept.hash,
+                txn = v_kept.txn,
+                message_id = v_kept.message_id,
+                claimed_at = v_kept.claimed_at,
+                due_at = v_kept.due_at
+            -- the new row must not point to a job that will not come
+            where k.digest = c_digest and k.generation = v_generation and v_old.digest is null;
             return v_kept;
         when 'passed' then
-            delete from queen.job_keys k where k.ctid = (select x.ctid from queen.job_keys x where x.digest = v_kept.digest for update skip locked);
+            delete from queen.job_keys k
+            where k.ctid = (
+                      select x.ctid
+                      from queen.job_keys x
+                      where x.digest = v_kept.digest
+                      for update skip locked
+                  );
         else
             null;
         end case;
@@ -63,20 +91,37 @@ begin
     if v_old.digest is null then
         return null;
     elsif v_state = 'apart' or (v_state = 'missing' and v_old.due_at > v_due_at) then
-        insert into queen.job_keys (digest, kept_for, queue, hash, txn, message_id, claimed_at, due_at, kept_due_at, check_at)
-        values (substr(sha256(c_digest || uuid_send(v_old.message_id)), 1, 16), c_digest, p_queue, v_old.hash, v_old.txn, v_old.message_id,
-                v_old.claimed_at, v_old.due_at, v_old.due_at, now() + interval '1 minute')
-        on conflict do nothing;
+        insert into queen.job_keys (
+            digest, kept_for, queue, hash, txn, message_id, claimed_at, due_at, kept_due_at,
+            check_at)
+        values (substr(sha256(c_digest || uuid_send(v_old.message_id)), 1, 16),
+                c_digest, p_queue, v_old.hash, v_old.txn, v_old.message_id, v_old.claimed_at,
+                v_old.due_at, v_old.due_at, now() + interval '1 minute')
+        on conflict
+        do nothing;
     elsif v_state = 'missing' and v_old.claimed_at > clock_timestamp() - 2 * c_wait then
-        v_awaited_since := greatest(coalesce(v_old.awaited_since, v_old.claimed_at), clock_timestamp() - 2 * c_wait); -- never -infinity
-        if p_patient and v_old.hash <> p_hash and clock_timestamp() between v_awaited_since and v_awaited_since + c_wait then
+        v_awaited_since := greatest(
+            -- never -infinity
+            coalesce(v_old.awaited_since, v_old.claimed_at), clock_timestamp() - 2 * c_wait);
+        if p_patient
+            and v_old.hash <> p_hash
+            and clock_timestamp() between v_awaited_since and v_awaited_since + c_wait
+        then
             raise lock_not_available;
-        elsif p_patient and v_old.awaited_since > '-infinity' and v_old.claimed_at > clock_timestamp() - c_wait then
+        elsif p_patient
+            and v_old.awaited_since > '-infinity'
+            and v_old.claimed_at > clock_timestamp() - c_wait
+        then
             return null;
         end if;
     end if;
     update queen.job_keys k
-    set hash = p_hash, txn = p_txn, message_id = p_message_id, claimed_at = clock_timestamp(), due_at = p_due_at, awaited_since = v_awaited_since,
+    set hash = p_hash,
+        txn = p_txn,
+        message_id = p_message_id,
+        claimed_at = clock_timestamp(),
+        due_at = p_due_at,
+        awaited_since = v_awaited_since,
         generation = queen.generation_now_v1()
     where k.digest = c_digest and k.generation = v_old.generation;
     return null;

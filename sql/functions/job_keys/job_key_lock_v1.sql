@@ -8,6 +8,13 @@ language plpgsql
 set enable_sort = off
 as $$
 begin
-    return (select k from queen.job_keys k where k.digest = p_digest order by k.generation desc limit 1 for update);
+    return (
+        select k
+        from queen.job_keys k
+        where k.digest = p_digest
+        order by k.generation desc
+        limit 1
+        for update
+    );
 end
 $$;

@@ -10,7 +10,12 @@ language plpgsql stable
 set enable_sort = off
 as $$
 begin
-    return (select k from queen.job_keys k where k.digest = p_digest and (k.generation >= p_below) is not true
-            order by k.generation desc limit 1);
+    return (
+        select k
+        from queen.job_keys k
+        where k.digest = p_digest and (k.generation >= p_below) is not true
+        order by k.generation desc
+        limit 1
+    );
 end
 $$;

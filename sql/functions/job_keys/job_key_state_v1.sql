@@ -1,11 +1,15 @@
--- job_key_state_v1: whether the job that a key points to can stand for a push that is due at p_due_at.
+-- job_key_state_v1: whether the job that a key points to can stand for a push that is due at
+-- p_due_at.
 --
 -- Returns:    waiting  it can, because it will start in every group and is due in time
---             apart    it will start in every group, but can only stand for a push with another time
+--             apart    it will start in every group, but can only stand for a push with another
+--             time
 --             missing  it is not stored
 --             passed   it can stand for no push
--- Algorithm:  an age limit counts from the job's entry into the log. The job must leave a push nine tenths of that limit.
--- Tables:     queues, log_timers, cancelled_timers, log_segments, those of push_receipt_v1, log_txn_find_v1 and job_status_v1 (read)
+-- Algorithm:  an age limit counts from the job's entry into the log. The job must leave a push nine
+--             tenths of that limit.
+-- Tables:     queues, log_timers, cancelled_timers, log_segments, those of push_receipt_v1,
+--             log_txn_find_v1 and job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_key_state_v1(p_key queen.job_keys, p_due_at timestamptz)
 returns text
@@ -19,35 +23,71 @@ declare
     v_at timestamptz;
     v_offset bigint;
 begin
-    select q.id, queen.job_age_limit_v1(q) / 10 into v_queue_id, v_slack from queen.queues q where q.name = p_key.queue;
+    select q.id, queen.job_age_limit_v1(q) / 10
+    into v_queue_id, v_slack
+    from queen.queues q
+    where q.name = p_key.queue;
     -- Another push may have used the id. A timer that was set again has a new message id.
-    select t.visible_at into v_at from queen.log_timers_pushed_v1(p_key.queue, p_key.hash) as t
-    where t.partition = 'Default' and (t.message_id = p_key.message_id or t.updated_at > t.created_at);
-    if found then -- a delay counts from a moment after its claim
-        return case when p_due_at > greatest(v_at, c_now) + v_slack then 'apart'
-                    when v_at <= p_due_at or (p_key.due_at <= p_due_at and v_at < p_key.due_at + interval '1 second') then 'waiting'
-                    else 'apart' end;
+    select t.visible_at
+    into v_at
+    from queen.log_timers_pushed_v1(p_key.queue, p_key.hash) as t
+    where t.partition = 'Default'
+      and (t.message_id = p_key.message_id or t.updated_at > t.created_at);
+    if found
+    then -- a delay counts from a moment after its claim
+        return case
+            when p_due_at > greatest(v_at, c_now) + v_slack then 'apart'
+            when v_at <= p_due_at
+                or (p_key.due_at <= p_due_at and v_at < p_key.due_at + interval '1 second')
+                then 'waiting'
+            else 'apart'
+        end;
     end if;
     v_jobs := queen.job_partition_of_v1(v_queue_id);
-    select f.found into v_offset
-    from queen.log_txn_find_v1(v_jobs, array[p_key.hash], queen.log_offset_at_v1(v_jobs, p_key.due_at) + 1, null, null) as f;
-    if not found and p_key.due_at > p_key.claimed_at then -- it may have been run before its time
-        select queen.push_fired_offset_v1(v_jobs, p_key.hash, r.fired_at) into v_offset
-        from queen.push_receipt_v1(p_key.queue, queen.push_digest_v1('Default', convert_from(p_key.txn, 'UTF8')), c_now) as r
+    select f.found
+    into v_offset
+    from queen.log_txn_find_v1(
+        v_jobs, array[p_key.hash],
+        queen.log_offset_at_v1(v_jobs, p_key.due_at) + 1,
+        null, null) as f;
+    if not found and p_key.due_at > p_key.claimed_at
+    then -- it may have been run before its time
+        select queen.push_fired_offset_v1(v_jobs, p_key.hash, r.fired_at)
+        into v_offset
+        from queen.push_receipt_v1(
+            p_key.queue,
+            queen.push_digest_v1('Default', convert_from(p_key.txn, 'UTF8')),
+            c_now) as r
         where r.message_id = p_key.message_id;
     end if;
     if v_offset is null then
-        return case when exists (select from queen.cancelled_timers t where t.queue_id = v_queue_id and t.message_id = p_key.message_id)
-                    then 'passed' else 'missing' end;
+        return case
+            when exists (
+                    select
+                    from queen.cancelled_timers t
+                    where t.queue_id = v_queue_id and t.message_id = p_key.message_id
+                )
+                then 'passed'
+            else 'missing'
+        end;
     end if;
     if v_slack is not null then
-        select h.created_at into v_at from queen.log_head_v1(v_jobs, v_offset) as h;
+        select h.created_at
+        into v_at
+        from queen.log_head_v1(v_jobs, v_offset) as h;
     end if;
-    return (select case when not bool_and((s.state in ('ready', 'scheduled') and s.attempts = 0) is true) or c_now > v_at + v_slack then 'passed'
-                        when p_due_at > v_at + v_slack then 'apart'
-                        else 'waiting' end
-            from (select) as one
-            left join queen.job_groups_v1(v_queue_id) as g on true
-            cross join lateral queen.job_status_v1(queen.job_group_v1(v_queue_id, g.consumer_group), 'log', v_jobs, v_offset, c_now) as s);
+    return (
+        select case
+            when not bool_and((s.state in ('ready', 'scheduled') and s.attempts = 0) is true)
+                or c_now > v_at + v_slack
+                then 'passed'
+            when p_due_at > v_at + v_slack then 'apart'
+            else 'waiting'
+        end
+        from (select) as one
+        left join queen.job_groups_v1(v_queue_id) as g on true
+        cross join lateral queen.job_status_v1(
+            queen.job_group_v1(v_queue_id, g.consumer_group), 'log', v_jobs, v_offset, c_now) as s
+    );
 end
 $$;

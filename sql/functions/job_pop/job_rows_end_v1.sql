@@ -2,7 +2,9 @@
 --
 -- Tables:     log_jobs (read)
 -- Locks:      none
-create or replace function queen.job_rows_end_v1(p_group_id bigint, p_partition_id uuid, p_from bigint)
+create or replace function queen.job_rows_end_v1(
+    p_group_id bigint, p_partition_id uuid, p_from bigint
+)
 returns bigint
 language plpgsql stable
 as $$

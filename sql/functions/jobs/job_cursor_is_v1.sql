@@ -11,9 +11,15 @@ begin
     if queen.job_partition_is_v1(p_partition_id) is not true then
         return false;
     end if;
-    return not queen.job_group_is_ordered_v1(p_group, (
-        select m.conflation or g.keeps_state
-        from queen.consumer_groups_metadata m left join lateral queen.log_group_v1(m.queue_id, m.consumer_group) as g on true
-        where m.queue_id = (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k) and m.consumer_group = p_group));
+    return not queen.job_group_is_ordered_v1(
+            p_group,
+            (
+                select m.conflation or g.keeps_state
+                from queen.consumer_groups_metadata m
+                left join lateral queen.log_group_v1(m.queue_id, m.consumer_group) as g on true
+                where m.queue_id
+                          = (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k)
+                  and m.consumer_group = p_group
+            ));
 end
 $$;

@@ -7,8 +7,15 @@ returns bytea
 language plpgsql stable
 as $$
 begin
-    return (select case when p_offset <= t.end_offset then substr(t.hashes, 16 * (p_offset - t.base_offset)::int + 1, 16) end
-            from queen.log_txns t where t.partition_id = p_partition_id and t.base_offset <= p_offset
-            order by t.base_offset desc limit 1);
+    return (
+        select case
+            when p_offset <= t.end_offset
+                then substr(t.hashes, 16 * (p_offset - t.base_offset)::int + 1, 16)
+        end
+        from queen.log_txns t
+        where t.partition_id = p_partition_id and t.base_offset <= p_offset
+        order by t.base_offset desc
+        limit 1
+    );
 end
 $$;

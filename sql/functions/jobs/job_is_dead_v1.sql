@@ -6,13 +6,19 @@
 create or replace function queen.job_is_dead_v1(p_partition_id uuid, p_group text, p_offset bigint)
 returns boolean
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off
-set enable_sort = off
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
 as $$
 begin
-    return exists (select from (select d.consumer_group from queen.log_dlq d
-                                where d.partition_id = p_partition_id and d."offset" between p_offset and p_offset
-                                order by d."offset" offset 0) as l
-                   where l.consumer_group = p_group);
+    return exists (
+        select
+        from (
+            select d.consumer_group
+            from queen.log_dlq d
+            where d.partition_id = p_partition_id and d."offset" between p_offset and p_offset
+            order by d."offset"
+            offset 0
+        ) as l
+        where l.consumer_group = p_group
+    );
 end
 $$;

@@ -1,4 +1,5 @@
--- job_letters_are_rewound_v1: whether any queue has a rewound dead letter. Acks ask this first, because it reads one index page.
+-- job_letters_are_rewound_v1: whether any queue has a rewound dead letter. Acks ask this first,
+-- because it reads one index page.
 --
 -- Tables:     log_dlq (read)
 -- Locks:      none
@@ -7,6 +8,12 @@ returns boolean
 language plpgsql stable
 as $$
 begin
-    return (select d.rewound_for from queen.log_dlq d where d.rewound_for is not null order by d.rewound_for limit 1) is not null;
+    return (
+            select d.rewound_for
+            from queen.log_dlq d
+            where d.rewound_for is not null
+            order by d.rewound_for
+            limit 1
+        ) is not null;
 end
 $$;

@@ -8,6 +8,11 @@ language sql stable
 as $$
     select j.*
     from queen.log_catalog_v1(queen.job_partition_v1(p_id)) as k
-    cross join lateral (select x.id from queen.log_groups x where x.queue_id = k.queue_id and x.consumer_group = p_group limit 1) as g
+    cross join lateral (
+        select x.id
+        from queen.log_groups x
+        where x.queue_id = k.queue_id and x.consumer_group = p_group
+        limit 1
+    ) as g
     cross join lateral queen.job_row_v1(g.id, k.id, queen.job_offset_v1(p_id)) as j;
 $$;

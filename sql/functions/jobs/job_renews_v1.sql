@@ -1,4 +1,5 @@
--- job_renews_v1: whether an ack of this row is to renew the other rows of its lease (lease_renew_at_v1). Never NULL.
+-- job_renews_v1: whether an ack of this row is to renew the other rows of its lease
+-- (lease_renew_at_v1). Never NULL.
 create or replace function queen.job_renews_v1(p_job queen.log_jobs, p_now timestamptz)
 returns boolean
 language sql stable

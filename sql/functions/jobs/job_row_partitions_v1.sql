@@ -7,11 +7,25 @@ returns setof uuid
 language sql stable
 as $$
     with recursive found (id) as (
-        (select j.partition_id from queen.log_jobs j where j.group_id = p_group_id order by j.partition_id limit 1)
+        (
+            select j.partition_id
+            from queen.log_jobs j
+            where j.group_id = p_group_id
+            order by j.partition_id
+            limit 1
+        )
         union all
-        select (select j.partition_id from queen.log_jobs j where j.group_id = p_group_id and j.partition_id > f.id
-                order by j.partition_id limit 1)
-        from found f where f.id is not null
+        select (
+            select j.partition_id
+            from queen.log_jobs j
+            where j.group_id = p_group_id and j.partition_id > f.id
+            order by j.partition_id
+            limit 1
+        )
+        from found f
+        where f.id is not null
     )
-    select f.id from found f where f.id is not null;
+    select f.id
+    from found f
+    where f.id is not null;
 $$;

@@ -1,4 +1,5 @@
--- job_row_v1: one row of log_jobs. The limit keeps a caller's conditions from choosing another index.
+-- job_row_v1: one row of log_jobs. The limit keeps a caller's conditions from choosing another
+-- index.
 --
 -- Tables:     log_jobs (read)
 -- Locks:      none
@@ -6,5 +7,8 @@ create or replace function queen.job_row_v1(p_group_id bigint, p_partition_id uu
 returns setof queen.log_jobs
 language sql stable
 as $$
-    select j.* from queen.log_jobs j where j.group_id = p_group_id and j.partition_id = p_partition_id and j."offset" = p_offset limit 1;
+    select j.*
+    from queen.log_jobs j
+    where j.group_id = p_group_id and j.partition_id = p_partition_id and j."offset" = p_offset
+    limit 1;
 $$;

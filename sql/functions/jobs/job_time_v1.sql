@@ -3,5 +3,6 @@ create or replace function queen.job_time_v1(p_number bigint)
 returns timestamptz
 language sql stable
 as $$
-    select timestamptz 'epoch' + (p_number / 1000000) * interval '1 second' + (p_number % 1000000) * interval '1 microsecond';
+    select timestamptz 'epoch' + (p_number / 1000000) * interval '1 second'
+        + (p_number % 1000000) * interval '1 microsecond';
 $$;

@@ -8,6 +8,8 @@ language plpgsql stable
 as $$
 begin
     return (queen.spread_in_effect_v1(p_queue.spread, p_queue.lease_scope) < 0) is true
-        or exists (select from queen.log_catalog_named_v1(p_queue.id, queen.job_partition_name_v1()));
+        or exists (
+            select from queen.log_catalog_named_v1(p_queue.id, queen.job_partition_name_v1())
+        );
 end
 $$;

@@ -2,7 +2,9 @@
 --
 -- Tables:     none
 -- Locks:      none
-create or replace function queen.kv_is_live_v1(p_deleted boolean, p_expires_at timestamptz, p_now timestamptz)
+create or replace function queen.kv_is_live_v1(
+    p_deleted boolean, p_expires_at timestamptz, p_now timestamptz
+)
 returns boolean
 language sql immutable
 as $$

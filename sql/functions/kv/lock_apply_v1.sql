@@ -16,7 +16,11 @@ declare
     c_op constant text := p_op ->> 'op';
     c_name constant text := p_op ->> 'name';
     c_token constant bigint := p_op ->> 'token';
-    c_verdict constant text := case c_op when 'acquire' then 'acquired' when 'renew' then 'renewed' else 'released' end;
+    c_verdict constant text := case c_op
+        when 'acquire' then 'acquired'
+        when 'renew' then 'renewed'
+        else 'released'
+    end;
     v_owner text := coalesce((p_op -> 'owner')::text, 'null');
     v_slot int := p_op -> 'slot';
     v_permit record;
@@ -25,47 +29,76 @@ declare
     v_reason text := 'lost';
 begin
     if c_op = 'get' then
-        return (select format('"held":%s,"holders":[%s]', (count(*) > 0)::text, string_agg(
-                    format('{"slot":%s,"owner":%s,"token":%s,"since":%s,"expiresAt":%s,"renewedAt":%s}',
-                           p.slot, p.owner, p.token, queen.time_text_v1(p.since), queen.time_text_v1(p.expires_at),
-                           queen.time_text_v1(p.renewed_at)), ',' order by p.slot))
-                from queen.lock_permits_v1(c_ns, c_name, c_now) as p);
+        return (
+            select format(
+                '"held":%s,"holders":[%s]', (count(*) > 0)::text,
+                string_agg(
+                    format(
+                        '{"slot":%s,"owner":%s,"token":%s,"since":%s,"expiresAt":%s,"renewedAt":%s}',
+                        p.slot, p.owner, p.token, queen.time_text_v1(p.since),
+                        queen.time_text_v1(p.expires_at), queen.time_text_v1(p.renewed_at)),
+                    ',' order by p.slot))
+            from queen.lock_permits_v1(c_ns, c_name, c_now) as p
+        );
     elsif c_op = 'acquire' then
-        select * into v_slot, v_token, v_already, v_reason
-        from queen.lock_acquire_v1(c_ns, c_name, v_owner, (p_op -> 'limit')::int, (p_op -> 'ttlSeconds')::bigint,
-                                   queen.lock_owner_wait_v1(c_ns, c_name, v_owner));
+        select *
+        into v_slot, v_token, v_already, v_reason
+        from queen.lock_acquire_v1(
+            c_ns, c_name, v_owner, (p_op -> 'limit')::int, (p_op -> 'ttlSeconds')::bigint,
+            queen.lock_owner_wait_v1(c_ns, c_name, v_owner));
     else
-        select p.slot, p.owner, k.key into v_permit
+        select p.slot, p.owner, k.key
+        into v_permit
         from queen.lock_permits_v1(c_ns, c_name, c_now) as p
         cross join lateral queen.kv_row_v1(c_ns, c_name || '#' || p.slot) as k
-        where p.slot = coalesce(v_slot, p.slot) and v_owner in ('null', p.owner)
+        where p.slot = coalesce(v_slot, p.slot)
+          and v_owner in ('null', p.owner)
           and (c_token in (k.version, k.renewed_from)
-               or (select c_token = any (x.renewed_via) from queen.kv x where x.ctid = k.place));
+               or (
+                   select c_token = any (x.renewed_via)
+                   from queen.kv x
+                   where x.ctid = k.place
+               ));
         v_slot := coalesce(v_slot, v_permit.slot, 0);
         if found and c_op = 'renew' then
-            v_token := queen.lock_renew_v1(c_ns, v_permit.key, v_permit.owner, c_token, (p_op -> 'ttlSeconds')::bigint,
-                                           queen.lock_owner_wait_v1(c_ns, c_name, v_permit.owner));
+            v_token := queen.lock_renew_v1(
+                c_ns, v_permit.key, v_permit.owner, c_token, (p_op -> 'ttlSeconds')::bigint,
+                queen.lock_owner_wait_v1(c_ns, c_name, v_permit.owner));
         elsif found then
-            select w.version into v_token
+            select w.version
+            into v_token
             from queen.lock_permit_of_v1(c_ns, v_permit.key, c_token, false) as k,
-                 queen.kv_write_v1(jsonb_build_object('op', 'delete', 'ns', c_ns, 'key', k.key, 'expect', k.version),
-                                   null, c_now) as w
+                 queen.kv_write_v1(
+                     jsonb_build_object(
+                         'op', 'delete',
+                         'ns', c_ns,
+                         'key', k.key,
+                         'expect', k.version),
+                     null, c_now) as w
             where w.applied;
         end if;
     end if;
 
     if v_token is null then
         perform queen.await_standby_v1();
-        return format('"%s":false,"reason":"%s"%s,"holders":[%s]', c_verdict, v_reason,
-                      case when c_op <> 'acquire' then ',"slot":' || v_slot end,
-                      (select string_agg(format('{"slot":%s,"owner":%s}', p.slot, p.owner), ',' order by p.slot)
-                       from queen.lock_permits_v1(c_ns, c_name, c_now) as p));
+        return format(
+            '"%s":false,"reason":"%s"%s,"holders":[%s]',
+            c_verdict, v_reason,
+            case when c_op <> 'acquire' then ',"slot":' || v_slot end,
+            (
+                select string_agg(
+                    format('{"slot":%s,"owner":%s}', p.slot, p.owner), ',' order by p.slot)
+                from queen.lock_permits_v1(c_ns, c_name, c_now) as p
+            ));
     end if;
     return concat(
         format('"%s":true,"slot":%s', c_verdict, v_slot),
-        case when c_op <> 'release' then
-            format(',"token":%1$s,"guard":{"op":"check","ns":"%2$s","key":%3$s,"expect":%1$s,"required":true}',
-                   v_token, c_plain_ns, to_json(c_name || '#' || v_slot)) end,
+        case
+            when c_op <> 'release'
+                then format(
+                    ',"token":%1$s,"guard":{"op":"check","ns":"%2$s","key":%3$s,"expect":%1$s,"required":true}',
+                    v_token, c_plain_ns, to_json(c_name || '#' || v_slot))
+        end,
         case when c_op = 'acquire' then ',"owner":' || v_owner end,
         case when v_already then ',"already":true' end);
 end

@@ -1,9 +1,12 @@
--- dlq_delete_v1: deletes dead letters. In a queue with jobs, each leaves a cancelled row, or its job would count as completed.
+-- dlq_delete_v1: deletes dead letters. In a queue with jobs, each leaves a cancelled row, or its
+-- job would count as completed.
 --
 -- Parameters: p_reason  of those rows
 -- Returns:    how many it has deleted
--- Algorithm:  no row is needed if the message is gone, if the group has another dead letter of it, or if the letter is rewound.
--- Tables:     log_dlq (delete), log_jobs (insert, update), log_consumers (update), queues, log_groups, those of job_position_v1 (read)
+-- Algorithm:  no row is needed if the message is gone, if the group has another dead letter of it,
+--             or if the letter is rewound.
+-- Tables:     log_dlq (delete), log_jobs (insert, update), log_consumers (update), queues,
+--             log_groups, those of job_position_v1 (read)
 -- Locks, in order: the dead letters; their cancelled rows; cursors without a floor SKIP LOCKED
 create or replace function queen.dlq_delete_v1(p_ids uuid[], p_reason text)
 returns bigint
@@ -19,36 +22,65 @@ declare
 begin
     for v_letters in
         with gone as (
-            delete from queen.log_dlq d where d.id = any (p_ids) and queen.storage_pace_v1(pg_column_size(d.payload))
-            returning d.queue_id, d.partition_id, d.consumer_group, d."offset", d.error, d.retry_count, d.attempts, d.rewound_for, d.lease_id
+            delete from queen.log_dlq d
+            where d.id = any (p_ids) and queen.storage_pace_v1(pg_column_size(d.payload))
+            returning d.queue_id, d.partition_id, d.consumer_group, d."offset", d.error,
+                      d.retry_count, d.attempts, d.rewound_for, d.lease_id
         )
-        select d.queue_id, d.partition_id, d.consumer_group, array_agg(case when d.rewound_for is null then d."offset" end) as offsets,
-               array_agg(d.error) as errors, array_agg(d.lease_id) as leases,
+        select d.queue_id, d.partition_id, d.consumer_group,
+               array_agg(case when d.rewound_for is null then d."offset" end) as offsets,
+               array_agg(d.error) as errors,
+               array_agg(d.lease_id) as leases,
                array_agg(coalesce(d.attempts, d.retry_count + 1)) as attempts
-        from gone d group by d.queue_id, d.partition_id, d.consumer_group
+        from gone d
+        group by d.queue_id, d.partition_id, d.consumer_group
     loop
         v_total := v_total + cardinality(v_letters.offsets);
-        select g.* into v_group from queen.queues q, queen.log_group_v1(q.id, v_letters.consumer_group) as g
+        select g.*
+        into v_group
+        from queen.queues q, queen.log_group_v1(q.id, v_letters.consumer_group) as g
         where q.id = v_letters.queue_id
-          and (queen.job_partition_is_v1(v_letters.partition_id) or queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0);
+          and (queen.job_partition_is_v1(v_letters.partition_id)
+               or queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0);
         continue when not found;
         v_at := queen.job_position_v1(v_group, v_letters.partition_id, now());
-        insert into queen.log_jobs as x (group_id, partition_id, "offset", due_at, ended_at, attempts, last_error, reason, expiries, worker_id)
-        select distinct on (u.off) v_group.id, v_letters.partition_id, u.off, 'infinity', clock_timestamp(), u.attempts, u.error, p_reason,
-               (u.lease is not null)::int, nullif(u.lease, '') -- for job_late_success_v1
-        from unnest(v_letters.offsets, v_letters.errors, v_letters.attempts, v_letters.leases) as u (off, error, attempts, lease)
+        insert into queen.log_jobs as x (
+            group_id, partition_id, "offset", due_at, ended_at, attempts, last_error, reason,
+            expiries, worker_id)
+        select distinct on (u.off) v_group.id, v_letters.partition_id, u.off, 'infinity',
+                        clock_timestamp(), u.attempts, u.error, p_reason,
+                        (u.lease is not null)::int,
+                        nullif(u.lease, '') -- for job_late_success_v1
+        from unnest(
+            v_letters.offsets, v_letters.errors, v_letters.attempts, v_letters.leases) as u (
+            off, error, attempts, lease)
         left join lateral queen.job_row_v1(v_group.id, v_letters.partition_id, u.off) as j on true
-        where case when j.due_at is null then u.off between v_at.first and (v_at.cursor).committed else j.due_at = 'infinity' end
+        where case
+                  when j.due_at is null then u.off between v_at.first and (v_at.cursor).committed
+                  else j.due_at = 'infinity'
+              end
           and not queen.job_is_dead_v1(v_letters.partition_id, v_letters.consumer_group, u.off)
-        on conflict (group_id, partition_id, "offset") do update
-        set ended_at = excluded.ended_at, last_error = excluded.last_error, reason = excluded.reason, expiries = excluded.expiries,
+        on conflict (group_id, partition_id, "offset")
+        do update
+        set ended_at = excluded.ended_at,
+            last_error = excluded.last_error,
+            reason = excluded.reason,
+            expiries = excluded.expiries,
             worker_id = excluded.worker_id
         where x.due_at = 'infinity' and x.ended_at is null;
         if found and (v_at.cursor).jobs_floor is null then
-            update queen.log_consumers c set jobs_floor = least(c.jobs_floor, 'infinity')
-            where c.ctid = (select x.ctid from queen.log_consumers x
-                            where x.ctid = (select r.place from queen.log_cursor_row_v1(v_letters.partition_id, v_letters.consumer_group) as r)
-                            for update skip locked);
+            update queen.log_consumers c
+            set jobs_floor = least(c.jobs_floor, 'infinity')
+            where c.ctid = (
+                      select x.ctid
+                      from queen.log_consumers x
+                      where x.ctid = (
+                                select r.place
+                                from queen.log_cursor_row_v1(
+                                    v_letters.partition_id, v_letters.consumer_group) as r
+                            )
+                      for update skip locked
+                  );
         end if;
     end loop;
     return v_total;

@@ -1,7 +1,8 @@
 -- dlq_of_address_v1: the dead letters of a message, in all groups.
 --
 -- Parameters: p_partition_id, p_txn  its address. The id of a job also gives the offset.
--- Algorithm:  the range and its order select the index log_dlq_address, whatever the statistics say.
+-- Algorithm:  the range and its order select the index log_dlq_address, whatever the statistics
+--             say.
 -- Tables:     log_dlq (read)
 -- Locks:      none
 create or replace function queen.dlq_of_address_v1(p_partition_id uuid, p_txn bytea)
@@ -15,7 +16,8 @@ begin
     from queen.log_dlq d
     where d.partition_id = queen.job_partition_v1(p_partition_id)
       and sha256(d.transaction_id) between sha256(p_txn) and sha256(p_txn)
-      and d.transaction_id = p_txn and (d."offset" = queen.job_offset_v1(p_partition_id)) is not false
+      and d.transaction_id = p_txn
+      and (d."offset" = queen.job_offset_v1(p_partition_id)) is not false
     order by sha256(d.transaction_id);
 end
 $$;

@@ -12,8 +12,11 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
     return exists (
-        select from queen.log_dlq letter, queen.log_partition_v1(letter.partition_id) as part
-        where letter.id = p_id and (letter.payload is null and letter.created_at is null) is true
-          and letter."offset" < part.log_start);
+        select
+        from queen.log_dlq letter, queen.log_partition_v1(letter.partition_id) as part
+        where letter.id = p_id
+          and (letter.payload is null and letter.created_at is null) is true
+          and letter."offset" < part.log_start
+    );
 end
 $$;

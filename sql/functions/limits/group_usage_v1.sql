@@ -7,9 +7,14 @@ returns queen.group_usage
 language plpgsql stable
 as $$
 begin
-    return coalesce((select u from queen.group_usage u
-                     where u.queue_id = p_queue_id and u.consumer_group = p_group
-                     order by u.generation desc limit 1),
-                    row(p_queue_id, p_group, 0, '{}', null, '{}', '{}', 0, 0)::queen.group_usage);
+    return coalesce(
+        (
+            select u
+            from queen.group_usage u
+            where u.queue_id = p_queue_id and u.consumer_group = p_group
+            order by u.generation desc
+            limit 1
+        ),
+        row(p_queue_id, p_group, 0, '{}', null, '{}', '{}', 0, 0)::queen.group_usage);
 end
 $$;

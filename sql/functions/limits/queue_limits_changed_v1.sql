@@ -9,12 +9,20 @@ as $$
 begin
     if new.max_concurrency > 0 and coalesce(old.max_concurrency, 0) = 0 then
         -- Every count under an earlier cap is outdated, even if the clock was set back since.
-        new.capped_at := greatest(clock_timestamp(), (select max(u.counted_at) from queen.group_usage u where u.queue_id = new.id));
+        new.capped_at := greatest(
+            clock_timestamp(),
+            (
+                select max(u.counted_at)
+                from queen.group_usage u
+                where u.queue_id = new.id
+            ));
     end if;
     if (old.paused and new.paused is not true)
-       or not old.paused_groups <@ coalesce(new.paused_groups, '{}')
-       or (old.max_concurrency > 0 and coalesce(new.max_concurrency, 0) not between 1 and old.max_concurrency)
-       or (old.rate_limit is not null and new.rate_limit is distinct from old.rate_limit) then
+        or not old.paused_groups <@ coalesce(new.paused_groups, '{}')
+        or (old.max_concurrency > 0
+            and coalesce(new.max_concurrency, 0) not between 1 and old.max_concurrency)
+        or (old.rate_limit is not null and new.rate_limit is distinct from old.rate_limit)
+    then
         new.reopened_at := clock_timestamp();
     end if;
     return new;

@@ -8,10 +8,14 @@ returns json
 language plpgsql stable
 as $$
 begin
-    return (select json_build_object('expiredUnread', loss.messages,
-                                     'lastExpiredAt', queen.time_text_v1(loss.lost_at)::json)
-            from queen.group_losses loss
-            where loss.queue_id = p_queue_id and loss.messages > 0
-              and loss.group_id = (select queen.log_group_id_v1(p_queue_id, p_group)));
+    return (
+        select json_build_object(
+            'expiredUnread', loss.messages,
+            'lastExpiredAt', queen.time_text_v1(loss.lost_at)::json)
+        from queen.group_losses loss
+        where loss.queue_id = p_queue_id
+          and loss.messages > 0
+          and loss.group_id = (select queen.log_group_id_v1(p_queue_id, p_group))
+    );
 end
 $$;

@@ -9,7 +9,11 @@ language sql stable
 as $$
     select reader.consumer_group, loss.messages, loss.lost_at
     from queen.group_losses loss
-    cross join lateral (select named.consumer_group from queen.log_groups named
-                        where named.id = loss.group_id limit 1) as reader
+    cross join lateral (
+        select named.consumer_group
+        from queen.log_groups named
+        where named.id = loss.group_id
+        limit 1
+    ) as reader
     where loss.queue_id = p_queue_id and loss.messages > 0;
 $$;

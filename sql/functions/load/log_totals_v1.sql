@@ -6,6 +6,9 @@ create or replace function queen.log_totals_v1(p_queue_id uuid, p_group_id bigin
 returns setof queen.log_totals
 language sql stable
 as $$
-    select t.* from queen.log_totals t where t.queue_id = p_queue_id and t.group_id = p_group_id
-    order by t.generation desc limit 1;
+    select t.*
+    from queen.log_totals t
+    where t.queue_id = p_queue_id and t.group_id = p_group_id
+    order by t.generation desc
+    limit 1;
 $$;

@@ -1,4 +1,5 @@
--- queue_idle_oldest_v1: when the oldest stored message of a queue was pushed. It dates what queue_idle_v1 calls pending.
+-- queue_idle_oldest_v1: when the oldest stored message of a queue was pushed. It dates what
+-- queue_idle_v1 calls pending.
 --
 -- Tables:     log_catalog, log_segments (read)
 -- Locks:      none
@@ -8,9 +9,16 @@ language plpgsql stable
 set enable_sort = off
 as $$
 begin
-    return (select h.created_at
-            from (select x.id from queen.log_catalog x where x.queue_id = p_queue_id and x.oldest_live_at is not null
-                  order by x.oldest_live_at limit 1) as k,
-                 queen.log_head_v1(k.id, 0) as h);
+    return (
+        select h.created_at
+        from (
+                 select x.id
+                 from queen.log_catalog x
+                 where x.queue_id = p_queue_id and x.oldest_live_at is not null
+                 order by x.oldest_live_at
+                 limit 1
+             ) as k,
+             queen.log_head_v1(k.id, 0) as h
+    );
 end
 $$;

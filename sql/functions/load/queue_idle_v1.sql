@@ -2,25 +2,63 @@
 --
 -- Parameters: p_group  whose position counts; NULL = the lowest over all groups
 -- Algorithm:  the queue's own row has the largest sums, because it covers every partition.
---             Until a cleanup has ended, `unread` lacks the partitions that only removed groups had read. Then the
---             group that has the fewest messages outside its cursors gives an upper bound, and without a group all are pending.
+--             Until a cleanup has ended, `unread` lacks the partitions that only removed groups had
+--             read. Then the group that has the fewest messages outside its cursors gives an upper
+--             bound, and without a group all are pending.
 -- Tables:     log_walks, those of queue_rest_v1
 -- Locks:      none
 create or replace function queen.queue_idle_v1(p_queue_id uuid, p_group text default null)
-returns table (partitions bigint, total bigint, pending bigint, partitions_pending bigint, completed bigint, dead bigint,
-               consumed bigint, pushed bigint)
+returns table (
+    partitions bigint,
+    total bigint,
+    pending bigint,
+    partitions_pending bigint,
+    completed bigint,
+    dead bigint,
+    consumed bigint,
+    pushed bigint
+)
 language sql stable
 as $$
-    select t.partitions, t.total, t.pending, t.partitions_pending, greatest(t.settled - t.pending, 0), t.dead, t.consumed, t.pushed
-    from (select max(r.partitions) as partitions, max(r.total) as total, max(r.settled) as settled, max(r.dead) as dead,
-                 max(r.consumed) as consumed, max(r.pushed) as pushed,
-                 coalesce(max(r.pending) filter (where c.counts),
-                          min(case when p_group is not null then case when r.consumer_group is null then r.total end
-                                   when r.consumer_group is null then case when w.cleaning then r.total else r.unread end
-                                   when w.cleaning then r.pending end)) as pending,
-                 coalesce(max(r.partitions_pending) filter (where c.counts),
-                          max(case when p_group is null and not w.cleaning then r.unread_filled else r.filled end)) as partitions_pending
-          from queen.queue_rest_v1(p_queue_id) as r,
-               lateral (select case when p_group is null then r.follows else r.consumer_group = p_group end as counts) as c,
-               (select exists (select from queen.log_walks x where x.queue_id = p_queue_id and x.group_id = 0) as cleaning) as w) as t;
+    select t.partitions, t.total, t.pending, t.partitions_pending,
+           greatest(t.settled - t.pending, 0), t.dead, t.consumed, t.pushed
+    from (
+        select max(r.partitions) as partitions,
+               max(r.total) as total,
+               max(r.settled) as settled,
+               max(r.dead) as dead,
+               max(r.consumed) as consumed,
+               max(r.pushed) as pushed,
+               coalesce(
+                   max(r.pending) filter (where c.counts),
+                   min(
+                       case
+                           when p_group is not null
+                               then case when r.consumer_group is null then r.total end
+                           when r.consumer_group is null
+                               then case when w.cleaning then r.total else r.unread end
+                           when w.cleaning then r.pending
+                       end)) as pending,
+               coalesce(
+                   max(r.partitions_pending) filter (where c.counts),
+                   max(
+                       case
+                           when p_group is null and not w.cleaning then r.unread_filled
+                           else r.filled
+                       end)) as partitions_pending
+        from queen.queue_rest_v1(p_queue_id) as r,
+             lateral (
+                 select case
+                     when p_group is null then r.follows
+                     else r.consumer_group = p_group
+                 end as counts
+             ) as c,
+             (
+                 select exists (
+                     select
+                     from queen.log_walks x
+                     where x.queue_id = p_queue_id and x.group_id = 0
+                 ) as cleaning
+             ) as w
+    ) as t;
 $$;

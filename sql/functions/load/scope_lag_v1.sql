@@ -1,4 +1,5 @@
--- scope_lag_v1: the overview's lag figures for the caller's queues. The stored figures span all tenants.
+-- scope_lag_v1: the overview's lag figures for the caller's queues. The stored figures span all
+-- tenants.
 --
 -- Tables:     queues, those of log_active_v1 and cursor_lag_v1 (read)
 create or replace function queen.scope_lag_v1()
@@ -7,13 +8,20 @@ language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select jsonb_object_agg(t.measure, t.summary)
-    from (select m.measure, jsonb_build_object(
-                     'avg', round(avg(m.value)), 'median', percentile_disc(0.5) within group (order by m.value),
-                     'min', min(m.value), 'max', max(m.value)) as summary
-          from queen.scope_queue_ids_v1() as q (id)
-          cross join lateral queen.log_active_v1(q.id) as a
-          cross join lateral queen.cursor_lag_v1(a.id) as c
-          cross join lateral (values ('time', queen.seconds_since_v1(c.oldest)), ('offset', c.lag)) as m (measure, value)
-          where c.lag > 0
-          group by m.measure) as t;
+    from (
+        select m.measure,
+               jsonb_build_object(
+                   'avg', round(avg(m.value)),
+                   'median', percentile_disc(0.5) within group (order by m.value),
+                   'min', min(m.value),
+                   'max', max(m.value)) as summary
+        from queen.scope_queue_ids_v1() as q (id)
+        cross join lateral queen.log_active_v1(q.id) as a
+        cross join lateral queen.cursor_lag_v1(a.id) as c
+        cross join lateral (
+            values ('time', queen.seconds_since_v1(c.oldest)), ('offset', c.lag)
+        ) as m (measure, value)
+        where c.lag > 0
+        group by m.measure
+    ) as t;
 $$;

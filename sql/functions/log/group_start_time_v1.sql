@@ -7,8 +7,11 @@ returns timestamptz
 language plpgsql stable
 as $$
 begin
-    return (select coalesce(nullif(g.cursors_from, 'infinity'), m.subscription_timestamp)
-            from queen.log_groups g left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
-            where g.id = p_group_id and g.cursors_from is not null);
+    return (
+        select coalesce(nullif(g.cursors_from, 'infinity'), m.subscription_timestamp)
+        from queen.log_groups g
+        left join queen.consumer_groups_metadata m using (queue_id, consumer_group)
+        where g.id = p_group_id and g.cursors_from is not null
+    );
 end
 $$;

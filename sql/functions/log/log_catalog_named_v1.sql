@@ -6,5 +6,8 @@ create or replace function queen.log_catalog_named_v1(p_queue_id uuid, p_name te
 returns setof queen.log_catalog
 language sql stable
 as $$
-    select k.* from queen.log_catalog k where k.queue_id = p_queue_id and k.name = p_name limit 1;
+    select k.*
+    from queen.log_catalog k
+    where k.queue_id = p_queue_id and k.name = p_name
+    limit 1;
 $$;

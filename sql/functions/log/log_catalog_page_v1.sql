@@ -4,7 +4,9 @@
 --             p_limit  NULL = all
 -- Tables:     log_catalog (read)
 -- Locks:      none
-create or replace function queen.log_catalog_page_v1(p_queue_id uuid, p_from text, p_limit bigint, p_offset bigint default 0)
+create or replace function queen.log_catalog_page_v1(
+    p_queue_id uuid, p_from text, p_limit bigint, p_offset bigint default 0
+)
 returns table (id uuid, name text)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -12,9 +14,11 @@ set enable_sort = off
 as $$
 begin
     return query
-    select k.id, k.name from queen.log_catalog k
+    select k.id, k.name
+    from queen.log_catalog k
     where k.queue_id = p_queue_id and k.name >= p_from
     order by k.name
-    limit p_limit offset p_offset;
+    limit p_limit
+    offset p_offset;
 end
 $$;

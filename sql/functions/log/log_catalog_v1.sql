@@ -1,4 +1,5 @@
--- log_catalog_v1: a partition's row in the catalog. The limit keeps a join from reading the whole table.
+-- log_catalog_v1: a partition's row in the catalog. The limit keeps a join from reading the whole
+-- table.
 --
 -- Tables:     log_catalog (read)
 -- Locks:      none

@@ -9,8 +9,12 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 begin
-    return (select nullif(queen.log_cursor_start_v1(row(p.*), 'infinity', q.cleared_before), p.log_start - 1)
-            from queen.log_partition_v1(p_partition_id) as p join queen.queues q on q.id = p.queue_id
-            where q.cleared_before is not null);
+    return (
+        select nullif(
+            queen.log_cursor_start_v1(row(p.*), 'infinity', q.cleared_before), p.log_start - 1)
+        from queen.log_partition_v1(p_partition_id) as p
+        join queen.queues q on q.id = p.queue_id
+        where q.cleared_before is not null
+    );
 end
 $$;

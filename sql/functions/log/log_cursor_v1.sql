@@ -6,7 +6,8 @@ create or replace function queen.log_cursor_v1(p_partition_id uuid, p_group text
 returns setof queen.log_consumers
 language sql stable
 as $$
-    select c.* from queen.log_consumers c
+    select c.*
+    from queen.log_consumers c
     where c.partition_id = p_partition_id and c.consumer_group = p_group
     order by c.generation desc
     limit 1;

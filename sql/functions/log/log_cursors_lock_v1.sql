@@ -11,9 +11,18 @@ as $$
 begin
     return query
     select c.*
-    from (select distinct * from unnest(p_partition_ids, p_groups) as x (id, name) order by x.id, x.name) as u
-    cross join lateral (select * from queen.log_consumers x
-                        where x.partition_id = u.id and x.consumer_group = u.name
-                        order by x.generation desc limit 1 for update) as c;
+    from (
+        select distinct *
+        from unnest(p_partition_ids, p_groups) as x (id, name)
+        order by x.id, x.name
+    ) as u
+    cross join lateral (
+        select *
+        from queen.log_consumers x
+        where x.partition_id = u.id and x.consumer_group = u.name
+        order by x.generation desc
+        limit 1
+        for update
+    ) as c;
 end
 $$;

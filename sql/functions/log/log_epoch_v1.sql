@@ -1,4 +1,5 @@
--- log_epoch_v1: the current epoch (sql/functions/work/README.md). It rises at once for all sessions, without a commit.
+-- log_epoch_v1: the current epoch (sql/functions/work/README.md). It rises at once for all
+-- sessions, without a commit.
 create or replace function queen.log_epoch_v1()
 returns bigint
 language sql

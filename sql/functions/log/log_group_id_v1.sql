@@ -8,6 +8,10 @@ returns bigint
 language plpgsql stable
 as $$
 begin
-    return (select g.id from queen.log_groups g where g.queue_id = p_queue_id and g.consumer_group = p_group);
+    return (
+        select g.id
+        from queen.log_groups g
+        where g.queue_id = p_queue_id and g.consumer_group = p_group
+    );
 end
 $$;

@@ -6,5 +6,9 @@ create or replace function queen.log_partition_v1(p_id uuid)
 returns setof queen.log_partitions
 language sql stable
 as $$
-    select p.* from queen.log_partitions p where p.id = p_id order by p.generation desc limit 1;
+    select p.*
+    from queen.log_partitions p
+    where p.id = p_id
+    order by p.generation desc
+    limit 1;
 $$;

@@ -6,5 +6,8 @@ create or replace function queen.log_queue_of_v1(p_partition_id uuid)
 returns setof queen.queues
 language sql stable
 as $$
-    select q.* from queen.queues q where q.id = (select p.queue_id from queen.log_partition_v1(p_partition_id) as p) limit 1;
+    select q.*
+    from queen.queues q
+    where q.id = (select p.queue_id from queen.log_partition_v1(p_partition_id) as p)
+    limit 1;
 $$;

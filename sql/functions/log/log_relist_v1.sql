@@ -13,7 +13,12 @@ begin
     perform queen.log_work_hold_v1();
     insert into queen.log_work (queue_id, group_id, partition_id)
     select w.queue_id, w.group_id, p_partition_id
-    from (select x.* from queen.log_work x where x.partition_id = p_partition_id offset 0) as w
+    from (
+        select x.*
+        from queen.log_work x
+        where x.partition_id = p_partition_id
+        offset 0
+    ) as w
     where w.group_id = (select g.id from queen.log_group_v1(w.queue_id, p_group) as g)
     group by w.queue_id, w.group_id
     having min(w.shelved_until) > '-infinity';

@@ -1,4 +1,5 @@
--- partitions_named_v1: the partitions that a client means by a name. Default includes the job partition.
+-- partitions_named_v1: the partitions that a client means by a name. Default includes the job
+-- partition.
 --
 -- Tables:     log_catalog (read)
 -- Locks:      none
@@ -9,8 +10,11 @@ rows 1
 as $$
 begin
     return query
-    select k.id from queen.log_catalog_named_v1(p_queue_id, p_name) as k
+    select k.id
+    from queen.log_catalog_named_v1(p_queue_id, p_name) as k
     union all
-    select k.id from queen.log_catalog_named_v1(p_queue_id, queen.job_partition_name_v1()) as k where p_name = 'Default';
+    select k.id
+    from queen.log_catalog_named_v1(p_queue_id, queen.job_partition_name_v1()) as k
+    where p_name = 'Default';
 end
 $$;

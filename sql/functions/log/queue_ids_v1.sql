@@ -1,4 +1,5 @@
--- queue_ids_v1: the ids of these queues. A caller that selected by name and ordered by id could read every queue instead.
+-- queue_ids_v1: the ids of these queues. A caller that selected by name and ordered by id could
+-- read every queue instead.
 --
 -- Tables:     queues (read)
 -- Locks:      none

@@ -1,17 +1,25 @@
 -- dlq_group_awaits_v1: whether a group has yet to settle the message at an offset.
 --
--- Returns:    false also for a group without a cursor, and for a conflating group, which may skip the message
+-- Returns:    false also for a group without a cursor, and for a conflating group, which may skip
+--             the message
 -- Tables:     log_partitions, consumer_groups_metadata, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
-create or replace function queen.dlq_group_awaits_v1(p_partition_id uuid, p_group text, p_offset bigint)
+create or replace function queen.dlq_group_awaits_v1(
+    p_partition_id uuid, p_group text, p_offset bigint
+)
 returns boolean
 language sql stable
 as $$
     select exists (
-        select from queen.log_partition_v1(p_partition_id) as p
+        select
+        from queen.log_partition_v1(p_partition_id) as p
         join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
-        left join queen.consumer_groups_metadata g on g.queue_id = p.queue_id and g.consumer_group = p_group
+        left join queen.consumer_groups_metadata g
+            on g.queue_id = p.queue_id and g.consumer_group = p_group
         where p_offset >= p.log_start
-          and coalesce((select j.due_at < 'infinity' from queen.job_row_v1(c.group_id, p.id, p_offset) as j), p_offset > c.committed)
-          and not queen.group_conflates_v1(g));
+          and coalesce(
+              (select j.due_at < 'infinity' from queen.job_row_v1(c.group_id, p.id, p_offset) as j),
+              p_offset > c.committed)
+          and not queen.group_conflates_v1(g)
+    );
 $$;

@@ -19,17 +19,30 @@ begin
     into v_partition_id, v_origin
     from queen.log_dlq d
     where d.id = p_id
-      and (select true from queen.job_receipts r where r.partition_id = d.partition_id limit 1);
+      and (
+          select true
+          from queen.job_receipts r
+          where r.partition_id = d.partition_id
+          limit 1
+      );
     if not found then
         return false;
     end if;
     return exists (
-        select from (select v_origin as "offset"
-                     union all
-                     select c."offset" from queen.dlq_copies c
-                     where c.partition_id = v_partition_id and c.origin = v_origin) as m
-        cross join lateral (select from queen.job_receipts r
-                            where r.partition_id = v_partition_id and r."offset" = m."offset"
-                            limit 1) as receipt);
+        select
+        from (
+            select v_origin as "offset"
+            union all
+            select c."offset"
+            from queen.dlq_copies c
+            where c.partition_id = v_partition_id and c.origin = v_origin
+        ) as m
+        cross join lateral (
+            select
+            from queen.job_receipts r
+            where r.partition_id = v_partition_id and r."offset" = m."offset"
+            limit 1
+        ) as receipt
+    );
 end
 $$;

@@ -1,101 +1,157 @@
--- dlq_move_v2: replays a dead letter to the end of a partition and deletes it. An earlier copy of its message may serve it instead.
+-- dlq_move_v2: replays a dead letter to the end of a partition and deletes it. An earlier copy of
+-- its message may serve it instead.
 --
--- Parameters: p_queue, p_partition  where to; created when missing. p_partition '' asks for dlq_retry_v1.
+-- Parameters: p_queue, p_partition  where to; created when missing. p_partition '' asks for
+--                 dlq_retry_v1.
 --             p_hash, p_blob, p_message_id  of the message under its new transaction id, dlq:<p_id>
 --             p_request_id .. p_suspect_offsets  as of log_push_multi_v1
--- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone (no such letter)
---             off: of the message, or of the one that is there. letter_id and message_id identify an earlier copy.
---             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the original.
+-- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone
+--             (no such letter) off: of the message, or of the one that is there. letter_id and
+--             message_id identify an earlier copy.
+--             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the
+--             original.
 -- Raises:     as dlq_new_ids_check_v1, unless p_queue is another queue
--- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone, the push is undone.
---             A repeated call finds its message under its request id. Copies are shared only within the letter's own partition,
---             and a receipt answers one call.
--- Tables:     log_dlq, dlq_receipts (delete), log_txns (read); those of log_push_multi_v1 and dlq_copies_add_v1
--- Locks, in order: those of log_push_multi_v1, the letter or its receipt, those of dlq_copies_add_v1
-create or replace function queen.dlq_move_v2(p_id uuid, p_queue text, p_partition text, p_hash bytea, p_blob bytea,
-                                             p_request_id uuid, p_retry boolean,
-                                             p_verified bigint[], p_verified_from bigint[], p_verified_ids uuid[],
-                                             p_verified_at timestamptz[], p_unverified_at timestamptz[],
-                                             p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
-                                             p_suspect_offsets bigint[], p_message_id uuid,
-                                             out result text, out off bigint, out letter_id uuid, out message_id uuid)
+-- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone,
+--             the push is undone.
+--             A repeated call finds its message under its request id. Copies are shared only within
+--             the letter's own partition, and a receipt answers one call.
+-- Tables:     log_dlq, dlq_receipts (delete), log_txns (read); those of log_push_multi_v1 and
+--             dlq_copies_add_v1
+-- Locks, in order: those of log_push_multi_v1, the letter or its receipt, those of
+--             dlq_copies_add_v1
+create or replace function queen.dlq_move_v2(
+    p_id uuid,
+    p_queue text,
+    p_partition text,
+    p_hash bytea,
+    p_blob bytea,
+    p_request_id uuid,
+    p_retry boolean,
+    p_verified bigint[],
+    p_verified_from bigint[],
+    p_verified_ids uuid[],
+    p_verified_at timestamptz[],
+    p_unverified_at timestamptz[],
+    p_suspect_segments int[],
+    p_suspect_items int[],
+    p_suspect_counts int[],
+    p_suspect_offsets bigint[],
+    p_message_id uuid,
+    out result text,
+    out off bigint,
+    out letter_id uuid,
+    out message_id uuid
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_digest constant bytea := queen.push_digest_v1('Default', 'dlq:' || p_id);
-    v_target constant uuid := (select p.id from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p
-                               where q.name = p_queue);
+    v_target constant uuid := (
+        select p.id
+        from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p
+        where q.name = p_queue
+    );
     v_origin bigint; -- NULL if the dead letter is not in the target partition
     v_push queen.push_result;
 begin
-    if p_retry then -- the first try may have left a held replay
-        select 'moved', f.replay_offset into result, off from queen.flow_jobs f
+    if p_retry
+    then -- the first try may have left a held replay
+        select 'moved', f.replay_offset
+        into result, off
+        from queen.flow_jobs f
         where f.message_id = (
-            select t.message_id from queen.log_timers_pushed_v1(p_queue, p_hash) as t where t.push_digest = c_digest
-            union all
-            select r.message_id from queen.push_receipt_v1(p_queue, c_digest, now()) as r
-            limit 1);
+                  select t.message_id
+                  from queen.log_timers_pushed_v1(p_queue, p_hash) as t
+                  where t.push_digest = c_digest
+                  union all
+                  select r.message_id
+                  from queen.push_receipt_v1(p_queue, c_digest, now()) as r
+                  limit 1
+              );
         if found then
             perform queen.await_standby_v1();
             return;
         end if;
     end if;
     if p_partition = '' then
-        select * into result, off from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
+        select *
+        into result, off
+        from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
     end if;
     perform queen.dlq_new_ids_check_v1(array[p_id])
     where (select d.queue_id from queen.log_dlq d where d.id = p_id)
-        = (select q.id from queen.queues q where q.name = p_queue);
+              = (select q.id from queen.queues q where q.name = p_queue);
     if p_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
-        select 'moved', d."offset" into result, off from queen.log_dlq d where d.id = p_id for update;
+        select 'moved', d."offset"
+        into result, off
+        from queen.log_dlq d
+        where d.id = p_id
+        for update;
         if found and queen.dlq_is_held_v1(p_id, p_for_group => false) then
-            perform queen.dlq_hold_v1(p_id, p_hash, p_blob, p_for_group => false, p_queue => p_queue);
+            perform queen.dlq_hold_v1(
+                p_id, p_hash, p_blob, p_for_group => false, p_queue => p_queue);
             return;
         end if;
     end if;
-    select queen.dlq_origin_v1(v_target, d."offset"), queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
+    select queen.dlq_origin_v1(v_target, d."offset"),
+           queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
     into v_origin, off
-    from queen.log_dlq d where d.id = p_id and d.partition_id is not distinct from v_target;
+    from queen.log_dlq d
+    where d.id = p_id and d.partition_id is not distinct from v_target;
     if queen.dlq_delete_v1(case when off is not null then array[p_id] end, 'replayed') = 0 then
         begin
             if exists (select from queen.log_dlq d where d.id = p_id) then
-                select * into v_push
-                from queen.log_push_multi_v1(array[p_queue], array[p_partition], array[1], array[p_hash], coalesce(p_verified, '{-1}'),
-                                             array[p_blob], p_request_id, false, p_verified_from, p_verified_ids, p_verified_at,
-                                             p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets);
+                select *
+                into v_push
+                from queen.log_push_multi_v1(
+                    array[p_queue], array[p_partition], array[1], array[p_hash],
+                    coalesce(p_verified, '{-1}'), array[p_blob], p_request_id, false,
+                    p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
+                    p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets);
             end if;
-            if v_push.status = 2 and exists (select from queen.log_dlq d where d.id = p_id) then -- or another replay has stored it
+            if v_push.status = 2 and exists (select from queen.log_dlq d where d.id = p_id)
+            then -- or another replay has stored it
                 select 'duplicate', v_push.dup_offset[1] into result, off;
                 return;
-            elsif queen.dlq_delete_v1(case when v_push.status = 1 then array[p_id] end, 'replayed') = 0 then
+            elsif queen.dlq_delete_v1(case when v_push.status = 1 then array[p_id] end, 'replayed')
+                    = 0
+            then
                 raise sqlstate 'QD404';
             end if;
             off := v_push.base_offset;
         exception when sqlstate 'QD404' then
             perform queen.await_standby_v1();
-            select f.found into off
+            select f.found
+            into off
             from queen.queues q
             cross join lateral queen.log_partition_named_v1(q.id, p_partition) as p
-            cross join lateral queen.log_txn_find_v1(p.id, array[p_hash], p.txns_start, null, null) as f
+            cross join lateral queen.log_txn_find_v1(
+                p.id, array[p_hash], p.txns_start, null, null) as f
             join queen.log_txns t on t.partition_id = p.id and t.base_offset = f.found
             where p_retry and q.name = p_queue and t.request_id = p_request_id;
         end;
         result := case when off is null then 'gone' else 'moved' end;
         if off is not null then
-            perform queen.dlq_copies_add_v1(array[(v_target, off, v_origin, p_id, p_message_id)::queen.dlq_copies]) where v_origin is not null;
+            perform queen.dlq_copies_add_v1(
+                array[(v_target, off, v_origin, p_id, p_message_id)::queen.dlq_copies])
+            where v_origin is not null;
             return;
         end if;
-        delete from queen.dlq_receipts r where r.id = p_id and r.partition_id = v_target
-        returning r.copy_offset into off;
+        delete from queen.dlq_receipts r
+        where r.id = p_id and r.partition_id = v_target
+        returning r.copy_offset
+        into off;
         if not found then
             return;
         end if;
     end if;
     result := 'moved';
-    select c.letter_id, c.message_id into letter_id, message_id
-    from queen.dlq_copies c where c.partition_id = v_target and c."offset" = off;
+    select c.letter_id, c.message_id
+    into letter_id, message_id
+    from queen.dlq_copies c
+    where c.partition_id = v_target and c."offset" = off;
 end
 $$;

@@ -7,6 +7,11 @@ create or replace function queen.dlq_origin_v1(p_partition_id uuid, p_offset big
 returns bigint
 language sql stable
 as $$
-    select coalesce((select c.origin from queen.dlq_copies c
-                     where c.partition_id = p_partition_id and c."offset" = p_offset), p_offset);
+    select coalesce(
+        (
+            select c.origin
+            from queen.dlq_copies c
+            where c.partition_id = p_partition_id and c."offset" = p_offset
+        ),
+        p_offset);
 $$;

@@ -1,4 +1,5 @@
--- dlq_receivers_v1: the groups that receive a copy which a replay pushes to a queue, as a JSON array; NULL = none.
+-- dlq_receivers_v1: the groups that receive a copy which a replay pushes to a queue, as a JSON
+-- array; NULL = none.
 --
 -- Parameters: p_except  a group to leave out
 -- Tables:     queues, consumer_groups_metadata (read)
@@ -8,6 +9,7 @@ returns text
 language sql stable
 as $$
     select json_agg(g.consumer_group order by g.consumer_group)::text
-    from queen.queues q join queen.consumer_groups_metadata g on g.queue_id = q.id
+    from queen.queues q
+    join queen.consumer_groups_metadata g on g.queue_id = q.id
     where q.name = p_queue and g.consumer_group is distinct from p_except;
 $$;

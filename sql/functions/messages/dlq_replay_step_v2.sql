@@ -1,17 +1,28 @@
--- dlq_replay_step_v2: deletes dead letters and appends their messages to their partitions, or does nothing.
+-- dlq_replay_step_v2: deletes dead letters and appends their messages to their partitions, or does
+-- nothing.
 --
--- Parameters: p_ids          the dead letters; those that are pushed come first, in the order of their copies
+-- Parameters: p_ids          the dead letters; those that are pushed come first, in the order of
+--                 their copies
 --             p_message_ids  of the copies
 --             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1
--- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication is skipped.
---             The copies of strict jobs come last, each as a segment of its own, and wait for their flows.
+-- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication
+--             is skipped.
+--             The copies of strict jobs come last, each as a segment of its own, and wait for their
+--             flows.
 -- Tables:     log_dlq (delete); those of log_allocate_v1 and dlq_copies_add_v1
 -- Locks, in order: those of dlq_flows_lock_v1,
---             log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows, those of dlq_copies_add_v1
-create or replace function queen.dlq_replay_step_v2(p_ids uuid[], p_message_ids uuid[], p_partition_ids uuid[],
-                                                    p_counts int[], p_hashes bytea[], p_blobs bytea[])
+--             log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows, those of
+--             dlq_copies_add_v1
+create or replace function queen.dlq_replay_step_v2(
+    p_ids uuid[],
+    p_message_ids uuid[],
+    p_partition_ids uuid[],
+    p_counts int[],
+    p_hashes bytea[],
+    p_blobs bytea[]
+)
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -27,34 +38,49 @@ declare
     v_copies queen.dlq_copies[];
 begin
     v_partitions := cardinality(queen.log_partitions_lock_v1(c_partition_ids, true));
-    perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
+    perform
+    from queen.log_dlq d
+    where d.id = any (p_ids)
+    order by d.id
+    for update;
     get diagnostics v_letters = row_count;
     if v_partitions < cardinality(c_partition_ids) or v_letters < cardinality(p_ids) then
         return false;
     end if;
     perform queen.dlq_new_ids_check_v1(p_ids);
     if c_has_strict then
-        v_held := array(select u.id from unnest(p_ids[:cardinality(p_message_ids)]) as u (id)
-                        where queen.dlq_is_held_v1(u.id, p_for_group => false));
+        v_held := array(
+            select u.id
+            from unnest(p_ids[:cardinality(p_message_ids)]) as u (id)
+            where queen.dlq_is_held_v1(u.id, p_for_group => false)
+        );
         v_segments := v_segments - cardinality(v_held);
         p_message_ids := trim_array(p_message_ids, cardinality(v_held));
-        if v_held && p_ids[:cardinality(p_message_ids)] or v_segments < 0 or 1 < any (p_counts[v_segments + 1:]) then
+        if v_held && p_ids[:cardinality(p_message_ids)]
+            or v_segments < 0
+            or 1 < any (p_counts[v_segments + 1:])
+        then
             raise exception 'this host cannot replay a job with flow.strict among others: upgrade it, or use limit 1'
                 using errcode = '22023';
         end if;
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)
-        from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash, blob);
+        from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash,
+        blob);
     end if;
     v_copies := array(
         select (d.partition_id,
                 (select p.last_offset from queen.log_partition_v1(d.partition_id) as p)
                     + row_number() over (partition by d.partition_id order by u.place),
-                queen.dlq_origin_v1(d.partition_id, d."offset"), d.id, u.message_id)::queen.dlq_copies
+                queen.dlq_origin_v1(d.partition_id, d."offset"),
+                d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)
-        cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d);
+        cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d
+    );
     perform queen.dlq_delete_v1(p_ids, 'replayed');
-    perform from queen.log_allocate_v1(p_partition_ids[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
-                                       p_blobs[:v_segments], null);
+    perform
+    from queen.log_allocate_v1(
+        p_partition_ids[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
+        p_blobs[:v_segments], null);
     perform queen.dlq_copies_add_v1(v_copies);
     return true;
 end

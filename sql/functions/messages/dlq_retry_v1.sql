@@ -1,10 +1,18 @@
 -- dlq_retry_v1: dlq_move_v2 with onlyFailedGroup.
 --
 -- Returns:    as dlq_move_v2; off is that of the original
--- Algorithm:  a repeated call finds the row that carries its copy, unless the group has finished that since.
+-- Algorithm:  a repeated call finds the row that carries its copy, unless the group has finished
+--             that since.
 -- Tables, Locks: those of dlq_retry_step_v1
-create or replace function queen.dlq_retry_v1(p_id uuid, p_queue text, p_hash bytea, p_blob bytea, p_retry boolean,
-                                              out result text, out off bigint)
+create or replace function queen.dlq_retry_v1(
+    p_id uuid,
+    p_queue text,
+    p_hash bytea,
+    p_blob bytea,
+    p_retry boolean,
+    out result text,
+    out off bigint
+)
 language plpgsql
 as $$
 begin
@@ -20,10 +28,14 @@ begin
         return;
     end if;
     perform queen.await_standby_v1();
-    off := (select j."offset" from queen.queues q
-            join queen.log_groups g on g.queue_id = q.id
-            join queen.log_jobs j on j.group_id = g.id and j.copied_at is not null and j.hash = p_hash
-            where p_retry and q.name = p_queue limit 1);
+    off := (
+        select j."offset"
+        from queen.queues q
+        join queen.log_groups g on g.queue_id = q.id
+        join queen.log_jobs j on j.group_id = g.id and j.copied_at is not null and j.hash = p_hash
+        where p_retry and q.name = p_queue
+        limit 1
+    );
     result := case when off is null then 'gone' else result end;
 end
 $$;

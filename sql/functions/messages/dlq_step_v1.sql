@@ -1,8 +1,8 @@
 -- dlq_step_v1: one step of a bulk replay. It replays all the dead letters, or none.
 --
 -- Parameters: p_ids            the dead letters; those with a copy come first, in that order
---             p_retries        so many of the first are replayed only to their own group, each
---                              from a segment of its own. The other copies go to all groups.
+--             p_retries        so many of the first are replayed only to their own group, each from
+--                 a segment of its own. The other copies go to all groups.
 --             p_message_ids, p_txns  of the copies
 --             p_partition_ids, p_counts, p_hashes, p_blobs  their segments, as for log_allocate_v1
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
@@ -10,9 +10,16 @@
 -- Tables:     those of dlq_retry_step_v1 and dlq_replay_step_v2
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, log_partitions, the
 --             cursors, the log_dlq rows, and the remaining ones of those two functions
-create or replace function queen.dlq_step_v1(p_ids uuid[], p_retries int, p_message_ids uuid[],
-                                             p_txns bytea[], p_partition_ids uuid[],
-                                             p_counts int[], p_hashes bytea[], p_blobs bytea[])
+create or replace function queen.dlq_step_v1(
+    p_ids uuid[],
+    p_retries int,
+    p_message_ids uuid[],
+    p_txns bytea[],
+    p_partition_ids uuid[],
+    p_counts int[],
+    p_hashes bytea[],
+    p_blobs bytea[]
+)
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -26,25 +33,33 @@ declare
     v_done boolean := true;
 begin
     if p_retries > 0 and p_retries < cardinality(p_ids) then
-        select array_agg(d.partition_id), array_agg(d.consumer_group) into v_partition_ids, v_groups
-        from (select distinct x.partition_id, x.consumer_group
-              from queen.log_dlq x where x.id = any (c_retried)) as d;
+        select array_agg(d.partition_id), array_agg(d.consumer_group)
+        into v_partition_ids, v_groups
+        from (
+            select distinct x.partition_id, x.consumer_group
+            from queen.log_dlq x
+            where x.id = any (c_retried)
+        ) as d;
         perform queen.dlq_flows_lock_v1(p_ids);
         perform queen.log_cursors_ensure_v1(v_partition_ids, v_groups);
         perform queen.log_partitions_lock_v1(
             array(select distinct unnest(p_partition_ids[c_rest:])), true);
         perform from queen.log_cursors_lock_v1(v_partition_ids, v_groups);
-        perform from queen.log_dlq d where d.id = any (p_ids) order by d.id for update;
+        perform
+        from queen.log_dlq d
+        where d.id = any (p_ids)
+        order by d.id
+        for update;
     end if;
     if p_retries > 0 then
         v_done := queen.dlq_retry_step_v1(
-            c_retried, p_message_ids[:p_retries], p_txns[:p_retries],
-            p_counts[:p_retries], p_hashes[:p_retries], p_blobs[:p_retries]);
+            c_retried, p_message_ids[:p_retries], p_txns[:p_retries], p_counts[:p_retries],
+            p_hashes[:p_retries], p_blobs[:p_retries]);
     end if;
     if v_done and p_retries < cardinality(p_ids) then
         v_done := queen.dlq_replay_step_v2(
-            p_ids[c_rest:], p_message_ids[c_rest:], p_partition_ids[c_rest:],
-            p_counts[c_rest:], p_hashes[c_rest:], p_blobs[c_rest:]);
+            p_ids[c_rest:], p_message_ids[c_rest:], p_partition_ids[c_rest:], p_counts[c_rest:],
+            p_hashes[c_rest:], p_blobs[c_rest:]);
     end if;
     if not v_done then
         raise sqlstate 'QD404';

@@ -1,8 +1,9 @@
 -- partition_names_v1: the names of a partition and of its queue.
 --
--- Returns:    one row with the queue's stored name; none if either is deleted or the caller may not see the queue
--- Algorithm:  the limits keep the look-ups from becoming a join, which may read all partitions. The caller turns
---             sequential scans off, and the planner inlines the function.
+-- Returns:    one row with the queue's stored name; none if either is deleted or the caller may not
+--             see the queue
+-- Algorithm:  the limits keep the look-ups from becoming a join, which may read all partitions. The
+--             caller turns sequential scans off, and the planner inlines the function.
 -- Tables:     log_catalog, queues (read)
 -- Locks:      none
 create or replace function queen.partition_names_v1(p_partition_id uuid)

@@ -1,4 +1,5 @@
--- queue_change_add_v1: records a change of a queue that workers learn from their lists (app/worker/core/queue_list.h).
+-- queue_change_add_v1: records a change of a queue that workers learn from their lists
+-- (app/worker/core/queue_list.h).
 --
 -- Tables:     queue_changes (insert)
 -- Locks:      none

@@ -5,5 +5,7 @@ create or replace function queen.queue_enforces_v1(p_enforce text[], p_option te
 returns boolean
 language sql stable
 as $$
-    select (p_option = any (coalesce(p_enforce, regexp_split_to_array(queen.host_default_v1('enforce'), e'[,\\s]+')))) is true;
+    select (p_option = any (coalesce(
+                    p_enforce,
+                    regexp_split_to_array(queen.host_default_v1('enforce'), e'[,\\s]+')))) is true;
 $$;

@@ -7,7 +7,12 @@ returns int
 language plpgsql stable
 as $$
 begin
-    return coalesce((select queen.spread_in_effect_v1(q.spread, q.lease_scope) from queen.queues q where q.name = p_queue collate "default"),
-                    queen.spread_default_v1());
+    return coalesce(
+        (
+            select queen.spread_in_effect_v1(q.spread, q.lease_scope)
+            from queen.queues q
+            where q.name = p_queue collate "default"
+        ),
+        queen.spread_default_v1());
 end
 $$;

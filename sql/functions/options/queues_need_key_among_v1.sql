@@ -9,5 +9,6 @@ language sql stable
 as $$
     select u.ord::int - 1
     from unnest(p_queues) with ordinality as u (name, ord)
-    where queen.encryption_key_seen_v1() and (select q.encryption_enabled from queen.queues q where q.name = u.name);
+    where queen.encryption_key_seen_v1()
+      and (select q.encryption_enabled from queen.queues q where q.name = u.name);
 $$;

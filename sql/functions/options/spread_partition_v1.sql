@@ -8,10 +8,15 @@ returns text
 language plpgsql stable
 as $$
 declare
-    c_spread constant int := case when p_partition = 'Default' then queen.queue_spread_v1(p_queue) else 0 end;
+    c_spread constant int := case
+        when p_partition = 'Default' then queen.queue_spread_v1(p_queue)
+        else 0
+    end;
 begin
-    return case when c_spread = 0 then p_partition
-                when c_spread < 0 then queen.job_partition_name_v1()
-                else 'Default-' || ('x' || encode(substr(p_hash, 13), 'hex'))::bit(32)::bigint % c_spread end;
+    return case
+        when c_spread = 0 then p_partition
+        when c_spread < 0 then queen.job_partition_name_v1()
+        else 'Default-' || ('x' || encode(substr(p_hash, 13), 'hex'))::bit(32)::bigint % c_spread
+    end;
 end
 $$;

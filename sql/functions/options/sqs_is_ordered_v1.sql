@@ -1,4 +1,5 @@
--- sqs_is_ordered_v1: whether a queue leases partitions, so that SQS receives from it as from a FIFO queue.
+-- sqs_is_ordered_v1: whether a queue leases partitions, so that SQS receives from it as from a FIFO
+-- queue.
 create or replace function queen.sqs_is_ordered_v1(p_queue queen.queues)
 returns boolean
 language sql immutable

@@ -1,4 +1,5 @@
--- add: adds a message of the default tenant as part of the caller's transaction (docs/recipes/sql-outbox.md).
+-- add: adds a message of the default tenant as part of the caller's transaction
+-- (docs/recipes/sql-outbox.md).
 --
 -- Its signature never changes, because grants name it. A new feature is a new member of `options`.
 create or replace function queen.add(queue text, payload anycompatible, options jsonb default '{}')

@@ -9,7 +9,8 @@ declare
     c_bytes constant int := coalesce(length(convert_to(p_value, 'UTF8')), 0);
 begin
     if c_bytes not between 1 and p_limit then
-        raise exception '% has % bytes; 1 to % are allowed', p_field, c_bytes, p_limit using errcode = '22023';
+        raise exception '% has % bytes; 1 to % are allowed', p_field, c_bytes, p_limit
+            using errcode = '22023';
     end if;
     return p_value;
 end

@@ -1,14 +1,26 @@
--- outbox_read_v1: the oldest messages of the outbox: at most p_most_rows, and no further one after p_most_bytes of payloads.
+-- outbox_read_v1: the oldest messages of the outbox: at most p_most_rows, and no further one after
+-- p_most_bytes of payloads.
 --
 -- Parameters: p_delayed  also those with a delay
 -- Returns:    no rows during push maintenance; dedups: the queue has a dedup window
--- Algorithm:  at a row with job_queue whose queue is missing, it creates all such queues of the page.
+-- Algorithm:  at a row with job_queue whose queue is missing, it creates all such queues of the
+--             page.
 -- Tables:     outbox, queues, system_state (read), those of job_queue_create_v1
 -- Locks:      new queues by name
-create or replace function queen.outbox_read_v1(p_delayed boolean default false, p_most_rows int default 1000,
-                                                p_most_bytes int default 8 << 20)
-returns table (id bigint, message_id uuid, queue text, partition text, transaction_id text, payload text,
-               dedups boolean, spread int, delayed boolean)
+create or replace function queen.outbox_read_v1(
+    p_delayed boolean default false, p_most_rows int default 1000, p_most_bytes int default 8 << 20
+)
+returns table (
+    id bigint,
+    message_id uuid,
+    queue text,
+    partition text,
+    transaction_id text,
+    payload text,
+    dedups boolean,
+    spread int,
+    delayed boolean
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
@@ -16,24 +28,45 @@ declare
     c_first constant bigint := queen.outbox_first_id_v1();
     v_asks_queue boolean;
 begin
-    for id, message_id, queue, partition, transaction_id, payload, delayed, v_asks_queue, dedups, spread in
-        select o.id, o.message_id, o.queue, o.partition, o.transaction_id, o.payload, o.deliver_at is not null,
-               o.job_queue, (select q.dedup_window_seconds > 0 from queen.queues q where q.name = o.queue),
+    for id, message_id, queue, partition, transaction_id, payload, delayed, v_asks_queue, dedups,
+        spread in
+        select o.id, o.message_id, o.queue, o.partition, o.transaction_id, o.payload,
+               o.deliver_at is not null, o.job_queue,
+               (
+                   select q.dedup_window_seconds > 0
+                   from queen.queues q
+                   where q.name = o.queue
+               ),
                case when o.partition = 'Default' then queen.queue_spread_v1(o.queue) else 0 end
-        from (select x.*, sum(octet_length(x.payload)) over (order by x.id) - octet_length(x.payload) as before
-              from queen.outbox x where x.id >= c_first and (p_delayed or x.deliver_at is null)
-              order by x.id limit p_most_rows) as o
+        from (
+            select x.*,
+                   sum(octet_length(x.payload)) over (order by x.id)
+                       - octet_length(x.payload) as before
+            from queen.outbox x
+            where x.id >= c_first and (p_delayed or x.deliver_at is null)
+            order by x.id
+            limit p_most_rows
+        ) as o
         where o.before < p_most_bytes and not (select m.push from queen.maintenance_get_v1() as m)
         order by o.id
     loop
-        if dedups is null then -- the loop's snapshot lacks the queue
+        if dedups is null
+        then -- the loop's snapshot lacks the queue
             if v_asks_queue and not exists (select from queen.queues q where q.name = queue) then
                 perform queen.job_queue_create_v1(n.queue)
-                from (select distinct o.queue
-                      from (select x.queue, x.job_queue from queen.outbox x
-                            where x.id >= outbox_read_v1.id order by x.id limit p_most_rows) as o
-                      where o.job_queue and (select true from queen.queues q where q.name = o.queue) is null
-                      order by 1) as n;
+                from (
+                    select distinct o.queue
+                    from (
+                        select x.queue, x.job_queue
+                        from queen.outbox x
+                        where x.id >= outbox_read_v1.id
+                        order by x.id
+                        limit p_most_rows
+                    ) as o
+                    where o.job_queue
+                      and (select true from queen.queues q where q.name = o.queue) is null
+                    order by 1
+                ) as n;
             end if;
             dedups := true;
             spread := case when partition = 'Default' then queen.queue_spread_v1(queue) else 0 end;

@@ -1,4 +1,5 @@
--- outbox_time_v1: reads the option deliverAt as app/wire/timestamp.h does, whatever the session's settings are.
+-- outbox_time_v1: reads the option deliverAt as app/wire/timestamp.h does, whatever the session's
+-- settings are.
 --
 -- Raises:     SQLSTATE 22023
 create or replace function queen.outbox_time_v1(p_text text)
@@ -15,6 +16,8 @@ begin
     return p_text::timestamptz;
 exception when data_exception then
     raise exception 'deliverAt must be a time such as 2030-01-31T09:00:00Z, or seconds or milliseconds since 1970, '
-                    'found "%"', left(p_text, 64) using errcode = '22023';
+        'found "%"',
+        left(p_text, 64)
+        using errcode = '22023';
 end
 $$;

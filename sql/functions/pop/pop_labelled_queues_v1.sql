@@ -11,11 +11,17 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 begin
     if p_namespace <> '' then
-        return query select q.name, queen.queue_rank_v1(q) from queen.queues q
-                     where q.namespace = p_namespace and p_task in ('', q.task) and queen.scope_has_v1(q.name) limit p_limit;
+        return query
+        select q.name, queen.queue_rank_v1(q)
+        from queen.queues q
+        where q.namespace = p_namespace and p_task in ('', q.task) and queen.scope_has_v1(q.name)
+        limit p_limit;
     else
-        return query select q.name, queen.queue_rank_v1(q) from queen.queues q
-                     where q.task = p_task and queen.scope_has_v1(q.name) limit p_limit;
+        return query
+        select q.name, queen.queue_rank_v1(q)
+        from queen.queues q
+        where q.task = p_task and queen.scope_has_v1(q.name)
+        limit p_limit;
     end if;
 end
 $$;

@@ -4,9 +4,9 @@
 -- Returns:    as pop_labelled_queues_v1
 -- Tables:     those of label_subscribe_v1 and pop_labelled_queues_v1
 -- Locks:      those of label_subscribe_v1
-create or replace function queen.pop_labels_resolve_v1(p_namespace text, p_task text, p_group text,
-                                                       p_sub_mode text, p_sub_from text,
-                                                       p_limit int)
+create or replace function queen.pop_labels_resolve_v1(
+    p_namespace text, p_task text, p_group text, p_sub_mode text, p_sub_from text, p_limit int
+)
 returns table (name text, rank int)
 language plpgsql
 as $$

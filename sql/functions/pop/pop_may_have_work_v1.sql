@@ -1,4 +1,5 @@
--- pop_may_have_work_v1: whether a search of a group's queue could find anything, or say more than that nothing is pending.
+-- pop_may_have_work_v1: whether a search of a group's queue could find anything, or say more than
+-- that nothing is pending.
 --
 -- Returns:    one row or none
 -- Tables:     log_groups, those of log_listed_v1 (read)
@@ -7,6 +8,7 @@ create or replace function queen.pop_may_have_work_v1(p_queue_id uuid, p_group t
 returns table (found boolean)
 language sql stable
 as $$
-    select true from queen.log_group_v1(p_queue_id, p_group) as g
+    select true
+    from queen.log_group_v1(p_queue_id, p_group) as g
     where g.seeding or (select true from queen.log_listed_v1(p_queue_id, g.id) limit 1);
 $$;

@@ -1,17 +1,37 @@
--- log_push_limited_v1: stores whole push requests if maxSize leaves room for them all, and otherwise nothing.
+-- log_push_limited_v1: stores whole push requests if maxSize leaves room for them all, and
+-- otherwise nothing.
 --
 -- Parameters: p_limit_*  as of queue_demands_v1; the others as of log_push_multi_v1
--- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has duplicates, no segment
---             was stored: the rest of a request must not be left to a later call, which may find the queue full.
--- Algorithm:  a repeat waits for the try before it and reads its outcome, as in log_transaction_call_v2.
+-- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has
+--             duplicates, no segment was stored: the rest of a request must not be left to a later
+--             call, which may find the queue full.
+-- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
+--             log_transaction_call_v2.
 -- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
 -- Locks, in order: advisory (request id), those of queue_room_take_v1, those of log_push_multi_v1
 create or replace function queen.log_push_limited_v1(
-    p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
-    p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
-    p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
-    p_suspect_offsets bigint[], p_tell int,
-    p_limit_queues text[], p_limit_counts int[], p_limit_requests int[], p_limit_acked_by int[])
+    p_queues text[],
+    p_partitions text[],
+    p_counts int[],
+    p_hashes bytea[],
+    p_verified bigint[],
+    p_blobs bytea[],
+    p_request_id uuid,
+    p_retry boolean,
+    p_verified_from bigint[],
+    p_verified_ids uuid[],
+    p_verified_at timestamptz[],
+    p_unverified_at timestamptz[],
+    p_suspect_segments int[],
+    p_suspect_items int[],
+    p_suspect_counts int[],
+    p_suspect_offsets bigint[],
+    p_tell int,
+    p_limit_queues text[],
+    p_limit_counts int[],
+    p_limit_requests int[],
+    p_limit_acked_by int[]
+)
 returns setof queen.push_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -24,17 +44,24 @@ declare
 begin
     perform pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
     if p_retry then
-        select o.outcome::boolean into v_recorded from queen.request_outcomes o where o.request_id = p_request_id;
+        select o.outcome::boolean
+        into v_recorded
+        from queen.request_outcomes o
+        where o.request_id = p_request_id;
     end if;
     begin
-        v_stored := coalesce(v_recorded, queen.queue_room_take_v1(p_limit_queues, p_limit_counts, p_limit_requests, '{}',
-                                                                  p_limit_acked_by));
+        v_stored := coalesce(
+            v_recorded,
+            queen.queue_room_take_v1(
+                p_limit_queues, p_limit_counts, p_limit_requests, '{}', p_limit_acked_by));
         if v_stored then
             for v_row in
-                select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs,
-                                                      p_request_id, v_recorded is true, p_verified_from, p_verified_ids,
-                                                      p_verified_at, p_unverified_at, p_suspect_segments, p_suspect_items,
-                                                      p_suspect_counts, p_suspect_offsets, p_tell)
+                select *
+                from queen.log_push_multi_v1(
+                    p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
+                    v_recorded is true, p_verified_from, p_verified_ids, p_verified_at,
+                    p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
+                    p_suspect_offsets, p_tell)
             loop
                 v_stored := v_stored and v_row.status = 1;
                 return next v_row;
@@ -43,13 +70,15 @@ begin
         if not v_stored then
             raise sqlstate 'QT001';
         end if;
-    exception when sqlstate 'QT001' then -- rolls back; the rows that were returned stay
+    exception when sqlstate 'QT001'
+    then -- rolls back; the rows that were returned stay
         if v_row.status is not null or v_recorded is not null then
             perform queen.await_standby_v1();
         end if;
     end;
     if v_recorded is null and (v_stored or p_retry) then
-        insert into queen.request_outcomes (request_id, outcome) values (p_request_id, to_jsonb(v_stored));
+        insert into queen.request_outcomes (request_id, outcome)
+        values (p_request_id, to_jsonb(v_stored));
     end if;
 end
 $$;

@@ -1,4 +1,5 @@
--- push_earlier_try_v1: the segment that a request has stored in a partition in the last ten minutes, if any.
+-- push_earlier_try_v1: the segment that a request has stored in a partition in the last ten
+-- minutes, if any.
 --
 -- Tables:     log_txns (read)
 -- Locks:      none; the caller holds the partition, or the lock of the request id
@@ -10,8 +11,10 @@ declare
     v_request_id uuid;
 begin
     for base_offset, created_at, v_request_id in
-        select t.base_offset, t.created_at, t.request_id from queen.log_txns t
-        where t.partition_id = p_partition_id order by t.base_offset desc
+        select t.base_offset, t.created_at, t.request_id
+        from queen.log_txns t
+        where t.partition_id = p_partition_id
+        order by t.base_offset desc
     loop
         if v_request_id = p_request_id then
             return next;

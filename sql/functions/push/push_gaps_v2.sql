@@ -5,29 +5,51 @@
 --             A segment whose id is NULL is decided already. p_complete is that of push_lock_v2.
 --             With p_windows and p_complete NULL, the caller judges what lies below each vouch.
 -- Returns:    the segment, those hashes, and the end of the log that they reach
--- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This clears all such segments in one
---             statement. Above 4,096 pairs of a pushed and an unseen hash, log_push_search_v1 is faster.
+-- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This
+--             clears all such segments in one statement. Above 4,096 pairs of a pushed and an
+--             unseen hash, log_push_search_v1 is faster.
 -- Tables:     log_partitions, log_txns (read)
-create or replace function queen.push_gaps_v2(p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_tell int, p_vouch queen.vouch)
+create or replace function queen.push_gaps_v2(
+    p_ids uuid[],
+    p_windows int[],
+    p_complete boolean[],
+    p_hashes bytea[],
+    p_tell int,
+    p_vouch queen.vouch
+)
 returns table (ord bigint, told bytea, last_offset bigint, last_created_at timestamptz)
-language sql
-stable
+language sql stable
 as $$
     select u.ord, g.told, p.last_offset, p.last_created_at
-    from unnest(p_ids, p_complete, p_windows, p_hashes, p_vouch.upto, p_vouch.start, p_vouch.ids, p_vouch.upto_at, p_vouch.unverified_at)
-         with ordinality as u (id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
+    from unnest(
+        p_ids, p_complete, p_windows, p_hashes, p_vouch.upto, p_vouch.start, p_vouch.ids,
+        p_vouch.upto_at, p_vouch.unverified_at)
+        with ordinality as u (
+            id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
     cross join lateral queen.log_partition_v1(u.id) as p
     cross join lateral (
-        select string_agg(t.hashes, ''::bytea order by t.base_offset) filter (where t.base_offset > u.upto) as told,
+        select string_agg(t.hashes, ''::bytea order by t.base_offset)
+                   filter (where t.base_offset > u.upto) as told,
                bool_or(t.end_offset = u.upto and t.created_at = u.upto_at) as same_log
         from queen.log_txns t
         where p.last_offset - u.upto between 1 and least(p_tell, 4096 * 16 / length(u.hashes))
           and t.partition_id = u.id
-          and t.base_offset >= (select x.base_offset from queen.log_txns x
-                                where x.partition_id = u.id and x.base_offset <= u.upto
-                                order by x.base_offset desc limit 1)) as g
-    where (p_complete is null or not u.complete) and u.vouched_id = u.id and g.same_log
-      and (p_windows is null or u.start <= p.txns_start or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
-      and (select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
-           from generate_series(1, length(u.hashes), 16) as k (i))
+          and t.base_offset >= (
+              select x.base_offset
+              from queen.log_txns x
+              where x.partition_id = u.id and x.base_offset <= u.upto
+              order by x.base_offset desc
+              limit 1
+          )
+    ) as g
+    where (p_complete is null or not u.complete)
+      and u.vouched_id = u.id
+      and g.same_log
+      and (p_windows is null
+           or u.start <= p.txns_start
+           or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
+      and (
+          select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
+          from generate_series(1, length(u.hashes), 16) as k (i)
+      )
 $$;

@@ -5,14 +5,26 @@
 --             p_limited  the segments that p_unlimited turns back
 -- Tables:     queues, log_catalog (read), those of log_provision_v1
 -- Locks:      those of log_provision_v1
-create or replace function queen.push_partitions_v1(p_queues text[], p_partitions text[], p_counts int[], p_unlimited boolean,
-                                                    out p_ids uuid[], out p_windows int[], out p_limited int[])
+create or replace function queen.push_partitions_v1(
+    p_queues text[],
+    p_partitions text[],
+    p_counts int[],
+    p_unlimited boolean,
+    out p_ids uuid[],
+    out p_windows int[],
+    out p_limited int[]
+)
 language plpgsql
 as $$
 begin
     for v_try in 1 .. 2 loop
-        select array_agg(p.id order by u.ord), array_agg(q.dedup_window_seconds order by u.ord),
-               array_agg(u.ord) filter (where p_unlimited and p_counts[u.ord] > 0 and queen.queue_is_limited_v1(q.max_size, q.enforce))
+        select array_agg(p.id order by u.ord),
+               array_agg(q.dedup_window_seconds order by u.ord),
+               array_agg(u.ord)
+                   filter (
+                       where p_unlimited
+                         and p_counts[u.ord] > 0
+                         and queen.queue_is_limited_v1(q.max_size, q.enforce))
         into p_ids, p_windows, p_limited
         from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
         join queen.queues q on q.name = u.queue

@@ -8,12 +8,16 @@ returns void
 language plpgsql
 as $$
 begin
-    -- A log_allocate_v1 that has not seen delays_since yet looks for no timer. A new row version turns it back.
-    update queen.log_partitions p set last_offset = p.last_offset
-    where p.ctid = any (array(select r.place
-                              from unnest(p_ids, p_queues, p_counts) as u (id, queue, count)
-                              join queen.queues q on q.name = u.queue
-                              cross join lateral queen.log_partition_row_v1(u.id) as r
-                              where u.count = 0 and q.delays_since > now() - interval '1 minute'));
+    -- A log_allocate_v1 that has not seen delays_since yet looks for no timer. A new row version
+    -- turns it back.
+    update queen.log_partitions p
+    set last_offset = p.last_offset
+    where p.ctid = any (array(
+                  select r.place
+                  from unnest(p_ids, p_queues, p_counts) as u (id, queue, count)
+                  join queen.queues q on q.name = u.queue
+                  cross join lateral queen.log_partition_row_v1(u.id) as r
+                  where u.count = 0 and q.delays_since > now() - interval '1 minute'
+              ));
 end
 $$;

@@ -1,12 +1,17 @@
--- push_room_take_v1: maxSize: which segments for known partitions fit. The caller then stores them in the same transaction.
+-- push_room_take_v1: maxSize: which segments for known partitions fit. The caller then stores them
+-- in the same transaction.
 --
 -- Parameters: as of log_allocate_v1
--- Returns:    p_partition_ids, with NULL for all segments of a queue that lacks the room for them together.
+-- Returns:    p_partition_ids, with NULL for all segments of a queue that lacks the room for them
+--                 together.
 --             All are NULL once log_push_outcome_v1 has reported on this request id.
 -- Algorithm:  as queue_room_take_v1. From here on, the transaction waits at most 0.1 s for a lock.
 -- Tables:     log_catalog, queues, request_outcomes (read), those of queue_size_v1
--- Locks, in order: advisory (request id), those of queue_limits_lock_v1. The caller must hold no queue, group or partition.
-create or replace function queen.push_room_take_v1(p_partition_ids uuid[], p_counts int[], p_request_id uuid)
+-- Locks, in order: advisory (request id), those of queue_limits_lock_v1. The caller must hold no
+--             queue, group or partition.
+create or replace function queen.push_room_take_v1(
+    p_partition_ids uuid[], p_counts int[], p_request_id uuid
+)
 returns uuid[]
 language plpgsql
 as $$
@@ -21,19 +26,27 @@ declare
     v_void text; -- unlike perform, an assignment starts no plan
 begin
     v_void := pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
-    v_queue_ids := array(select (select k.queue_id from queen.log_catalog_v1(u.id) as k) from unnest(p_partition_ids) as u (id));
+    v_queue_ids := array(
+        select (select k.queue_id from queen.log_catalog_v1(u.id) as k)
+        from unnest(p_partition_ids) as u (id)
+    );
     v_locked := queen.queue_limits_lock_v1(v_queue_ids, c_wait);
     for v_queue in
-        select q.id, q.max_size, q.enforce, exists (select from queen.request_outcomes o where o.request_id = p_request_id) as reported
-        from queen.queues q where q.id = any (v_queue_ids)
+        select q.id, q.max_size, q.enforce,
+               exists (
+                   select from queen.request_outcomes o where o.request_id = p_request_id
+               ) as reported
+        from queen.queues q
+        where q.id = any (v_queue_ids)
     loop
         v_segments := array_positions(v_queue_ids, v_queue.id);
         v_enough := v_queue.max_size;
         foreach i in array v_segments loop
             v_enough := v_enough - p_counts[i];
         end loop;
-        continue when not v_queue.reported and (not queen.queue_is_limited_v1(v_queue.max_size, v_queue.enforce)
-                                                or queen.queue_size_v1(v_queue.id, v_enough, v_locked) <= v_enough);
+        continue when not v_queue.reported
+            and (not queen.queue_is_limited_v1(v_queue.max_size, v_queue.enforce)
+                 or queen.queue_size_v1(v_queue.id, v_enough, v_locked) <= v_enough);
         foreach i in array v_segments loop
             p_partition_ids[i] := null;
         end loop;

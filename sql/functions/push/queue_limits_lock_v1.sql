@@ -1,10 +1,12 @@
--- queue_limits_lock_v1: makes the writers that maxSize applies to take turns in each of these queues.
+-- queue_limits_lock_v1: makes the writers that maxSize applies to take turns in each of these
+-- queues.
 --
 -- Parameters: p_wait  how long it waits for each lock
 -- Returns:    whether each queue has a lock of its own
--- Algorithm:  PostgreSQL has room for a limited number of advisory locks. So a call for very many queues takes one
---             lock exclusively, which all other calls share.
---             By default it waits longer than an impatient caller would: several holders may be ahead, and none of them waits long.
+-- Algorithm:  PostgreSQL has room for a limited number of advisory locks. So a call for very many
+--             queues takes one lock exclusively, which all other calls share.
+--             By default it waits longer than an impatient caller would: several holders may be
+--             ahead, and none of them waits long.
 -- Tables:     none
 -- Locks, in order: advisory (all limits), advisory (queue id) ascending
 create or replace function queen.queue_limits_lock_v1(p_queue_ids uuid[], p_wait text default '1s')

@@ -2,8 +2,9 @@
 --
 -- Parameters: p_options  a JSON object
 -- Returns:    those that are not null, as they would be stored
--- Raises:     SQLSTATE 22023, with a text that starts with the place in the file. What configure would ignore or
---             adjust is a fault here, because a misspelled option would reset the one that was meant.
+-- Raises:     SQLSTATE 22023, with a text that starts with the place in the file. What configure
+--             would ignore or adjust is a fault here, because a misspelled option would reset the
+--             one that was meant.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_file_options_v1(p_queue text, p_options text)
@@ -16,21 +17,32 @@ declare
     v_checked jsonb := '{}';
 begin
     for v_sent in select e.key, e.value::jsonb from json_each(p_options::json) as e loop
-        select * into v_spec from queen.queue_options_v1() as o where o.option = v_sent.key;
+        select *
+        into v_spec
+        from queen.queue_options_v1() as o
+        where o.option = v_sent.key;
         if not found then
-            raise data_exception using message = format('"%s" is unknown', left(v_sent.key, 64))
-                || coalesce(queen.configure_suggest_v1(v_sent.key), '; queenctl configure QUEUE lists the options');
+            raise data_exception
+                using message = format('"%s" is unknown', left(v_sent.key, 64))
+                    || coalesce(
+                        queen.configure_suggest_v1(v_sent.key),
+                        '; queenctl configure QUEUE lists the options');
         elsif v_checked ? v_sent.key then
             raise data_exception using message = format('%s is given twice', v_sent.key);
         elsif v_sent.key = 'paused' then
-            raise data_exception using message = 'paused does not belong in a file; use queenctl pause and resume';
+            raise data_exception
+                using message = 'paused does not belong in a file; use queenctl pause and resume';
         end if;
         v_spec.refuse := true;
-        v_checked := v_checked || jsonb_build_object(
-            v_sent.key, case when v_sent.value <> 'null' then queen.configure_value_v1(v_spec, v_sent.value) end);
+        v_checked := v_checked
+            || jsonb_build_object(
+                v_sent.key, case
+                    when v_sent.value <> 'null' then queen.configure_value_v1(v_spec, v_sent.value)
+                end);
     end loop;
     return jsonb_strip_nulls(v_checked);
 exception when data_exception then
-    raise exception 'queue "%": options: %', left(queen.name_plain_v1(p_queue), 64), sqlerrm using errcode = '22023';
+    raise exception 'queue "%": options: %', left(queen.name_plain_v1(p_queue), 64), sqlerrm
+        using errcode = '22023';
 end
 $$;

@@ -1,4 +1,5 @@
--- queues_export_v1: queues with their own options and their schedules, in byte order of name and key.
+-- queues_export_v1: queues with their own options and their schedules, in byte order of name and
+-- key.
 --
 -- Parameters: p_queues  NULL = all in the caller's scope
 -- Returns:    for each queue a row with its options, and then one for each schedule
@@ -17,20 +18,28 @@ declare
     v_bytes bigint := 0;
 begin
     for v_queue in
-        select * from queen.queues q
+        select *
+        from queen.queues q
         where (p_queues is null or q.name = any (p_queues)) and queen.scope_has_v1(q.name)
         order by q.name collate "C"
     loop
         queue_name := v_queue.name;
-        select v_rows + 1 + count(*), v_bytes + coalesce(sum(length(s.payload)), 0) into v_rows, v_bytes
-        from queen.schedules s where s.queue = queue_name;
+        select v_rows + 1 + count(*), v_bytes + coalesce(sum(length(s.payload)), 0)
+        into v_rows, v_bytes
+        from queen.schedules s
+        where s.queue = queue_name;
         if v_rows > c_max_rows or v_bytes > c_max_mib << 20 then
-            raise exception 'the limit is % queues and schedules, with % MiB of payloads; name fewer queues', c_max_rows, c_max_mib
+            raise exception 'the limit is % queues and schedules, with % MiB of payloads; name fewer queues',
+                c_max_rows, c_max_mib
                 using errcode = '54000';
         end if;
         options := queen.queue_own_options_v1(v_queue);
         return next;
-        return query select queue_name, null::json, s from queen.schedules s where s.queue = queue_name order by s.key;
+        return query
+        select queue_name, null::json, s
+        from queen.schedules s
+        where s.queue = queue_name
+        order by s.key;
     end loop;
 end
 $$;

@@ -1,7 +1,8 @@
 -- log_restore_read_v1: the next segments whose ids a worker is to hash.
 --
 -- Parameters: p_gaps  an array of results of log_hash_gap_v1
--- Returns:    up to 10,000 segments or 8 MiB of messages; more: it stopped at that limit, after this row
+-- Returns:    up to 10,000 segments or 8 MiB of messages; more: it stopped at that limit, after
+--             this row
 -- Tables:     those of log_old_segments_v1
 -- Locks:      none
 create or replace function queen.log_restore_read_v1(p_gaps jsonb)
@@ -14,7 +15,9 @@ declare
     v_rows int := 0;
     v_bytes bigint := 0;
 begin
-    for v_gap in select * from jsonb_to_recordset(p_gaps) as g (partition uuid, first bigint, last bigint) loop
+    for v_gap in
+        select * from jsonb_to_recordset(p_gaps) as g (partition uuid, first bigint, last bigint)
+    loop
         partition_id := v_gap.partition;
         for base_offset, frames, blob in
             select s.base_offset, s.end_offset - s.base_offset + 1, s.blob

@@ -4,7 +4,9 @@
 -- Algorithm:  the commit is asynchronous. Rows that a crash loses are restored again.
 -- Tables:     log_old_txns (insert, update)
 -- Locks:      log_old_txns ascending by (partition_id, base_offset)
-create or replace function queen.log_restore_store_v1(p_partition_ids uuid[], p_base_offsets bigint[], p_hashes bytea[])
+create or replace function queen.log_restore_store_v1(
+    p_partition_ids uuid[], p_base_offsets bigint[], p_hashes bytea[]
+)
 returns void
 language plpgsql
 as $$
@@ -14,6 +16,9 @@ begin
     select distinct on (u.id, u.base) u.id, u.base, u.base + length(u.hashes) / 16 - 1, u.hashes
     from unnest(p_partition_ids, p_base_offsets, p_hashes) as u (id, base, hashes)
     order by u.id, u.base
-    on conflict (partition_id, base_offset) do update set hashes = excluded.hashes, blob = null where o.hashes is null;
+    on conflict (partition_id, base_offset)
+    do update
+    set hashes = excluded.hashes, blob = null
+    where o.hashes is null;
 end
 $$;

@@ -2,12 +2,16 @@
 --
 -- Parameters: p_oldest        when the first of them was pushed
 --             p_missed_since  since when the group could have taken them as jobs; NULL = it could
---                             not, or why_no_worker_v1 has had time to see them
+--                 not, or why_no_worker_v1 has had time to see them
 -- Tables:     group_losses (insert, update)
 -- Locks:      that row. The caller has passed age_limits_turn_v1, so these rows need no order.
-create or replace function queen.group_loss_add_v1(p_queue_id uuid, p_group_id bigint,
-                                                   p_messages bigint, p_oldest timestamptz,
-                                                   p_missed_since timestamptz default null)
+create or replace function queen.group_loss_add_v1(
+    p_queue_id uuid,
+    p_group_id bigint,
+    p_messages bigint,
+    p_oldest timestamptz,
+    p_missed_since timestamptz default null
+)
 returns void
 language plpgsql
 as $$
@@ -15,14 +19,17 @@ declare
     c_now constant timestamptz := clock_timestamp();
 begin
     insert into queen.group_losses as loss
-    values (p_queue_id, p_group_id, p_messages, p_oldest, c_now,
-            p_missed_since, case when p_missed_since is not null then c_now end)
-    on conflict (queue_id, group_id) do update
+    values (p_queue_id, p_group_id, p_messages, p_oldest, c_now, p_missed_since,
+            case when p_missed_since is not null then c_now end)
+    on conflict (queue_id, group_id)
+    do update
     set messages = loss.messages + p_messages,
         oldest = least(loss.oldest, p_oldest),
         lost_at = c_now,
-        missed_since = case when loss.missed_at > c_now - queen.missed_jobs_window_v1()
-                            then loss.missed_since else p_missed_since end,
+        missed_since = case
+            when loss.missed_at > c_now - queen.missed_jobs_window_v1() then loss.missed_since
+            else p_missed_since
+        end,
         missed_at = coalesce(excluded.missed_at, loss.missed_at);
 end
 $$;

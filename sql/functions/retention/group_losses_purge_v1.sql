@@ -9,9 +9,16 @@ language sql
 as $$
     delete from queen.group_losses gone
     where gone.ctid = any (array(
-        select loss.ctid from queen.group_losses loss
-        where case when loss.group_id = 0 then not queen.loss_is_recent_v1(loss.lost_at)
-                   else not exists (select from queen.log_groups reader
-                                    where reader.id = loss.group_id) end
-        for update skip locked));
+                  select loss.ctid
+                  from queen.group_losses loss
+                  where case
+                            when loss.group_id = 0 then not queen.loss_is_recent_v1(loss.lost_at)
+                            else not exists (
+                                    select
+                                    from queen.log_groups reader
+                                    where reader.id = loss.group_id
+                                )
+                        end
+                  for update skip locked
+              ));
 $$;

@@ -1,4 +1,5 @@
--- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still has.
+-- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still
+-- has.
 --
 -- Its name could never be used again.
 -- Tables:     log_catalog (read)

@@ -1,9 +1,12 @@
 -- log_partitions_drop_v1: deletes partitions and their cursors. The caller holds the partitions.
 --
 -- Returns:    their rows of the catalog
--- Algorithm:  the catalog goes first, which waits for whoever is making a cursor. log_sweep_v1 removes their work.
--- Tables:     log_catalog, dlq_copies (by cascade), log_partitions, log_consumers (delete), that of queue_size_forget_v1
--- Locks, in order: log_catalog rows, log_consumers FOR UPDATE ascending by (partition_id, consumer_group)
+-- Algorithm:  the catalog goes first, which waits for whoever is making a cursor. log_sweep_v1
+--             removes their work.
+-- Tables:     log_catalog, dlq_copies (by cascade), log_partitions, log_consumers (delete), that of
+--             queue_size_forget_v1
+-- Locks, in order: log_catalog rows, log_consumers FOR UPDATE ascending by (partition_id,
+--             consumer_group)
 create or replace function queen.log_partitions_drop_v1(p_ids uuid[])
 returns queen.log_catalog[]
 language plpgsql
@@ -13,11 +16,18 @@ declare
     v_rows queen.log_catalog[];
 begin
     with gone as (delete from queen.log_catalog k where k.id = any (p_ids) returning k)
-    select array_agg(g.k) into v_rows from gone g;
+    select array_agg(g.k)
+    into v_rows
+    from gone g;
     delete from queen.log_partitions p where p.id = any (p_ids);
-    perform from queen.log_consumers c where c.partition_id = any (p_ids) order by c.partition_id, c.consumer_group for update;
+    perform
+    from queen.log_consumers c
+    where c.partition_id = any (p_ids)
+    order by c.partition_id, c.consumer_group
+    for update;
     delete from queen.log_consumers c where c.partition_id = any (p_ids);
-    perform queen.queue_size_forget_v1(k.queue_id) from (select distinct r.queue_id from unnest(v_rows) as r) as k;
+    perform queen.queue_size_forget_v1(k.queue_id)
+    from (select distinct r.queue_id from unnest(v_rows) as r) as k;
     return v_rows;
 end
 $$;

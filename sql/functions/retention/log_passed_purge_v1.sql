@@ -10,19 +10,25 @@ language sql
 as $$
     with gone as (
         delete from queen.log_passed k
-        where k.ctid = any (array(select x.ctid from queen.log_passed x
-                                  where x.lease_expires_at < now() - make_interval(secs => p_keep_s)
-                                  order by x.lease_expires_at
-                                  limit p_max_rows
-                                  for update skip locked))
+        where k.ctid = any (array(
+                      select x.ctid
+                      from queen.log_passed x
+                      where x.lease_expires_at < now() - make_interval(secs => p_keep_s)
+                      order by x.lease_expires_at
+                      limit p_max_rows
+                      for update skip locked
+                  ))
         returning 1
     ), gone_ranges as (
         delete from queen.log_passed_ranges r
-        where r.ctid = any (array(select x.ctid from queen.log_passed_ranges x
-                                  where x.lease_expires_at < now() - make_interval(secs => p_keep_s)
-                                  order by x.lease_expires_at
-                                  limit p_max_rows
-                                  for update skip locked))
+        where r.ctid = any (array(
+                      select x.ctid
+                      from queen.log_passed_ranges x
+                      where x.lease_expires_at < now() - make_interval(secs => p_keep_s)
+                      order by x.lease_expires_at
+                      limit p_max_rows
+                      for update skip locked
+                  ))
         returning 1
     )
     select (select count(*) from gone) + (select count(*) from gone_ranges);

@@ -1,4 +1,5 @@
--- log_walks_v1: one step for each of a few walks: the seeding of a group, or the cleanup of a queue.
+-- log_walks_v1: one step for each of a few walks: the seeding of a group, or the cleanup of a
+-- queue.
 --
 -- Parameters: p_walks  how many; p_ms  no further step begins after this time
 -- Returns:    steps that got any further
@@ -18,8 +19,13 @@ begin
     for v_walk in select * from queen.log_walks w order by random() limit p_walks loop
         if v_walk.group_id > 0 then
             perform queen.log_group_seed_v1(v_walk.group_id);
-            continue when exists (select from queen.log_walks w
-                                  where w.queue_id = v_walk.queue_id and w.group_id = v_walk.group_id and w = v_walk);
+            continue when exists (
+                    select
+                    from queen.log_walks w
+                    where w.queue_id = v_walk.queue_id
+                      and w.group_id = v_walk.group_id
+                      and w = v_walk
+                );
         else
             continue when not queen.log_cleanup_step_v1(v_walk.queue_id);
         end if;

@@ -6,6 +6,7 @@ create or replace function queen.missed_jobs_v2(p_queue_id uuid)
 returns setof queen.group_losses
 language sql stable
 as $$
-    select loss.* from queen.group_losses loss
+    select loss.*
+    from queen.group_losses loss
     where loss.queue_id = p_queue_id and loss.missed_at > now() - queen.missed_jobs_window_v1();
 $$;

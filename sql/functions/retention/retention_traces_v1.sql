@@ -10,12 +10,16 @@ language sql
 as $$
     with gone as (
         delete from queen.message_traces t
-        where t.id = any (array(select x.id from queen.message_traces x
-                                where x.created_at < now() - make_interval(days => p_days)
-                                order by x.created_at
-                                limit p_max_rows
-                                for update skip locked))
+        where t.id = any (array(
+                      select x.id
+                      from queen.message_traces x
+                      where x.created_at < now() - make_interval(days => p_days)
+                      order by x.created_at
+                      limit p_max_rows
+                      for update skip locked
+                  ))
         returning 1
     )
-    select count(*) from gone;
+    select count(*)
+    from gone;
 $$;

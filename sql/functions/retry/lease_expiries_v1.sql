@@ -3,16 +3,25 @@
 -- Parameters: p_before   the record so far
 --             p_max      the queue's maxDeliveries; NULL = the host's
 --             p_head     the first offset to deliver
---             p_expired_from, p_expired_end  the span of the lease that expired; a NULL end = it was released
+--             p_expired_from, p_expired_end  the span of the lease that expired; a NULL end = it
+--                 was released
 --             p_budget   messages that the claim asks for
 -- Returns:    NULL when there is nothing to remember
--- Algorithm:  any message of a batch may have crashed the consumer, so p_max expiries only start single
---             deliveries. The head is exhausted after p_max expiries alone. A span of one message may have
---             shared its lease with other partitions, so it counts as alone only if the group pops singly.
---             Without maxDeliveries only the total is counted, by which why recognises a crash loop. So a limit that
---             is set later starts single deliveries at once, but gives each message all its tries.
-create or replace function queen.lease_expiries_v1(p_before queen.lease_expiries, p_max int, p_head bigint,
-                                                   p_expired_from bigint, p_expired_end bigint, p_budget int)
+-- Algorithm:  any message of a batch may have crashed the consumer, so p_max expiries only start
+--             single deliveries. The head is exhausted after p_max expiries alone. A span of one
+--             message may have shared its lease with other partitions, so it counts as alone only
+--             if the group pops singly.
+--             Without maxDeliveries only the total is counted, by which why recognises a crash
+--             loop. So a limit that is set later starts single deliveries at once, but gives each
+--             message all its tries.
+create or replace function queen.lease_expiries_v1(
+    p_before queen.lease_expiries,
+    p_max int,
+    p_head bigint,
+    p_expired_from bigint,
+    p_expired_end bigint,
+    p_budget int
+)
 returns queen.lease_expiries
 language plpgsql stable
 as $$
@@ -26,13 +35,19 @@ begin
         v_after.single_upto := null;
     end if;
     if p_before.head is distinct from p_head then
-        v_after := row(p_head, 0, 0, case when p_head between p_before.head and v_after.single_upto
-                                          then v_after.single_upto end, false,
-                       nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'));
+        v_after := row(
+            p_head, 0, 0,
+            case
+                when p_head between p_before.head and v_after.single_upto then v_after.single_upto
+            end,
+            false,
+            nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'));
     end if;
     if p_expired_end >= p_head then
         v_after.total := v_after.total + 1;
-        v_after.spans := v_after.spans[cardinality(v_after.spans) - c_spans + 2 :] || int8range(p_expired_from, p_expired_end, '[]');
+        v_after.spans :=
+            v_after.spans[cardinality(v_after.spans) - c_spans + 2 :]
+                || int8range(p_expired_from, p_expired_end, '[]');
     end if;
     if p_expired_end >= p_head and c_max > 0 then
         if p_expired_from = p_expired_end and (v_after.single_upto is not null or p_budget = 1) then
@@ -43,6 +58,9 @@ begin
         end if;
     end if;
     v_after.exhausted := v_after.alone >= c_max and v_after.single_upto is not null;
-    return case when v_after.total > 0 or v_after.single_upto is not null or v_after.spans is not null then v_after end;
+    return case
+        when v_after.total > 0 or v_after.single_upto is not null or v_after.spans is not null
+            then v_after
+    end;
 end
 $$;

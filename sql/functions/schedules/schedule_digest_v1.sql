@@ -6,8 +6,14 @@ create or replace function queen.schedule_digest_v1(p_schedule queen.schedules)
 returns text
 language sql stable
 as $$
-    select coalesce(p_schedule.digest, encode(sha256(
-        convert_to(jsonb_build_array(p_schedule.cron, p_schedule.timezone, p_schedule.every_seconds,
-                                     p_schedule.partition, p_schedule.skips_overlap)::text, 'UTF8')
-        || p_schedule.payload), 'base64'));
+    select coalesce(
+        p_schedule.digest,
+        encode(
+            sha256(
+                convert_to(
+                    jsonb_build_array(
+                        p_schedule.cron, p_schedule.timezone, p_schedule.every_seconds,
+                        p_schedule.partition, p_schedule.skips_overlap)::text,
+                    'UTF8') || p_schedule.payload),
+            'base64'));
 $$;

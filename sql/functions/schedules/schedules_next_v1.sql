@@ -2,12 +2,20 @@
 --
 -- Parameters: p_from, p_ahead_ms  as for log_timers_fire_v2
 --             p_has_key, p_cron_syntax  as for schedules_due_v1
--- Returns:    first_at  the earliest visible_at, or next_at of a schedule that awaits a keeper with a key
---             wait_us   microseconds until then; 0 = now. Both are NULL if there is none, or firing is switched off.
+-- Returns:    first_at  the earliest visible_at, or next_at of a schedule that awaits a keeper with
+--             a key
+--             wait_us   microseconds until then; 0 = now. Both are NULL if there is none, or firing
+--             is switched off.
 -- Tables:     schedules, system_state (read)
 -- Locks:      none
-create or replace function queen.schedules_next_v1(p_from timestamptz, p_ahead_ms int, p_has_key boolean, p_cron_syntax int default 1,
-                                                   out first_at timestamptz, out wait_us bigint)
+create or replace function queen.schedules_next_v1(
+    p_from timestamptz,
+    p_ahead_ms int,
+    p_has_key boolean,
+    p_cron_syntax int default 1,
+    out first_at timestamptz,
+    out wait_us bigint
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
@@ -17,12 +25,23 @@ declare
     v_first timestamptz := queen.schedules_first_v1(c_until);
 begin
     if v_first is not null then
-        select s.visible_at into v_first from queen.schedules s
-        where s.visible_at between v_first and c_until and s.cron_syntax <= p_cron_syntax order by s.visible_at limit 1;
+        select s.visible_at
+        into v_first
+        from queen.schedules s
+        where s.visible_at between v_first and c_until and s.cron_syntax <= p_cron_syntax
+        order by s.visible_at
+        limit 1;
     end if;
     if p_has_key then
-        v_first := least(v_first, (select s.next_at from queen.schedules s where s.awaits_key and s.cron_syntax <= p_cron_syntax
-                                   order by s.next_at limit 1));
+        v_first := least(
+            v_first,
+            (
+                select s.next_at
+                from queen.schedules s
+                where s.awaits_key and s.cron_syntax <= p_cron_syntax
+                order by s.next_at
+                limit 1
+            ));
     end if;
     if v_first is not null and queen.switch_is_on_v1('timers_fire_enabled') then
         first_at := v_first;

@@ -9,8 +9,12 @@ language sql stable
 as $$
     select coalesce(array_agg(g.id) filter (where j.copied_at is not null), '{}'), count(*)
     from queen.log_groups g
-    left join lateral (select x.copied_at from queen.log_jobs x
-                       where x.group_id = g.id and x.copied_at is not null
-                       order by x.copied_at desc limit 1) as j on true
+    left join lateral (
+        select x.copied_at
+        from queen.log_jobs x
+        where x.group_id = g.id and x.copied_at is not null
+        order by x.copied_at desc
+        limit 1
+    ) as j on true
     where g.queue_id = p_queue_id;
 $$;

@@ -1,32 +1,62 @@
--- search_step_v1: the next segments and dead letters of a search. The worker opens them, so that PostgreSQL never
--- sees what is searched for.
+-- search_step_v1: the next segments and dead letters of a search. The worker opens them, so that
+-- PostgreSQL never sees what is searched for.
 --
 -- Parameters: p_queue, p_partition  '' = all
 --             p_from, p_to  of created_at, inclusive; NULL = open
 --             p_started     from search_count_v1; later messages are left out
 --             p_hash        as for search_sources_v1
---             p_round, p_queue_id, p_name, p_below  the position; a NULL p_below is the partition's end
---             p_rows, p_bytes  most rows to read and bytes to search. One larger source makes a step of its own.
+--             p_round, p_queue_id, p_name, p_below  the position; a NULL p_below is the partition's
+--                 end
+--             p_rows, p_bytes  most rows to read and bytes to search. One larger source makes a
+--                 step of its own.
 --             p_replays     include the replays that have outlasted their messages
--- Returns:    a row for each source, with the position at which it is next: its messages are those from base_offset
---             up to below - 1. `passed` counts the messages that hashes have ruled out since the previous row.
---             The last row has no base_offset, and only says where to continue. Round 2 is the end of the search.
--- Algorithm:  round 0 covers the hour before p_started, and round 1 all that is older. So a recent message is found
---             without reading the backlogs of the partitions before it. Writes change no part of a position's order,
---             and a message keeps its position when only its dead letter or a replay is left.
--- Tables:     those of search_partitions_v1, search_replaying_groups_v1, search_sources_v1 and log_cursor_start_v1
+-- Returns:    a row for each source, with the position at which it is next: its messages are those
+--             from base_offset up to below - 1. `passed` counts the messages that hashes have ruled
+--             out since the previous row.
+--             The last row has no base_offset, and only says where to continue. Round 2 is the end
+--             of the search.
+-- Algorithm:  round 0 covers the hour before p_started, and round 1 all that is older. So a recent
+--             message is found without reading the backlogs of the partitions before it. Writes
+--             change no part of a position's order, and a message keeps its position when only its
+--             dead letter or a replay is left.
+-- Tables:     those of search_partitions_v1, search_replaying_groups_v1, search_sources_v1 and
+--             log_cursor_start_v1
 -- Locks:      none
-create or replace function queen.search_step_v1(p_queue text, p_partition text, p_from timestamptz, p_to timestamptz,
-                                                p_started timestamptz, p_rows int, p_queue_id uuid, p_name text,
-                                                p_round int, p_below bigint, p_hash bytea, p_bytes int,
-                                                p_replays boolean default false)
-returns table (round int, queue_id uuid, partition text, below bigint, passed bigint, base_offset bigint, queue text,
-               partition_id uuid, created_at timestamptz, in_log boolean, blob bytea, message_id uuid, transaction_id bytea,
-               is_replay boolean, payload_expired boolean)
+create or replace function queen.search_step_v1(
+    p_queue text,
+    p_partition text,
+    p_from timestamptz,
+    p_to timestamptz,
+    p_started timestamptz,
+    p_rows int,
+    p_queue_id uuid,
+    p_name text,
+    p_round int,
+    p_below bigint,
+    p_hash bytea,
+    p_bytes int,
+    p_replays boolean default false
+)
+returns table (
+    round int,
+    queue_id uuid,
+    partition text,
+    below bigint,
+    passed bigint,
+    base_offset bigint,
+    queue text,
+    partition_id uuid,
+    created_at timestamptz,
+    in_log boolean,
+    blob bytea,
+    message_id uuid,
+    transaction_id bytea,
+    is_replay boolean,
+    payload_expired boolean
+)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
-set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
-set enable_sort = off
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off set enable_sort = off
 as $$
 declare
     c_recent constant timestamptz := p_started - interval '1 hour';
@@ -47,7 +77,10 @@ begin
     while round < 2 loop
         v_from := greatest(p_from, case when round = 0 then c_recent else '-infinity' end);
         v_before := least(c_before, case when round = 1 then c_recent end);
-        for v_at in select * from queen.search_partitions_v1(p_queue, p_partition, p_queue_id, p_name) where v_from < v_before
+        for v_at in
+            select *
+            from queen.search_partitions_v1(p_queue, p_partition, p_queue_id, p_name)
+            where v_from < v_before
         loop
             queue_id := v_at.queue_id;
             partition := v_at.name;
@@ -60,17 +93,22 @@ begin
             queue := queen.name_plain_v1(v_at.queue);
             partition_id := (v_at.part).id;
             below := coalesce(below, queen.log_cursor_start_v1(v_at.part, v_before) + 1);
-            if p_replays and (v_at.part).log_start > 0 and v_groups_of is distinct from queue_id then
+            if p_replays and (v_at.part).log_start > 0 and v_groups_of is distinct from queue_id
+            then
                 -- The groups count as half a step at most, so that every step advances.
-                select g.ids, v_rows + least(g.groups_read, p_rows / 2) into v_group_ids, v_rows
+                select g.ids, v_rows + least(g.groups_read, p_rows / 2)
+                into v_group_ids, v_rows
                 from queen.search_replaying_groups_v1(queue_id) as g;
                 v_groups_of := queue_id;
             end if;
             for v_source in
-                select * from queen.search_sources_v1(partition_id, (v_at.part).log_start, below, p_hash, v_group_ids)
+                select *
+                from queen.search_sources_v1(
+                    partition_id, (v_at.part).log_start, below, p_hash, v_group_ids)
             loop
                 exit when v_source.created_at < v_from;
-                exit rounds when v_rows >= p_rows or (v_bytes > 0 and v_bytes + v_source.bytes > p_bytes);
+                exit rounds when v_rows >= p_rows
+                    or (v_bytes > 0 and v_bytes + v_source.bytes > p_bytes);
                 v_rows := v_rows + 1;
                 if v_source.end_offset < (v_at.part).log_start then
                     v_rows := v_rows + cardinality(v_group_ids);
@@ -80,9 +118,13 @@ begin
                 if v_source.ruled_out then
                     v_bytes := v_bytes + v_source.bytes;
                     passed := passed + below - v_source.base_offset;
-                elsif (case when v_source.created_at is null then round = 1 and created_at < c_before
-                            else least(created_at, (v_at.part).last_created_at) < v_before end) then
-                    v_bytes := v_bytes + v_source.bytes + octet_length(queue) + octet_length(partition);
+                elsif (case
+                           when v_source.created_at is null then round = 1 and created_at < c_before
+                           else least(created_at, (v_at.part).last_created_at) < v_before
+                       end)
+                then
+                    v_bytes :=
+                        v_bytes + v_source.bytes + octet_length(queue) + octet_length(partition);
                     base_offset := v_source.base_offset;
                     in_log := v_source.failed_at is null;
                     is_replay := v_source.is_replay;
@@ -103,8 +145,8 @@ begin
         p_below := null;
     end loop;
     return query
-    select round, coalesce(queue_id, p_queue_id), coalesce(partition, ''), below, passed, null::bigint, null, null::uuid,
-           null::timestamptz, null::boolean, null::bytea, null::uuid, null::bytea, null::boolean,
-           null::boolean;
+    select round, coalesce(queue_id, p_queue_id), coalesce(partition, ''), below, passed,
+           null::bigint, null, null::uuid, null::timestamptz, null::boolean, null::bytea,
+           null::uuid, null::bytea, null::boolean, null::boolean;
 end
 $$;

@@ -1,27 +1,52 @@
--- search_timers_step_v1: the next timers of a search with includeWaiting. They precede search_step_v1,
--- so that a timer which fires during the search is found in the log.
+-- search_timers_step_v1: the next timers of a search with includeWaiting. They precede
+-- search_step_v1, so that a timer which fires during the search is found in the log.
 --
--- Parameters: p_round, p_queue_id, p_name, p_after  the position. Round 1 has the timers that wait, and round 2
---             the cancelled ones. The others are as for search_step_v1.
--- Returns:    a row for each timer, with the position behind it. `passed` counts the timers that hashes have
---             ruled out since the previous row.
---             The last row has no blob, and says where to continue. Round 3 is the end of the timers.
---             `started` replaces p_started, so that the search covers all timers that have fired so far.
--- Algorithm:  the client can read a position, so it never names a foreign queue. It has that queue's id, and the
---             caller's last name and key in case that queue is deleted.
--- Tables:     queues, flow_jobs, log_groups, those of search_timer_queues_v1 and search_timers_v1 (read)
+-- Parameters: p_round, p_queue_id, p_name, p_after  the position. Round 1 has the timers that wait,
+--                 and round 2 the cancelled ones. The others are as for search_step_v1.
+-- Returns:    a row for each timer, with the position behind it. `passed` counts the timers that
+--             hashes have ruled out since the previous row.
+--             The last row has no blob, and says where to continue. Round 3 is the end of the
+--             timers.
+--             `started` replaces p_started, so that the search covers all timers that have fired so
+--             far.
+-- Algorithm:  the client can read a position, so it never names a foreign queue. It has that
+--             queue's id, and the caller's last name and key in case that queue is deleted.
+-- Tables:     queues, flow_jobs, log_groups, those of search_timer_queues_v1 and search_timers_v1
+--             (read)
 -- Locks:      none
-create or replace function queen.search_timers_step_v1(p_queue text, p_partition text,
-                                                       p_from timestamptz, p_to timestamptz, p_started timestamptz,
-                                                       p_rows int, p_queue_id uuid, p_name text, p_round int,
-                                                       p_after text, p_hash bytea, p_bytes int)
-returns table (round int, queue_id uuid, queue text, key text, passed bigint, rows_read int, started timestamptz,
-               blob bytea, partition text, created_at timestamptz, state text, run_at timestamptz, is_job boolean,
-               consumer_group text)
+create or replace function queen.search_timers_step_v1(
+    p_queue text,
+    p_partition text,
+    p_from timestamptz,
+    p_to timestamptz,
+    p_started timestamptz,
+    p_rows int,
+    p_queue_id uuid,
+    p_name text,
+    p_round int,
+    p_after text,
+    p_hash bytea,
+    p_bytes int
+)
+returns table (
+    round int,
+    queue_id uuid,
+    queue text,
+    key text,
+    passed bigint,
+    rows_read int,
+    started timestamptz,
+    blob bytea,
+    partition text,
+    created_at timestamptz,
+    state text,
+    run_at timestamptz,
+    is_job boolean,
+    consumer_group text
+)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
-set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
-set enable_sort = off
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off set enable_sort = off
 as $$
 declare
     c_no_id constant uuid := '00000000-0000-0000-0000-000000000000';
@@ -50,7 +75,8 @@ begin
             is_job := null;
             for v_timer in select * from queen.search_timers_v1(round, v_at.id, v_at.name, key) loop
                 v_size := greatest(queen.log_segment_size_v1(v_timer.blob), length(v_timer.blob));
-                exit rounds when rows_read >= p_rows or (v_bytes > 0 and v_bytes + v_size > p_bytes);
+                exit rounds when rows_read >= p_rows
+                    or (v_bytes > 0 and v_bytes + v_size > p_bytes);
                 rows_read := rows_read + 1;
                 key := v_timer.key;
                 continue when p_partition not in ('', v_timer.partition);
@@ -67,12 +93,22 @@ begin
                 state := v_timer.state;
                 run_at := v_timer.run_at;
                 if is_job is null then
-                    is_job := exists (select from queen.queues q where q.id = v_at.id and queen.queue_has_jobs_v1(q));
+                    is_job := exists (
+                        select
+                        from queen.queues q
+                        where q.id = v_at.id and queen.queue_has_jobs_v1(q)
+                    );
                 end if;
                 consumer_group := null;
                 if v_timer.replay_id is not null then
-                    select (select g.consumer_group from queen.log_groups g where g.id = f.replayed_for)
-                    into consumer_group from queen.flow_jobs f where f.message_id = v_timer.replay_id;
+                    select (
+                        select g.consumer_group
+                        from queen.log_groups g
+                        where g.id = f.replayed_for
+                    )
+                    into consumer_group
+                    from queen.flow_jobs f
+                    where f.message_id = v_timer.replay_id;
                 end if;
                 return next;
                 passed := 0;

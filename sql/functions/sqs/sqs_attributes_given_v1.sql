@@ -7,11 +7,19 @@ returns jsonb
 language plpgsql stable
 as $$
 declare
-    c_misplaced constant text := (select min(a.name) from queen.sqs_attributes_v1() as a where a.is_fifo and not p_fifo and p_attributes ? a.name);
+    c_misplaced constant text := (
+        select min(a.name)
+        from queen.sqs_attributes_v1() as a
+        where a.is_fifo and not p_fifo and p_attributes ? a.name
+    );
 begin
     if c_misplaced is not null then
-        raise exception 'the attribute % applies only to a FIFO queue', c_misplaced using errcode = '22Q01';
+        raise exception 'the attribute % applies only to a FIFO queue', c_misplaced
+            using errcode = '22Q01';
     end if;
-    return (select coalesce(jsonb_object_agg(e.key, queen.sqs_attribute_value_v1(e.key, e.value)), '{}') from jsonb_each_text(p_attributes) as e);
+    return (
+        select coalesce(jsonb_object_agg(e.key, queen.sqs_attribute_value_v1(e.key, e.value)), '{}')
+        from jsonb_each_text(p_attributes) as e
+    );
 end
 $$;

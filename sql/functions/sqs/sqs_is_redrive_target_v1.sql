@@ -11,10 +11,15 @@ declare
     c_name constant text := queen.name_plain_v1(p_queue);
 begin
     return exists (
-        select from queen.queues q, lateral (select q.sqs -> 'attributes' ->> 'RedrivePolicy') as p (policy)
+        select
+        from queen.queues q,
+             lateral (select q.sqs -> 'attributes' ->> 'RedrivePolicy') as p (policy)
         where q.sqs -> 'attributes' ? 'RedrivePolicy'
-          and case when strpos(p.policy, c_name) > 0 or p.policy ~ e'[%\\\\]'
-                   then queen.name_tenant_v1(q.name) = queen.name_tenant_v1(p_queue)
-                        and c_name = (select r.target from queen.sqs_redrive_policy_v1(p.policy) as r) end);
+          and case
+              when strpos(p.policy, c_name) > 0 or p.policy ~ e'[%\\\\]'
+                  then queen.name_tenant_v1(q.name) = queen.name_tenant_v1(p_queue)
+                  and c_name = (select r.target from queen.sqs_redrive_policy_v1(p.policy) as r)
+          end
+    );
 end
 $$;

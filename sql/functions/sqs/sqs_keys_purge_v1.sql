@@ -10,9 +10,16 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with gone as (
         delete from queen.sqs_keys k
-        where k.ctid = any (array(select x.ctid from queen.sqs_keys x where x.expires_at <= now()
-                                  order by x.expires_at limit p_max_rows for update skip locked))
+        where k.ctid = any (array(
+                      select x.ctid
+                      from queen.sqs_keys x
+                      where x.expires_at <= now()
+                      order by x.expires_at
+                      limit p_max_rows
+                      for update skip locked
+                  ))
         returning 1
     )
-    select count(*) from gone;
+    select count(*)
+    from gone;
 $$;

@@ -1,4 +1,5 @@
--- sqs_queue_attributes_v1: the attributes of sqs_attributes_v1 that a queue has, as an object of strings.
+-- sqs_queue_attributes_v1: the attributes of sqs_attributes_v1 that a queue has, as an object of
+-- strings.
 --
 -- Algorithm:  leaseTime cannot be 0, so that timeout is stored beside a leaseTime of 1.
 --             A queue that keeps its messages for ever has no MessageRetentionPeriod.
@@ -11,12 +12,24 @@ declare
     c_fifo constant boolean := queen.sqs_is_fifo_v1(p_queue);
 begin
     return jsonb_strip_nulls(
-        (select jsonb_object_agg(a.name, coalesce(c_stored ->> a.name, a.usual)) from queen.sqs_attributes_v1() as a where c_fifo or not a.is_fifo)
-        || jsonb_build_object(
-            'VisibilityTimeout', case when p_queue.lease_time = 1 and c_stored ? 'VisibilityTimeout' then 0 else p_queue.lease_time end::text,
-            'MessageRetentionPeriod', least(nullif(p_queue.retention_seconds * p_queue.retention_enabled::int, 0),
-                                            nullif(p_queue.max_wait_time_seconds, 0))::text,
-            'FifoQueue', nullif(c_fifo, false)::text)
-        || case when queen.sqs_is_ordered_v1(p_queue) then jsonb_build_object('DelaySeconds', p_queue.delayed_processing::text) else '{}' end);
+        (
+            select jsonb_object_agg(a.name, coalesce(c_stored ->> a.name, a.usual))
+            from queen.sqs_attributes_v1() as a
+            where c_fifo or not a.is_fifo
+        )
+            || jsonb_build_object(
+                'VisibilityTimeout', case
+                    when p_queue.lease_time = 1 and c_stored ? 'VisibilityTimeout' then 0
+                    else p_queue.lease_time
+                end::text,
+                'MessageRetentionPeriod', least(
+                    nullif(p_queue.retention_seconds * p_queue.retention_enabled::int, 0),
+                    nullif(p_queue.max_wait_time_seconds, 0))::text,
+                'FifoQueue', nullif(c_fifo, false)::text)
+            || case
+                when queen.sqs_is_ordered_v1(p_queue)
+                    then jsonb_build_object('DelaySeconds', p_queue.delayed_processing::text)
+                else '{}'
+            end);
 end
 $$;

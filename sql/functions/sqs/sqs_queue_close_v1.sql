@@ -7,5 +7,8 @@ create or replace function queen.sqs_queue_close_v1(p_queue text)
 returns boolean
 language sql
 as $$
-    update queen.queues q set sqs_closed_until = clock_timestamp() + interval '10 s' where q.name = p_queue returning true;
+    update queen.queues q
+    set sqs_closed_until = clock_timestamp() + interval '10 s'
+    where q.name = p_queue
+    returning true;
 $$;

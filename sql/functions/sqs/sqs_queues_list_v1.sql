@@ -2,14 +2,18 @@
 --
 -- Parameters: p_target  only those whose dead-letter queue has this name; '' = all
 --             p_after   the token of the last one on the page before, or ''
--- Algorithm:  the names of a tenant that have a prefix are one range of queues_listed. No name has 129 of the last character.
+-- Algorithm:  the names of a tenant that have a prefix are one range of queues_listed. No name has
+--             129 of the last character.
 -- Raises:     22Q03
 -- Tables:     queues (read)
 -- Locks:      none
-create or replace function queen.sqs_queues_list_v1(p_prefix text, p_target text, p_after text, p_limit int)
+create or replace function queen.sqs_queues_list_v1(
+    p_prefix text, p_target text, p_after text, p_limit int
+)
 returns table (name text, token text)
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
+set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_tenant constant text := queen.scope_tenant_v1();
@@ -28,10 +32,21 @@ begin
     return query
     select n.plain, encode(convert_to(n.plain, 'UTF8'), 'hex')
     from queen.queues q, queen.name_plain_v1(q.name) as n (plain)
-    where (octet_length(q.name) > 512) = c_is_wrapped and q.name collate "C" >= c_start and q.name collate "C" > v_after and q.name collate "C" < c_end
-      and queen.scope_has_v1(q.name) and n.plain <> '' and starts_with(n.plain, p_prefix) and (q.sqs_closed_until > now()) is not true
-      and (p_target = '' or q.sqs -> 'attributes' ? 'RedrivePolicy'
-                            and p_target = (select r.target from queen.sqs_redrive_policy_v1(q.sqs -> 'attributes' ->> 'RedrivePolicy') as r))
-    order by q.name collate "C" limit p_limit;
+    where (octet_length(q.name) > 512) = c_is_wrapped
+      and q.name collate "C" >= c_start
+      and q.name collate "C" > v_after
+      and q.name collate "C" < c_end
+      and queen.scope_has_v1(q.name)
+      and n.plain <> ''
+      and starts_with(n.plain, p_prefix)
+      and (q.sqs_closed_until > now()) is not true
+      and (p_target = ''
+           or q.sqs -> 'attributes' ? 'RedrivePolicy'
+           and p_target = (
+               select r.target
+               from queen.sqs_redrive_policy_v1(q.sqs -> 'attributes' ->> 'RedrivePolicy') as r
+           ))
+    order by q.name collate "C"
+    limit p_limit;
 end
 $$;

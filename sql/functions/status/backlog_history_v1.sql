@@ -11,15 +11,22 @@ language sql stable
 as $$
     with latest as (
         select coalesce(sum(u.pending), 0) as pending, coalesce(sum(u.processing), 0) as processing
-        from queen.queue_usage u where u.queue_id = any (p_queue_ids)
+        from queen.queue_usage u
+        where u.queue_id = any (p_queue_ids)
     ), changes as (
         select c.minute, sum(c.pending) as pending, sum(c.processing) as processing
         from unnest(p_queue_ids) as q (id)
-        cross join lateral (select * from queen.backlog_changes x -- a range that only the primary key can serve
-                            where (x.queue_id, x.minute) > (q.id, p_since) and x.queue_id <= q.id offset 0) as c
+        cross join lateral (
+            select *
+            from queen.backlog_changes x -- a range that only the primary key can serve
+            where (x.queue_id, x.minute) > (q.id, p_since) and x.queue_id <= q.id
+            offset 0
+        ) as c
         group by c.minute
     )
-    select m.minute, l.pending - coalesce(sum(c.pending) over later, 0), l.processing - coalesce(sum(c.processing) over later, 0)
+    select m.minute,
+           l.pending - coalesce(sum(c.pending) over later, 0),
+           l.processing - coalesce(sum(c.processing) over later, 0)
     from queen.backlog_minutes m
     left join changes c on c.minute = m.minute
     cross join latest l

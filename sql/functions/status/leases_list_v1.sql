@@ -1,6 +1,8 @@
--- leases_list_v1: the running leases of a queue, oldest first. It shows no lease id, with which a reader could ack.
+-- leases_list_v1: the running leases of a queue, oldest first. It shows no lease id, with which a
+-- reader could ack.
 --
--- Returns:    the answer of GET /api/v1/resources/queues/:queue/leases, as text; NULL if the queue does not exist
+-- Returns:    the answer of GET /api/v1/resources/queues/:queue/leases, as text; NULL if the queue
+--             does not exist
 -- Tables:     queues, those of queue_leases_v1 (read)
 -- Locks:      none
 create or replace function queen.leases_list_v1(p_queue text, p_limit int, p_offset int)
@@ -17,12 +19,30 @@ begin
     return (
         with leases as materialized (select * from queen.queue_leases_v1(c_queue))
         select json_build_object(
-            'leases', coalesce(json_agg(queen.json_extend_v1(json_build_object(
-                'partition', p.partition, 'consumerGroup', p.consumer_group, 'messages', p.messages,
-                'ageSeconds', queen.seconds_since_v1(p.acquired_at), 'expiresAt', queen.time_text_v1(p.expires_at)::json),
-                case when p.job_id is not null then json_build_object('kind', 'job', 'partitionId', p.job_id) end)
-                order by p.acquired_at, p.partition, p.consumer_group, p.job_id), '[]'),
+            'leases', coalesce(
+                json_agg(
+                    queen.json_extend_v1(
+                        json_build_object(
+                            'partition', p.partition,
+                            'consumerGroup', p.consumer_group,
+                            'messages', p.messages,
+                            'ageSeconds', queen.seconds_since_v1(p.acquired_at),
+                            'expiresAt', queen.time_text_v1(p.expires_at)::json),
+                        case
+                            when p.job_id is not null
+                                then json_build_object('kind', 'job', 'partitionId', p.job_id)
+                        end)
+                    order by p.acquired_at,
+                    p.partition, p.consumer_group, p.job_id),
+                '[]'),
             'total', (select count(*) from leases))::text
-        from (select * from leases l order by l.acquired_at, l.partition, l.consumer_group, l.job_id limit p_limit offset p_offset) as p);
+        from (
+            select *
+            from leases l
+            order by l.acquired_at, l.partition, l.consumer_group, l.job_id
+            limit p_limit
+            offset p_offset
+        ) as p
+    );
 end
 $$;

@@ -4,5 +4,7 @@ returns text
 language sql immutable
 as $$
     select queen.prometheus_label_v1('queue', queen.name_plain_v1(p_stored))
-           || coalesce(',tenant="' || nullif(queen.name_tenant_v1(p_stored), queen.tenant_default_v1()) || '"', '');
+        || coalesce(
+            ',tenant="' || nullif(queen.name_tenant_v1(p_stored), queen.tenant_default_v1()) || '"',
+            '');
 $$;

@@ -1,4 +1,5 @@
--- generation_now_v1: the generation into which this transaction moves a schedule or a unique key (log/README.md).
+-- generation_now_v1: the generation into which this transaction moves a schedule or a unique key
+-- (log/README.md).
 create or replace function queen.generation_now_v1()
 returns bigint
 language sql stable

@@ -7,8 +7,9 @@
 -- Raises:     55P03 if the lock is not free within a second, because new queues wait behind it
 -- Tables:     label_subscriptions (insert)
 -- Locks:      for a new subscription, the advisory lock of label_lock_key_v1
-create or replace function queen.label_subscribe_v1(p_namespace text, p_task text, p_group text,
-                                                    p_sub_mode text, p_sub_from text)
+create or replace function queen.label_subscribe_v1(
+    p_namespace text, p_task text, p_group text, p_sub_mode text, p_sub_from text
+)
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set lock_timeout = '1s'
@@ -17,7 +18,8 @@ declare
     c_key constant bytea := queen.label_subscription_key_v1(p_namespace, p_task, p_group);
 begin
     if p_group = '__QUEUE_MODE__'
-       or exists (select from queen.label_subscriptions known where known.key = c_key) then
+        or exists (select from queen.label_subscriptions known where known.key = c_key)
+    then
         return false;
     end if;
 
@@ -25,14 +27,16 @@ begin
     perform pg_advisory_xact_lock(queen.label_lock_key_v1(queen.scope_tenant_v1()));
     perform queen.commit_durably_v1();
 
-    insert into queen.label_subscriptions (key, tenant, namespace, task, consumer_group, claim,
-                                           subscription_mode, subscription_timestamp, epoch)
+    insert into queen.label_subscriptions (
+        key, tenant, namespace, task, consumer_group, claim, subscription_mode,
+        subscription_timestamp, epoch)
     select c_key, queen.scope_tenant_v1(), p_namespace, p_task, p_group, queen.scope_queues_v1(),
            asked.mode,
            case when asked.mode = 'new' then clock_timestamp() else asked.moment end,
            case when asked.mode = 'new' then queen.log_epoch_begin_v1() end
     from queen.log_subscription_v1(p_group, p_sub_mode, p_sub_from) as asked
-    on conflict do nothing;
+    on conflict
+    do nothing;
     return true;
 end
 $$;

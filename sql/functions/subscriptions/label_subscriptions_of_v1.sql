@@ -9,12 +9,21 @@ returns setof queen.label_subscriptions
 language sql stable
 as $$
     select subscription.*
-    from (select p_queue.namespace, '' union select '', p_queue.task
-          union select p_queue.namespace, p_queue.task) as labels (namespace, task)
-    cross join lateral (select * from queen.label_subscriptions stored
-                        where stored.tenant = queen.name_tenant_v1(p_queue.name)
-                          and stored.namespace = labels.namespace and stored.task = labels.task
-                        offset 0) as subscription
+    from (
+        select p_queue.namespace, ''
+        union
+        select '', p_queue.task
+        union
+        select p_queue.namespace, p_queue.task
+    ) as labels (namespace, task)
+    cross join lateral (
+        select *
+        from queen.label_subscriptions stored
+        where stored.tenant = queen.name_tenant_v1(p_queue.name)
+          and stored.namespace = labels.namespace
+          and stored.task = labels.task
+        offset 0
+    ) as subscription
     where subscription.claim is null
-       or queen.claim_covers_v1(subscription.claim, queen.name_plain_v1(p_queue.name));
+      or queen.claim_covers_v1(subscription.claim, queen.name_plain_v1(p_queue.name));
 $$;

@@ -20,23 +20,29 @@ begin
     perform pg_advisory_xact_lock_shared(queen.label_lock_key_v1(queen.name_tenant_v1(new.name)));
 
     with registered as (
-        insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode,
-                                                    subscription_timestamp, epoch, conflation,
-                                                    by_labels)
-        select distinct on (subscription.consumer_group)
-               queue.id, subscription.consumer_group, subscription.subscription_mode,
-               subscription.subscription_timestamp, subscription.epoch, null, true
+        insert into queen.consumer_groups_metadata (
+            queue_id, consumer_group, subscription_mode, subscription_timestamp, epoch, conflation,
+            by_labels)
+        select distinct on (subscription.consumer_group) queue.id,
+                        subscription.consumer_group, subscription.subscription_mode,
+                        subscription.subscription_timestamp, subscription.epoch, null, true
         from queen.queues queue
         cross join lateral queen.label_subscriptions_of_v1(queue) as subscription
-        cross join lateral (select from queen.label_subscriptions kept
-                            where kept.key = subscription.key
-                            for key share skip locked) as not_being_deleted
+        cross join lateral (
+            select
+            from queen.label_subscriptions kept
+            where kept.key = subscription.key
+            for key share skip locked
+        ) as not_being_deleted
         where queue.id = new.id
         order by subscription.consumer_group, subscription.subscription_timestamp
-        on conflict do nothing
+        on conflict
+        do nothing
         returning queue_id, consumer_group
     )
-    select array_agg(queue_id), array_agg(consumer_group) into v_ids, v_groups from registered;
+    select array_agg(queue_id), array_agg(consumer_group)
+    into v_ids, v_groups
+    from registered;
 
     if v_ids is not null then
         perform queen.log_consumers_seed_v1(v_ids, v_groups);

@@ -9,6 +9,7 @@ language sql stable
 as $$
     select subscription.key
     from queen.label_subscriptions subscription
-    where subscription.tenant = queen.scope_tenant_v1() and subscription.consumer_group = p_group
+    where subscription.tenant = queen.scope_tenant_v1()
+      and subscription.consumer_group = p_group
       and (queen.scope_queues_v1() is null or subscription.claim = queen.scope_queues_v1());
 $$;

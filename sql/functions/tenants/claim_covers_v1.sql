@@ -4,9 +4,14 @@ returns boolean
 language plpgsql immutable
 as $$
 begin
-    return exists (select from jsonb_array_elements_text(p_claim) as entry (pattern)
-                   where case when right(entry.pattern, 1) = '*'
-                              then starts_with(p_plain, left(entry.pattern, -1))
-                              else p_plain = entry.pattern end);
+    return exists (
+        select
+        from jsonb_array_elements_text(p_claim) as entry (pattern)
+        where case
+                  when right(entry.pattern, 1) = '*'
+                      then starts_with(p_plain, left(entry.pattern, -1))
+                  else p_plain = entry.pattern
+              end
+    );
 end
 $$;

@@ -1,5 +1,5 @@
--- name_qualified_v1: a stored name for reports that span tenants: "<tenant>/<name>", or the name alone for
--- the default tenant.
+-- name_qualified_v1: a stored name for reports that span tenants: "<tenant>/<name>", or the name
+-- alone for the default tenant.
 create or replace function queen.name_qualified_v1(p_stored text)
 returns text
 language sql immutable

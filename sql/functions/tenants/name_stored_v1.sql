@@ -3,6 +3,8 @@ create or replace function queen.name_stored_v1(p_tenant text, p_name text)
 returns text
 language sql immutable
 as $$
-    select case when p_tenant = queen.tenant_default_v1() then p_name
-                else p_tenant || '/' || p_name || repeat(' ', 476) end;
+    select case
+        when p_tenant = queen.tenant_default_v1() then p_name
+        else p_tenant || '/' || p_name || repeat(' ', 476)
+    end;
 $$;

@@ -3,5 +3,8 @@ create or replace function queen.name_tenant_v1(p_stored text)
 returns text
 language sql immutable
 as $$
-    select case when octet_length(p_stored) > 512 then left(p_stored, 36) else queen.tenant_default_v1() end;
+    select case
+        when octet_length(p_stored) > 512 then left(p_stored, 36)
+        else queen.tenant_default_v1()
+    end;
 $$;

@@ -1,4 +1,5 @@
--- scope_queues_v1: the caller's queues claim, or NULL when the caller may use all queues of its tenant.
+-- scope_queues_v1: the caller's queues claim, or NULL when the caller may use all queues of its
+-- tenant.
 create or replace function queen.scope_queues_v1()
 returns jsonb
 language sql stable

@@ -1,4 +1,5 @@
--- tenant_default_v1: the tenant of requests that name none, and of all data stored with tenancy off.
+-- tenant_default_v1: the tenant of requests that name none, and of all data stored with tenancy
+-- off.
 create or replace function queen.tenant_default_v1()
 returns text
 language sql immutable

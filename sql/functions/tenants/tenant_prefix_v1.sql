@@ -1,5 +1,5 @@
--- tenant_prefix_v1: what precedes a tenant's key/value namespaces as stored. Clients cannot use a slash
--- in a namespace, so no two tenants share one.
+-- tenant_prefix_v1: what precedes a tenant's key/value namespaces as stored. Clients cannot use a
+-- slash in a namespace, so no two tenants share one.
 create or replace function queen.tenant_prefix_v1(p_tenant text)
 returns text
 language sql immutable

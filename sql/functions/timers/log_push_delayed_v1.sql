@@ -1,24 +1,62 @@
 -- log_push_delayed_v1: stores the delayed items of a push.
 --
--- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used, because a timer knows its own message
+-- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used, because a
+--                 timer knows its own message
 --             p_timer_*           as log_timers_apply_v1
---             p_new_ids           the broker has just made every transaction id, so the log has none of them. The probes then
---                                 only create their partitions: they lock none, and have no rows in the result.
--- Returns:    the rows of log_push_multi_v1, and then a row for each timer in input order: timer_status and txn as from
---             log_timers_apply_v1, or the status logged if it repeats a message of the log. postpones: it repeats one, and was stored
+--             p_new_ids           the broker has just made every transaction id, so the log has
+--                 none of them. The probes then only create their partitions: they lock none, and
+--                 have no rows in the result.
+-- Returns:    the rows of log_push_multi_v1, and then a row for each timer in input order:
+--             timer_status and txn as from log_timers_apply_v1, or the status logged if it repeats
+--             a message of the log. postpones: it repeats one, and was stored
 -- Tables:     those of log_timers_apply_v1, log_push_multi_v1 and push_repeats_settle_v1
 -- Locks, in order: those of log_timers_apply_v1, queues_take_delays_v1 and log_push_multi_v1
 create or replace function queen.log_push_delayed_v1(
-    p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_verified bigint[], p_blobs bytea[],
-    p_request_id uuid, p_retry boolean, p_verified_from bigint[], p_verified_ids uuid[], p_verified_at timestamptz[],
-    p_unverified_at timestamptz[], p_suspect_segments int[], p_suspect_items int[], p_suspect_counts int[],
-    p_suspect_offsets bigint[], p_tell int,
-    p_timer_ops text[], p_timer_queues text[], p_timer_keys text[], p_timer_partitions text[], p_timer_delays_us bigint[],
-    p_timer_txns bytea[], p_timer_ids uuid[], p_timer_hashes bytea[], p_timer_blobs bytea[], p_new_ids boolean default false,
-    p_timer_flows jsonb default null)
-returns table (ordinal int, status int, partition_id uuid, base_offset bigint, created_at timestamptz,
-               dup_index int[], dup_offset bigint[], accepted boolean, told bytea, unknown_at timestamptz,
-               behind boolean, timer_status text, txn bytea, postpones boolean)
+    p_queues text[],
+    p_partitions text[],
+    p_counts int[],
+    p_hashes bytea[],
+    p_verified bigint[],
+    p_blobs bytea[],
+    p_request_id uuid,
+    p_retry boolean,
+    p_verified_from bigint[],
+    p_verified_ids uuid[],
+    p_verified_at timestamptz[],
+    p_unverified_at timestamptz[],
+    p_suspect_segments int[],
+    p_suspect_items int[],
+    p_suspect_counts int[],
+    p_suspect_offsets bigint[],
+    p_tell int,
+    p_timer_ops text[],
+    p_timer_queues text[],
+    p_timer_keys text[],
+    p_timer_partitions text[],
+    p_timer_delays_us bigint[],
+    p_timer_txns bytea[],
+    p_timer_ids uuid[],
+    p_timer_hashes bytea[],
+    p_timer_blobs bytea[],
+    p_new_ids boolean default false,
+    p_timer_flows jsonb default null
+)
+returns table (
+    ordinal int,
+    status int,
+    partition_id uuid,
+    base_offset bigint,
+    created_at timestamptz,
+    dup_index int[],
+    dup_offset bigint[],
+    accepted boolean,
+    told bytea,
+    unknown_at timestamptz,
+    behind boolean,
+    timer_status text,
+    txn bytea,
+    postpones boolean
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -32,10 +70,12 @@ declare
     v_logged uuid[];
     v_postponed uuid[];
 begin
-    select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal) into v_statuses, v_txns
-    from queen.log_timers_apply_v1(p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
-                                   p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, true,
-                                   p_timer_flows, queen.job_partition_name_v1() = all (p_partitions)) as t;
+    select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal)
+    into v_statuses, v_txns
+    from queen.log_timers_apply_v1(
+        p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
+        p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, true, p_timer_flows,
+        queen.job_partition_name_v1() = all (p_partitions)) as t;
     perform queen.queues_take_delays_v1(p_queues, p_partitions);
     if p_new_ids then
         perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, false);
@@ -48,9 +88,11 @@ begin
         return;
     end if;
     for v_row in
-        select * from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
-                                              p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
-                                              p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+        select *
+        from queen.log_push_multi_v1(
+            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
+            p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
+            p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
     loop
         if v_row.dup_index is not null then
             v_probes := v_probes || v_row;
@@ -58,14 +100,16 @@ begin
         return query select v_row.*, null::text, null::bytea, null::boolean;
     end loop;
     if v_probes is not null then
-        select array_agg(r.message_id) filter (where r.postponers = '{}'), array_agg(r.message_id) filter (where r.postponers <> '{}')
+        select array_agg(r.message_id) filter (where r.postponers = '{}'),
+               array_agg(r.message_id) filter (where r.postponers <> '{}')
         into v_logged, v_postponed
         from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, v_probes) as r;
     end if;
     return query
-        select (null::queen.push_result).*, case when u.id in (select unnest(v_logged)) then 'logged' else u.status end, u.txn,
-               u.id in (select unnest(v_postponed))
-        from unnest(p_timer_ids, v_statuses, v_txns) with ordinality as u (id, status, txn, ord)
-        order by u.ord;
+    select (null::queen.push_result).*,
+           case when u.id in (select unnest(v_logged)) then 'logged' else u.status end,
+           u.txn, u.id in (select unnest(v_postponed))
+    from unnest(p_timer_ids, v_statuses, v_txns) with ordinality as u (id, status, txn, ord)
+    order by u.ord;
 end
 $$;

@@ -1,15 +1,21 @@
--- log_timers_push_v1: stores pushed messages with a delay or a flow as timers, except those that repeat a message.
+-- log_timers_push_v1: stores pushed messages with a delay or a flow as timers, except those that
+-- repeat a message.
 --
--- Parameters: p_pushes     in the order of their locks. No two in a queue have the same key or transaction id.
+-- Parameters: p_pushes     in the order of their locks. No two in a queue have the same key or
+--                 transaction id.
 --             p_pushed_at  as of flow_jobs_add_v1
--- Returns:    for each push: its message_id if this call or an earlier try has stored it; the id of the message that
---             it repeats; NULL if a timer for another partition, or one that was not pushed, has the key
--- Algorithm:  the insert waits for a fire of a key, and locks a timer that stays. So the look-ups that follow it
---             find the original either in log_timers or in push_receipts.
---             A job that waits beside another with its transaction id gets its message id as its key.
+-- Returns:    for each push: its message_id if this call or an earlier try has stored it; the id of
+--             the message that it repeats; NULL if a timer for another partition, or one that was
+--             not pushed, has the key
+-- Algorithm:  the insert waits for a fire of a key, and locks a timer that stays. So the look-ups
+--             that follow it find the original either in log_timers or in push_receipts.
+--             A job that waits beside another with its transaction id gets its message id as its
+--             key.
 -- Tables:     log_timers (read, insert, delete), those of the functions called
 -- Locks, in order: the log_timers rows, those of flow_jobs_add_v1
-create or replace function queen.log_timers_push_v1(p_pushes queen.timer_push[], p_pushed_at timestamptz[] default null)
+create or replace function queen.log_timers_push_v1(
+    p_pushes queen.timer_push[], p_pushed_at timestamptz[] default null
+)
 returns uuid[]
 language plpgsql
 as $$
@@ -33,9 +39,13 @@ begin
     if v_has_flows and cardinality(v_stored) < cardinality(p_pushes) then
         for v_index in
             select u.index
-            from (select unnest(p_pushes) as push, unnest(v_originals) as original,
-                         generate_subscripts(p_pushes, 1) as index) as u
-            where u.original is null and queen.push_may_share_id_v1(u.push)
+            from (
+                select unnest(p_pushes) as push,
+                       unnest(v_originals) as original,
+                       generate_subscripts(p_pushes, 1) as index
+            ) as u
+            where u.original is null
+              and queen.push_may_share_id_v1(u.push)
               and (u.push).message_id not in (select unnest(v_stored))
         loop
             p_pushes[v_index].key := p_pushes[v_index].message_id;
@@ -47,7 +57,8 @@ begin
     end if;
 
     if cardinality(v_results) < cardinality(p_pushes) or num_nonnulls(variadic v_originals) > 0 then
-        select s.results, s.stored into v_results, v_stored
+        select s.results, s.stored
+        into v_results, v_stored
         from queen.push_timers_settle_v1(p_pushes, v_originals, p_inserted => v_stored) as s;
     end if;
     if v_has_flows and v_stored <> '{}' then

@@ -1,5 +1,5 @@
--- log_timers_retry_at_v1: when to try a failed timer or schedule again: after 1 s, doubled with every earlier
--- attempt, at most a minute.
+-- log_timers_retry_at_v1: when to try a failed timer or schedule again: after 1 s, doubled with
+-- every earlier attempt, at most a minute.
 create or replace function queen.log_timers_retry_at_v1(p_attempts int)
 returns timestamptz
 language sql

@@ -1,11 +1,14 @@
--- log_timers_store_v1: stores the messages of fired timers or schedules, without deduplication or a size limit.
+-- log_timers_store_v1: stores the messages of fired timers or schedules, without deduplication or a
+-- size limit.
 --
--- Parameters: p_queues, p_partitions, p_counts, p_hashes, p_blobs  aligned: one segment for each partition
+-- Parameters: p_queues, p_partitions, p_counts, p_hashes, p_blobs  aligned: one segment for each
+--                 partition
 -- Returns:    a row per partition, with its number of messages and the offset of the last one
 -- Tables:     those of push_partitions_v1 and log_allocate_v1
 -- Locks, in order: those of push_partitions_v1 and push_lock_v2
-create or replace function queen.log_timers_store_v1(p_queues text[], p_partitions text[], p_counts int[],
-                                                     p_hashes bytea[], p_blobs bytea[])
+create or replace function queen.log_timers_store_v1(
+    p_queues text[], p_partitions text[], p_counts int[], p_hashes bytea[], p_blobs bytea[]
+)
 returns table (queue text, partition text, fired bigint, partition_id uuid, last_offset bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -15,8 +18,10 @@ as $$
 declare
     v_ids uuid[];
 begin
-    perform queen.push_segments_check_v1(p_queues, p_partitions, p_counts, p_hashes,
-                                         array_fill(-1::bigint, array[cardinality(p_queues)]), p_blobs);
+    perform queen.push_segments_check_v1(
+        p_queues, p_partitions, p_counts, p_hashes,
+        array_fill(-1::bigint, array[cardinality(p_queues)]),
+        p_blobs);
     v_ids := (queen.push_partitions_v1(p_queues, p_partitions, p_counts, false)).p_ids;
     perform queen.push_lock_v2(v_ids, null, p_counts, null);
     return query

@@ -1,9 +1,12 @@
--- push_fired_offset_v1: where the fire of a delayed push has stored its message; NULL = that is gone.
+-- push_fired_offset_v1: where the fire of a delayed push has stored its message; NULL = that is
+-- gone.
 --
 -- Parameters: p_fired_at  of its receipt
 -- Tables:     those of log_offset_at_v1 and job_search_v1
 -- Locks:      none
-create or replace function queen.push_fired_offset_v1(p_partition_id uuid, p_hash bytea, p_fired_at timestamptz)
+create or replace function queen.push_fired_offset_v1(
+    p_partition_id uuid, p_hash bytea, p_fired_at timestamptz
+)
 returns bigint
 language plpgsql stable strict
 as $$

@@ -1,4 +1,5 @@
--- push_postponers_v1: the groups whose consumer could be postponing a stored message by pushing its id again (README.md).
+-- push_postponers_v1: the groups whose consumer could be postponing a stored message by pushing its
+-- id again (README.md).
 --
 -- Parameters: p_offset  NULL = the message is gone
 --             p_fired   the message was itself a delayed push
@@ -6,8 +7,9 @@
 -- Returns:    never NULL; empty if the queue's postponeByPush is false
 -- Tables:     queues, log_partitions, log_jobs, log_dlq, those of log_cursors_v1 (read)
 -- Locks:      none
-create or replace function queen.push_postponers_v1(p_partition_id uuid, p_offset bigint, p_fired boolean,
-                                                    p_unfinished boolean default false)
+create or replace function queen.push_postponers_v1(
+    p_partition_id uuid, p_offset bigint, p_fired boolean, p_unfinished boolean default false
+)
 returns text[]
 language plpgsql stable
 as $$
@@ -17,18 +19,33 @@ begin
         from queen.log_partition_v1(p_partition_id) as p
         cross join lateral queen.log_cursors_v1(row(p.*)) as c
         left join lateral queen.job_row_v1(c.group_id, p.id, p_offset) as j on true
-        where (select q.postpone_by_push is not false from queen.queues q where q.id = p.queue_id)
-          and case when queen.job_state_v1(j, now()) = 'running' then true
-                   when queen.lease_is_live_v1(c.cursor, now()) and p_offset between c.committed + 1 and (c.cursor).batch_end then true
-                   when p_fired then false
-                   when p_unfinished
-                        and coalesce(queen.job_state_v1(j, now()) = 'completed', p_offset <= c.committed)
-                        and c.consumer_group <> all (array(select d.consumer_group from queen.log_dlq d
-                                                           where d.partition_id = p.id and d."offset" = p_offset))
-                        then false
-                   -- A row without a lease waits for a retry or was cancelled, unless it has the reason of a last failure.
-                   when j.due_at is not null then j.leased_at is not null or (j.reason is not null and j.attempts > 0)
-                   else p_offset <= greatest((c.cursor).batch_end, c.committed) and (c.cursor).last_change is not null
-                        and ((c.cursor).skips @> p_offset) is not true end);
+        where (
+                  select q.postpone_by_push is not false
+                  from queen.queues q
+                  where q.id = p.queue_id
+              )
+          and case
+              when queen.job_state_v1(j, now()) = 'running' then true
+              when queen.lease_is_live_v1(c.cursor, now())
+                  and p_offset between c.committed + 1 and (c.cursor).batch_end
+                  then true
+              when p_fired then false
+              when p_unfinished
+                  and coalesce(queen.job_state_v1(j, now()) = 'completed', p_offset <= c.committed)
+                  and c.consumer_group <> all (array(
+                          select d.consumer_group
+                          from queen.log_dlq d
+                          where d.partition_id = p.id and d."offset" = p_offset
+                      ))
+                  then false
+              -- A row without a lease waits for a retry or was cancelled, unless it has the reason
+              -- of a last failure.
+              when j.due_at is not null
+                  then j.leased_at is not null or (j.reason is not null and j.attempts > 0)
+              else p_offset <= greatest((c.cursor).batch_end, c.committed)
+                  and (c.cursor).last_change is not null
+                  and ((c.cursor).skips @> p_offset) is not true
+          end
+    );
 end
 $$;

@@ -4,13 +4,21 @@
 -- Tables:     queues, push_receipts (read)
 -- Locks:      none
 create or replace function queen.push_receipt_v1(p_queue text, p_digest bytea, p_now timestamptz)
-returns table (queue_id uuid, message_id uuid, fired_at timestamptz, in_window boolean, undelayed_hash bytea)
+returns table (
+    queue_id uuid, message_id uuid, fired_at timestamptz, in_window boolean, undelayed_hash bytea
+)
 language sql stable
 as $$
     select q.id, r.message_id, r.delivered_at,
-           q.dedup_window_seconds > 0 and r.delivered_at >= p_now - make_interval(secs => q.dedup_window_seconds),
+           q.dedup_window_seconds > 0
+           and r.delivered_at >= p_now - make_interval(secs => q.dedup_window_seconds),
            r.undelayed_hash
     from queen.queues q
-    cross join lateral (select * from queen.push_receipts x where x.queue_id = q.id and x.digest = p_digest limit 1) as r
+    cross join lateral (
+        select *
+        from queen.push_receipts x
+        where x.queue_id = q.id and x.digest = p_digest
+        limit 1
+    ) as r
     where q.name = p_queue collate "default";
 $$;

@@ -9,17 +9,41 @@ returns table (timer_key text, job queen.log_jobs)
 language sql stable
 as $$
     select concat_ws(':', 'retry', g.id, j.partition_id, j."offset"), row(j.*)::queen.log_jobs
-    from (select x.id from queen.queues x where x.name = p_queue collate "default" limit 1) as q
-    cross join lateral (select x.id, x.consumer_group from queen.log_groups x where x.queue_id = q.id offset 0) as g
+    from (
+        select x.id
+        from queen.queues x
+        where x.name = p_queue collate "default"
+        limit 1
+    ) as q
+    cross join lateral (
+        select x.id, x.consumer_group
+        from queen.log_groups x
+        where x.queue_id = q.id
+        offset 0
+    ) as g
     cross join lateral (
         select o.*
-        from (select distinct w.partition_id from queen.log_listed_v1(q.id, g.id) as w where p_key = '') as w
-        cross join lateral (select x.jobs_floor from queen.log_cursor_v1(w.partition_id, g.consumer_group) as x
-                            where x.jobs_floor is not null offset 0) as c
-        cross join lateral queen.jobs_in_state_v1(g.id, w.partition_id, c.jobs_floor, 'retrying') as o
+        from (
+            select distinct w.partition_id
+            from queen.log_listed_v1(q.id, g.id) as w
+            where p_key = ''
+        ) as w
+        cross join lateral (
+            select x.jobs_floor
+            from queen.log_cursor_v1(w.partition_id, g.consumer_group) as x
+            where x.jobs_floor is not null
+            offset 0
+        ) as c
+        cross join lateral queen.jobs_in_state_v1(
+            g.id, w.partition_id, c.jobs_floor, 'retrying') as o
         union all
         select o.*
-        from regexp_match(p_key collate "C", '^retry:' || g.id || ':([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):(0|[1-9][0-9]{0,17})$') as m,
+        from regexp_match(
+                 p_key collate "C",
+                 '^retry:' || g.id
+                     || ':([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):(0|[1-9][0-9]{0,17})$') as m,
              queen.job_row_v1(g.id, m[1]::uuid, m[2]::bigint) as o
-        where starts_with(p_key, 'retry:') and queen.job_state_v1(o, statement_timestamp()) = 'retrying') as j;
+        where starts_with(p_key, 'retry:')
+          and queen.job_state_v1(o, statement_timestamp()) = 'retrying'
+    ) as j;
 $$;

@@ -15,11 +15,18 @@ begin
     if v_from is null then
         v_from := queen.timer_position_v1('-infinity');
     else
-        v_from := least(v_from, (select t from queen.timers_unseen_v1('timers', v_from.visible_at) as t
-                                 order by t.visible_at, t.updated_at, t.message_id limit 1));
+        v_from := least(
+            v_from,
+            (
+                select t
+                from queen.timers_unseen_v1('timers', v_from.visible_at) as t
+                order by t.visible_at, t.updated_at, t.message_id
+                limit 1
+            ));
     end if;
     v_first := queen.timers_next_v1(null, v_from, p_upto);
-    perform queen.bookmark_set_v1('timers', coalesce(v_first, greatest(v_from, queen.timer_position_v1(p_upto)))::text);
+    perform queen.bookmark_set_v1(
+        'timers', coalesce(v_first, greatest(v_from, queen.timer_position_v1(p_upto)))::text);
     return v_first;
 end
 $$;

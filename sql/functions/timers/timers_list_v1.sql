@@ -1,14 +1,17 @@
 -- timers_list_v1: the caller's timers without their messages, in byte order of queue and key.
 --
 -- Parameters: p_queue, p_key              '' = all
---             p_after_queue, p_after_key  exclusive, with the queue's plain name; '' = from the first
+--             p_after_queue, p_after_key  exclusive, with the queue's plain name; '' = from the
+--                 first
 --             p_limit
 -- Returns:    the answer of GET /api/v1/resources/timers, as text
--- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up. Those with rows in log_jobs
---             are found by one look-up for each of their groups.
+-- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up. Those with
+--             rows in log_jobs are found by one look-up for each of their groups.
 -- Tables:     log_timers, log_jobs, log_groups, queues, those of queue_timers_v1 (read)
 -- Locks:      none
-create or replace function queen.timers_list_v1(p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int)
+create or replace function queen.timers_list_v1(
+    p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int
+)
 returns text
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
@@ -16,30 +19,68 @@ set enable_sort = off
 as $$
 declare
     c_prefix constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1());
-    c_after constant text collate "C" := queen.name_stored_v1(queen.scope_tenant_v1(), nullif(p_after_queue, ''));
+    c_after constant text collate "C" := queen.name_stored_v1(
+        queen.scope_tenant_v1(), nullif(p_after_queue, ''));
     v_queue text collate "C" := coalesce(nullif(p_queue, ''), c_after, c_prefix);
     v_timers json[] := '{}';
     v_with_rows text[];
 begin
     with recursive groups (id) as (
-        select 0::bigint where p_queue = ''
+        select 0::bigint
+        where p_queue = ''
         union all
-        select (select j.group_id from queen.log_jobs j where j.group_id > g.id order by j.group_id limit 1) from groups g where g.id is not null
+        select (
+            select j.group_id
+            from queen.log_jobs j
+            where j.group_id > g.id
+            order by j.group_id
+            limit 1
+        )
+        from groups g
+        where g.id is not null
     )
-    select array_agg((select q.name from queen.log_groups x join queen.queues q on q.id = x.queue_id where x.id = g.id))
-    into v_with_rows from groups g;
+    select array_agg(
+        (
+            select q.name
+            from queen.log_groups x
+            join queen.queues q on q.id = x.queue_id
+            where x.id = g.id
+        ))
+    into v_with_rows
+    from groups g;
     while starts_with(v_queue, c_prefix) and cardinality(v_timers) <= p_limit loop
         if queen.scope_has_v1(v_queue) and (v_queue < c_after) is not true then
-            v_timers := v_timers || array(
-                select json_build_object('queue', queen.name_plain_v1(v_queue), 'timerKey', t.timer_key, 'partition', t.partition,
-                                         'deliverAt', queen.time_text_v1(t.deliver_at)::json, 'lastError', t.last_error)
-                from queen.queue_timers_v1(v_queue, p_key, case when v_queue = c_after then p_after_key else '' end,
-                                           p_limit + 1 - cardinality(v_timers)) as t);
+            v_timers := v_timers
+                || array(
+                    select json_build_object(
+                        'queue', queen.name_plain_v1(v_queue),
+                        'timerKey', t.timer_key,
+                        'partition', t.partition,
+                        'deliverAt', queen.time_text_v1(t.deliver_at)::json,
+                        'lastError', t.last_error)
+                    from queen.queue_timers_v1(
+                        v_queue, p_key,
+                        case when v_queue = c_after then p_after_key else '' end,
+                        p_limit + 1 - cardinality(v_timers)) as t
+                );
         end if;
         exit when p_queue <> '';
-        v_queue := least((select t.queue from queen.log_timers t where t.queue > v_queue order by t.queue limit 1),
-                         (select min(n collate "C") from unnest(v_with_rows) as n where n collate "C" > v_queue));
+        v_queue := least(
+            (
+                select t.queue
+                from queen.log_timers t
+                where t.queue > v_queue
+                order by t.queue
+                limit 1
+            ),
+            (
+                select min(n collate "C")
+                from unnest(v_with_rows) as n
+                where n collate "C" > v_queue
+            ));
     end loop;
-    return json_build_object('timers', v_timers[1:p_limit], 'more', cardinality(v_timers) > p_limit)::text;
+    return json_build_object(
+            'timers', v_timers[1:p_limit],
+            'more', cardinality(v_timers) > p_limit)::text;
 end
 $$;

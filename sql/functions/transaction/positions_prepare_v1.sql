@@ -1,11 +1,15 @@
--- positions_prepare_v1: creates the partitions, subscriptions and cursors that a transaction's positions name.
+-- positions_prepare_v1: creates the partitions, subscriptions and cursors that a transaction's
+-- positions name.
 --
--- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too to keep the lock order
+-- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too
+--                 to keep the lock order
 -- Raises:     QT004 for an unknown queue
 -- Tables:     those of log_provision_v1; consumer_groups_metadata (insert)
--- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new and KEY SHARE otherwise;
---             new partitions; those of log_cursors_ensure_v1
-create or replace function queen.positions_prepare_v1(p_positions jsonb, p_queues text[], p_partitions text[])
+-- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new and KEY
+--             SHARE otherwise; new partitions; those of log_cursors_ensure_v1
+create or replace function queen.positions_prepare_v1(
+    p_positions jsonb, p_queues text[], p_partitions text[]
+)
 returns void
 language plpgsql
 as $$
@@ -16,41 +20,61 @@ declare
     v_groups text[];
 begin
     perform queen.log_queue_create_v1(p_queues);
-    select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition), bool_or(m.queue_id is null)
+    select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition),
+           bool_or(m.queue_id is null)
     into p_queues, p_partitions, v_registers
     from queen.positions_rows_v1(p_positions) as r
     left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
     if v_registers then
-        perform from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for update;
+        perform
+        from queen.queues q
+        where q.id = any (array(select * from queen.queue_ids_v1(p_queues)))
+        order by q.id
+        for update;
     else
-        perform from queen.queues q where q.id = any (array(select * from queen.queue_ids_v1(p_queues))) order by q.id for key share;
+        perform
+        from queen.queues q
+        where q.id = any (array(select * from queen.queue_ids_v1(p_queues)))
+        order by q.id
+        for key share;
     end if;
-    select r.place, r.queue into v_unknown
-    from queen.positions_rows_v1(p_positions) as r where r.queue_id is null order by r.place limit 1;
+    select r.place, r.queue
+    into v_unknown
+    from queen.positions_rows_v1(p_positions) as r
+    where r.queue_id is null
+    order by r.place
+    limit 1;
     if found then
-        raise exception 'positions[%]: queue "%" does not exist', v_unknown.place,
-            left(queen.name_plain_v1(v_unknown.queue), 100) using errcode = 'QT004';
+        raise exception 'positions[%]: queue "%" does not exist',
+            v_unknown.place,
+            left(queen.name_plain_v1(v_unknown.queue), 100)
+            using errcode = 'QT004';
     end if;
     perform queen.log_provision_v1(p_queues, p_partitions);
 
     with registered as (
-        insert into queen.consumer_groups_metadata (queue_id, consumer_group, subscription_mode, subscription_timestamp,
-                                                    conflation)
-        select r.queue_id, r.consumer_group, s.mode, s.moment, null -- the group's first pop chooses
+        insert into queen.consumer_groups_metadata (
+            queue_id, consumer_group, subscription_mode, subscription_timestamp, conflation)
+        select r.queue_id, r.consumer_group, s.mode, s.moment,
+               null -- the group's first pop chooses
         from queen.positions_rows_v1(p_positions) as r
         cross join lateral queen.log_subscription_v1(r.consumer_group, r.mode, '') as s
         where (select true from queen.group_metadata_v1(r.queue_id, r.consumer_group)) is null
         order by r.place
-        on conflict do nothing
+        on conflict
+        do nothing
         returning queue_id, consumer_group
     )
-    select array_agg(n.queue_id), array_agg(n.consumer_group) into v_ids, v_groups from registered n;
+    select array_agg(n.queue_id), array_agg(n.consumer_group)
+    into v_ids, v_groups
+    from registered n;
     if v_ids is not null and not v_registers then
         raise exception 'a consumer group was deleted meanwhile' using errcode = '40001';
     end if;
     perform queen.log_consumers_seed_v1(v_ids, v_groups) where v_ids is not null;
 
-    perform queen.log_cursors_ensure_v1(array_agg(r.partition_id), array_agg(r.consumer_group), true)
+    perform queen.log_cursors_ensure_v1(
+        array_agg(r.partition_id), array_agg(r.consumer_group), true)
     from queen.positions_rows_v1(p_positions) as r;
 end
 $$;

@@ -1,13 +1,18 @@
--- positions_settle_v1: applies the positions that directly follow a leased job. To its consumer, that job is a partition of its own.
+-- positions_settle_v1: applies the positions that directly follow a leased job. To its consumer,
+-- that job is a partition of its own.
 --
 -- Parameters: p_leases  the lease ids that the transaction names
 -- Returns:    the other positions
 -- Algorithm:  the job's lease must be live, or one of p_leases.
---             The position then completes the jobs up to it that this lease still holds. Moving the cursor would repeat those of other consumers.
---             Leases count as of the statement's start, so one that transaction_lock_v1 has found live is live here too.
+--             The position then completes the jobs up to it that this lease still holds. Moving the
+--             cursor would repeat those of other consumers.
+--             Leases count as of the statement's start, so one that transaction_lock_v1 has found
+--             live is live here too.
 -- Tables:     queues, log_groups, log_catalog, log_jobs (read), those of job_ack_v1
 -- Locks:      those of job_ack_v1; the caller holds the cursors
-create or replace function queen.positions_settle_v1(p_positions jsonb, p_leases text[] default '{}')
+create or replace function queen.positions_settle_v1(
+    p_positions jsonb, p_leases text[] default '{}'
+)
 returns jsonb
 language plpgsql
 as $$
@@ -17,23 +22,37 @@ declare
     v_settled bigint[] := '{}';
 begin
     for v_lease in
-        select j.partition_id, g.consumer_group, j.worker_id collate "default", max(j."offset") as upto, array_agg(e.ord) as places
+        select j.partition_id, g.consumer_group, j.worker_id collate "default",
+               max(j."offset") as upto,
+               array_agg(e.ord) as places
         from jsonb_array_elements(p_positions) with ordinality as e (entry, ord)
-        cross join lateral (select x.id from queen.queues x where x.name = e.entry ->> 'queue' limit 1) as q
+        cross join lateral (
+            select x.id from queen.queues x where x.name = e.entry ->> 'queue' limit 1
+        ) as q
         cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
         cross join lateral queen.log_group_v1(q.id, e.entry ->> 'group') as g
         cross join lateral queen.job_row_v1(g.id, k.id, (e.entry ->> 'offset')::bigint - 1) as j
-        where e.entry ->> 'partition' = 'Default' and j.leased_at is not null
+        where e.entry ->> 'partition' = 'Default'
+          and j.leased_at is not null
           and (j.worker_id = any (p_leases) or j.due_at >= c_now)
         group by 1, 2, 3
     loop
-        perform from (select array_agg(j."offset") as offsets, array_agg('completed'::text) as statuses
-                      from queen.jobs_leased_v1(v_lease.worker_id) as j
-                      where j."offset" <= v_lease.upto and j.due_at >= c_now having count(*) > 0) as l,
-                     queen.job_ack_v1(v_lease.partition_id, v_lease.consumer_group, '', l.offsets, null, l.statuses, null, null);
+        perform
+        from (
+                 select array_agg(j."offset") as offsets, array_agg('completed'::text) as statuses
+                 from queen.jobs_leased_v1(v_lease.worker_id) as j
+                 where j."offset" <= v_lease.upto and j.due_at >= c_now
+                 having count(*) > 0
+             ) as l,
+             queen.job_ack_v1(
+                 v_lease.partition_id, v_lease.consumer_group, '', l.offsets, null, l.statuses,
+                 null, null);
         v_settled := v_settled || v_lease.places;
     end loop;
-    return (select jsonb_agg(e.entry order by e.ord) from jsonb_array_elements(p_positions) with ordinality as e (entry, ord)
-            where e.ord <> all (v_settled));
+    return (
+        select jsonb_agg(e.entry order by e.ord)
+        from jsonb_array_elements(p_positions) with ordinality as e (entry, ord)
+        where e.ord <> all (v_settled)
+    );
 end
 $$;

@@ -7,7 +7,12 @@ returns void
 language plpgsql strict
 as $$
 begin
-    raise exception 'a pushed transactionId is in the log already' using errcode = 'QT001',
-        detail = jsonb_build_object('push', p_all -> 0 -> 0, 'index', p_all -> 0 -> 1, 'off', p_all -> 0 -> 2, 'all', p_all)::text;
+    raise exception 'a pushed transactionId is in the log already'
+        using errcode = 'QT001',
+        detail = jsonb_build_object(
+            'push', p_all -> 0 -> 0,
+            'index', p_all -> 0 -> 1,
+            'off', p_all -> 0 -> 2,
+            'all', p_all)::text;
 end
 $$;

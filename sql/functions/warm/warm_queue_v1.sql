@@ -1,10 +1,13 @@
 -- warm_queue_v1: a queue with a random name for warm_session_v1, which rolls it back.
 --
 -- Parameters: p_jobs  a job queue, or else an ordered one
--- Returns:    its name and its empty partition's name and id, as arrays of one. The group g is registered.
+-- Returns:    its name and its empty partition's name and id, as arrays of one. The group g is
+--             registered.
 -- Tables:     queues (insert), those of log_group_register_v1 and log_provision_v1
 -- Locks:      only on the new rows
-create or replace function queen.warm_queue_v1(p_jobs boolean, out queues text[], out partitions text[], out ids uuid[])
+create or replace function queen.warm_queue_v1(
+    p_jobs boolean, out queues text[], out partitions text[], out ids uuid[]
+)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off

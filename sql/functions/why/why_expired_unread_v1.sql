@@ -6,16 +6,18 @@ create or replace function queen.why_expired_unread_v1(p_queue_id uuid)
 returns table (lost_at timestamptz, finding json)
 language sql stable
 as $$
-    select loss.lost_at, json_build_object(
-        'state', 'expired_unread',
-        'explanation', format(
-            'An age limit has deleted %s %s that the group %s had not finished.',
-            loss.messages, case loss.messages when 1 then 'message' else 'messages' end,
-            to_json(loss.consumer_group)),
-        'remedy', 'Start or speed up its consumers, '
-                  || 'or raise retentionSeconds or maxWaitTimeSeconds.',
-        'groups', array[loss.consumer_group],
-        'count', loss.messages)
+    select loss.lost_at,
+           json_build_object(
+               'state', 'expired_unread',
+               'explanation', format(
+                   'An age limit has deleted %s %s that the group %s had not finished.',
+                   loss.messages,
+                   case loss.messages when 1 then 'message' else 'messages' end,
+                   to_json(loss.consumer_group)),
+               'remedy', 'Start or speed up its consumers, '
+                   || 'or raise retentionSeconds or maxWaitTimeSeconds.',
+               'groups', array[loss.consumer_group],
+               'count', loss.messages)
     from queen.group_losses_v1(p_queue_id) as loss
     where queen.loss_is_recent_v1(loss.lost_at);
 $$;

@@ -1,10 +1,14 @@
--- log_cursors_ensure_v1: makes the cursors that a call is about to use, where they exist only by the subscription.
+-- log_cursors_ensure_v1: makes the cursors that a call is about to use, where they exist only by
+-- the subscription.
 --
 -- Parameters: p_partition_ids, p_groups  aligned
 --             p_always  also for a group whose cursors were deleted
 -- Tables:     those of log_cursors_make_v1
--- Locks:      if a cursor is missing, log_groups FOR NO KEY UPDATE ascending by id; the caller holds no partition or cursor
-create or replace function queen.log_cursors_ensure_v1(p_partition_ids uuid[], p_groups text[], p_always boolean default false)
+-- Locks:      if a cursor is missing, log_groups FOR NO KEY UPDATE ascending by id; the caller
+--             holds no partition or cursor
+create or replace function queen.log_cursors_ensure_v1(
+    p_partition_ids uuid[], p_groups text[], p_always boolean default false
+)
 returns void
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -24,9 +28,13 @@ begin
         group by g.id, g.queue_id, g.consumer_group
         order by g.id
     loop
-        select * into v_group from queen.log_groups g
-        where g.queue_id = v_missing.queue_id and g.consumer_group = v_missing.consumer_group for no key update;
-        perform queen.log_cursors_make_v1(v_group, v_missing.ids, p_all => true) where p_always or v_group.cursors_from is not null;
+        select *
+        into v_group
+        from queen.log_groups g
+        where g.queue_id = v_missing.queue_id and g.consumer_group = v_missing.consumer_group
+        for no key update;
+        perform queen.log_cursors_make_v1(v_group, v_missing.ids, p_all => true)
+        where p_always or v_group.cursors_from is not null;
     end loop;
 end
 $$;

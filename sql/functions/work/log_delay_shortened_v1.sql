@@ -1,4 +1,5 @@
--- log_delay_shortened_v1: the trigger that lists a queue's shelved cursors again when its messages are due earlier.
+-- log_delay_shortened_v1: the trigger that lists a queue's shelved cursors again when its messages
+-- are due earlier.
 --
 -- Tables:     log_work (insert), log_groups (read)
 -- Locks:      that of log_work_hold_v1

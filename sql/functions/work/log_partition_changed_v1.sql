@@ -1,6 +1,7 @@
 -- log_partition_changed_v1: the trigger that lists a dormant partition when it is pushed to.
 --
--- It also lists a partition that has lost messages, and copies the times of the oldest rows to the catalog.
+-- It also lists a partition that has lost messages, and copies the times of the oldest rows to the
+-- catalog.
 -- Algorithm:  the updater holds the partition, so no existing row of log_work can be leaving.
 -- Tables:     log_work (insert), log_catalog (update), log_groups (read)
 -- Locks:      the log_catalog row; that of log_work_hold_v1
@@ -10,19 +11,29 @@ language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-    if (old.oldest_live_at, old.oldest_txn_at) is distinct from (new.oldest_live_at, new.oldest_txn_at) then
-        update queen.log_catalog k set oldest_live_at = new.oldest_live_at, oldest_txn_at = new.oldest_txn_at
+    if (old.oldest_live_at, old.oldest_txn_at) is distinct from (
+            new.oldest_live_at, new.oldest_txn_at)
+    then
+        update queen.log_catalog k
+        set oldest_live_at = new.oldest_live_at, oldest_txn_at = new.oldest_txn_at
         where k.id = new.id;
     end if;
     if old.last_offset <> new.last_offset or old.log_start <> new.log_start then
         perform queen.log_work_hold_v1();
         insert into queen.log_work (queue_id, group_id, partition_id)
         select new.queue_id, g.id, new.id
-        from (select 0
-              union all
-              select x.id from queen.log_groups x where x.queue_id = new.queue_id and old.last_offset <> new.last_offset) as g (id)
-        where g.id <> all (array(select w.group_id from queen.log_work w
-                                 where w.partition_id = new.id and w.shelved_until = '-infinity'));
+        from (
+            select 0
+            union all
+            select x.id
+            from queen.log_groups x
+            where x.queue_id = new.queue_id and old.last_offset <> new.last_offset
+        ) as g (id)
+        where g.id <> all (array(
+                      select w.group_id
+                      from queen.log_work w
+                      where w.partition_id = new.id and w.shelved_until = '-infinity'
+                  ));
     end if;
     return null;
 end

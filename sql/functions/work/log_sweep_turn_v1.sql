@@ -1,4 +1,5 @@
--- log_sweep_turn_v1: whether this transaction may change or delete rows of log_work and log_totals. One may at a time.
+-- log_sweep_turn_v1: whether this transaction may change or delete rows of log_work and log_totals.
+-- One may at a time.
 --
 -- Locks:      advisory (try)
 create or replace function queen.log_sweep_turn_v1()

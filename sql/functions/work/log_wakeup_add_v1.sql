@@ -1,4 +1,5 @@
--- log_wakeup_add_v1: the trigger that records a new or changed queue, and the seek or removal of a group.
+-- log_wakeup_add_v1: the trigger that records a new or changed queue, and the seek or removal of a
+-- group.
 --
 -- Tables:     log_wakeups (insert)
 -- Locks:      none

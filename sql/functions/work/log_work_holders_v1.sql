@@ -9,6 +9,8 @@ language sql
 as $$
     select l.pid, l.virtualtransaction, l.objid::bigint << 14
     from pg_locks l
-    where l.locktype = 'advisory' and l.classid = x'71776b66'::int and l.objsubid = 2
+    where l.locktype = 'advisory'
+      and l.classid = x'71776b66'::int
+      and l.objsubid = 2
       and l.database = (select d.oid from pg_database d where d.datname = current_database());
 $$;

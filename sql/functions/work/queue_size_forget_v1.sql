@@ -8,8 +8,14 @@ language plpgsql
 as $$
 begin
     delete from queen.queue_sizes s
-    where s.ctid = (select x.ctid from queen.queue_sizes x
-                    where x.queue_id = p_queue_id and x.counted_at = (select c.counted_at from queen.queue_size_stored_v1(p_queue_id) as c)
-                    for update skip locked);
+    where s.ctid = (
+              select x.ctid
+              from queen.queue_sizes x
+              where x.queue_id = p_queue_id
+                and x.counted_at = (
+                    select c.counted_at from queen.queue_size_stored_v1(p_queue_id) as c
+                )
+              for update skip locked
+          );
 end
 $$;

@@ -3,23 +3,37 @@
 -- Parameters: p_queues, p_groups, p_stuck  aligned; a pair that is repeated keeps its first place
 --             p_state  working, stopping or stopped; p_subject  of the caller's token, or ''
 -- Returns:    false if the list has no room for the worker
--- Algorithm:  a stopped worker keeps its row for a while, so that a delayed heartbeat cannot list it again.
---             A worker reserves its bytes before it writes them. It keeps its largest reservation, which covers a
---             power of two of leases, so few heartbeats read the tenant's other workers.
+-- Algorithm:  a stopped worker keeps its row for a while, so that a delayed heartbeat cannot list
+--             it again.
+--             A worker reserves its bytes before it writes them. It keeps its largest reservation,
+--             which covers a power of two of leases, so few heartbeats read the tenant's other
+--             workers.
 -- Tables:     workers, worker_queues, worker_leases (insert, update, delete), log_wakeups (insert)
 -- Locks:      the worker's row; then those of workers_trim_v1
-create or replace function queen.worker_beat_v2(p_id text, p_kind text, p_host text, p_state text, p_pid int,
-                                                p_concurrency int, p_running int, p_queues text[], p_groups text[],
-                                                p_leases text[], p_subject text, p_stuck boolean[] default '{}')
+create or replace function queen.worker_beat_v2(
+    p_id text,
+    p_kind text,
+    p_host text,
+    p_state text,
+    p_pid int,
+    p_concurrency int,
+    p_running int,
+    p_queues text[],
+    p_groups text[],
+    p_leases text[],
+    p_subject text,
+    p_stuck boolean[] default '{}'
+)
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_worker_bytes constant int := 1000;
-    c_entry_bytes constant int := 300; -- of a lease, or of a queue without its names, with the indexes
-    c_name_copies constant int := 3;   -- in the row, and in the half-filled pages of its index
-    c_stop constant bigint := -1;      -- as in log_recent_changes_v1
+    -- of a lease, or of a queue without its names, with the indexes
+    c_entry_bytes constant int := 300;
+    c_name_copies constant int := 3; -- in the row, and in the half-filled pages of its index
+    c_stop constant bigint := -1; -- as in log_recent_changes_v1
     c_now constant timestamptz := clock_timestamp();
     c_tenant constant text := queen.scope_tenant_v1();
     c_key constant bytea := queen.worker_key_v1(p_id);
@@ -40,44 +54,69 @@ begin
     select array_agg(d.queue order by d.place), array_agg(d.name order by d.place),
            array_agg(d.stuck order by d.place),
            c_worker_bytes + sum(c_entry_bytes + c_name_copies * octet_length(d.queue || d.name))
-           + c_entry_bytes * 2 ^ ceil(log(2, greatest(cardinality(c_leases), 4)))
+               + c_entry_bytes * 2 ^ ceil(log(2, greatest(cardinality(c_leases), 4)))
     into v_queues, v_groups, v_stuck, v_bytes
-    from (select u.queue, u.name, bool_or(u.stuck) is true as stuck, min(u.place) as place
-          from unnest(p_queues, p_groups, p_stuck) with ordinality as u (queue, name, stuck, place)
-          group by u.queue, u.name) as d;
+    from (
+        select u.queue, u.name, bool_or(u.stuck) is true as stuck, min(u.place) as place
+        from unnest(p_queues, p_groups, p_stuck) with ordinality as u (queue, name, stuck, place)
+        group by u.queue, u.name
+    ) as d;
 
-    insert into queen.workers as w (key, tenant, owner, id, kind, host, pid, concurrency, running, leases, state,
-                                    started_at, seen_at, busy_at, stopping_at)
-    values (c_key, c_tenant, c_owner, p_id, p_kind, p_host, p_pid, p_concurrency, p_running, '{}', p_state, c_now,
-            c_now, case when p_state = 'working' and p_running >= p_concurrency then c_now end,
+    insert into queen.workers as w (
+        key, tenant, owner, id, kind, host, pid, concurrency, running, leases, state, started_at,
+        seen_at, busy_at, stopping_at)
+    values (c_key, c_tenant, c_owner, p_id, p_kind, p_host, p_pid, p_concurrency, p_running, '{}',
+            p_state, c_now, c_now,
+            case when p_state = 'working' and p_running >= p_concurrency then c_now end,
             case when p_state <> 'working' then c_now end)
-    on conflict (key) do update
-    set owner = c_owner, kind = p_kind, host = p_host, pid = p_pid, concurrency = p_concurrency, running = p_running,
-        state = p_state, seen_at = c_now, busy_at = coalesce(excluded.busy_at, w.busy_at),
+    on conflict (key)
+    do update
+    set owner = c_owner,
+        kind = p_kind,
+        host = p_host,
+        pid = p_pid,
+        concurrency = p_concurrency,
+        running = p_running,
+        state = p_state,
+        seen_at = c_now,
+        busy_at = coalesce(excluded.busy_at, w.busy_at),
         stopping_at = case when p_state <> 'working' then coalesce(w.stopping_at, c_now) end,
         returned_at = case when queen.worker_is_lost_v1(w.seen_at) then c_now else w.returned_at end
     where w.state <> 'stopped'
-    returning w.bytes, w.leases into v_old.bytes, v_old.leases;
+    returning w.bytes, w.leases
+    into v_old.bytes, v_old.leases;
     if not found then
         return true;
     elsif v_bytes > v_old.bytes then
-        update queen.workers w set bytes = v_bytes where w.key = c_key;
+        update queen.workers w
+        set bytes = v_bytes
+        where w.key = c_key;
         if c_key = any (queen.workers_trim_v1(c_tenant)) then
             return false;
         end if;
     end if;
 
     if c_leases <> v_old.leases then
-        update queen.workers w set leases = c_leases where w.key = c_key;
+        update queen.workers w
+        set leases = c_leases
+        where w.key = c_key;
         delete from queen.worker_leases l
         where l.lease = any (array(select unnest(v_old.leases) except select unnest(c_leases)))
-          and (l.worker = c_key) is true; -- the index by worker has every lease that an old snapshot keeps
-        insert into queen.worker_leases (lease, worker) select unnest(c_leases), c_key on conflict do nothing;
+          -- the index by worker has every lease that an old snapshot keeps
+          and (l.worker = c_key) is true;
+        insert into queen.worker_leases (lease, worker)
+        select unnest(c_leases), c_key
+        on conflict
+        do nothing;
     end if;
-    if (select array_agg(q.queue order by q.place) = v_queues
-               and array_agg(q.consumer_group order by q.place) = v_groups
-               and array_agg(q.stuck order by q.place) = v_stuck
-        from queen.worker_queues q where q.worker = c_key) is not true then
+    if (
+            select array_agg(q.queue order by q.place) = v_queues
+            and array_agg(q.consumer_group order by q.place) = v_groups
+            and array_agg(q.stuck order by q.place) = v_stuck
+            from queen.worker_queues q
+            where q.worker = c_key
+        ) is not true
+    then
         delete from queen.worker_queues q where q.worker = c_key;
         insert into queen.worker_queues (worker, place, queue, consumer_group, stuck)
         select c_key, u.place, u.queue, u.name, u.stuck
