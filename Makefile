@@ -67,7 +67,7 @@ help:
 	@echo 'Settings: QUEEN_PORT QUEEN_BIND QUEEN_RUN_DIR QUEEN_WORKERS QUEEN_DATABASE_URL, see docs/configuration.md'
 
 define PROGRAM_RULE
-OBJ_$1 := $$(patsubst %.c,$$(BUILD)/%.o,$$(wildcard app/$1/*.c app/$1/*/*.c))
+OBJ_$1 := $$(patsubst %.c,$$(BUILD)/%.o,$$(wildcard app/$1/*.c app/$1/*/*.c app/$1/*/*/*.c))
 $$(BUILD)/bin/$$(BIN_$1): $$(OBJ_$1) $$(BUILD)/libqueen.a
 	@mkdir -p $$(@D)
 	$$(call show,linking)$$(CC) $$(ALL_CFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $$(BUILD)/libqueen.a $$(LDLIBS)

@@ -161,8 +161,8 @@ void board_watched(struct shm *shm, uint64_t from_us, uint64_t upto_us);
  * goes first. */
 MUST_CHECK bool board_serves_lists(struct shm *shm);
 
-/* For polls by labels (worker/pop/pop_doubts.h). A worker keeps a list of queues for so many ms
- * without a poll, and until then every worker gets wake-ups. */
+/* For polls by labels (worker/pop/wait/pop_label_watch.h). A worker keeps a list of queues for so
+ * many ms without a poll, and until then every worker gets wake-ups. */
 void board_keep_labels(struct shm *shm, uint32_t ms);
 MUST_CHECK bool board_keeps_labels(struct shm *shm);
 /* Counts the queues that this host has deleted. */

@@ -19,8 +19,8 @@
 #include "worker/core/queue_list.h"
 #include "worker/lifecycle/drain.h"
 #include "worker/lifecycle/inspection.h"
-#include "worker/pop/pop_engine.h"
-#include "worker/pop/pop_served.h"
+#include "worker/pop/deliver/pop_served.h"
+#include "worker/pop/request/pop_engine.h"
 #include "worker/push/push_dispatch.h"
 #include "worker/push/push_spool.h"
 #include "worker/push/push_whole.h"
@@ -225,7 +225,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
         return false;
     session_use_queue_defaults(s);
     unsigned lock_ms = worker_lock_timeout_ms(s);
-    w->push_lane = worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_dispatch_lane_idle);
+    w->push_lane =
+        worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_dispatch_lane_idle);
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
     w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
     pg_lane_warm(w->push_lane);

@@ -32,7 +32,7 @@
 #include "worker/messages/messages.h"
 #include "worker/messages/search.h"
 #include "worker/messages/traces.h"
-#include "worker/pop/pop_route.h"
+#include "worker/pop/request/pop_route.h"
 #include "worker/push/push.h"
 #include "worker/queue_file/queue_file.h"
 #include "worker/schedules/schedules.h"

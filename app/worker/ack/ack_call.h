@@ -33,7 +33,7 @@ struct ack_call {
     size_t count; /* 0 to ACK_MAX_ITEMS */
     /* An idle pop that may get its lease from the ack's write (pop_piggyback.h), or NULL. If it is
      * still idle when ack_call_start() returns, the ack has not taken it and never will. */
-    struct pop_call *rider;
+    struct pop_call *next_pop;
     bool observes_later; /* the caller may settle refused items itself: ack_call_observe() */
     /* Runs once, possibly before ack_call_start() returns. It may end the request. */
     void (*done)(struct ack_call *call);

@@ -5,7 +5,7 @@
 #include "shm/registry.h"
 #include "worker/ack/ack_call.h"
 #include "worker/core/dead_letter.h"
-#include "worker/pop/pop_piggyback.h"
+#include "worker/pop/claim/pop_piggyback.h"
 
 /* The items of one (partition, lease): decided together, independent of other groups. The jobs of
  * a job partition share a group, but each gets its own answer. */

@@ -141,7 +141,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
     const struct pop_call *next = g->piggyback.call;
     struct slice group = g->call->consumer_group;
     struct slice scope = g->by_hash ? g->pg.job.scope : (struct slice){0};
-    struct slice queue = next != NULL ? next->at.queue : (struct slice){0};
+    struct slice queue = next != NULL ? next->attempt.target.queue : (struct slice){0};
     size_t hashes = g->by_hash ? g->count : 0;
     *length = sizeof(struct ack_record) + group.n + scope.n + hashes * TXN_HASH_SIZE + queue.n;
     if (*length > ACK_RECORD_MAX)
@@ -163,7 +163,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
         record.partition_id = job_id_make(&g->partition_id, 0);
     if (next != NULL) {
         record.next_lease_id = next->lease_id;
-        record.next_seconds = next->at.lease_seconds;
+        record.next_seconds = next->attempt.target.lease_seconds;
     }
     char *at = mempcpy(message, &record, sizeof record);
     at = mempcpy(at, group.p, group.n);
@@ -178,7 +178,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
 
 static struct pop_call *ack_own_pop(const struct ack_call *ack)
 {
-    return ack->groups->next == NULL ? ack->rider : NULL;
+    return ack->groups->next == NULL ? ack->next_pop : NULL;
 }
 
 /* A group that starts late in a large call must not make the call outlast its deadline. */

@@ -4,7 +4,7 @@
 #include "log/job_id.h"
 #include "worker/ack/ack_params.h"
 #include "worker/ack/ack_render.h"
-#include "worker/pop/pop_next.h"
+#include "worker/pop/request/pop_next.h"
 
 /* In the request's arena. */
 struct ack_route {
@@ -81,7 +81,7 @@ static void ack_handle(const struct route_call *c, bool batch)
     }
     if (json_present(route->params.next)) {
         route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group);
-        call->rider = pop_next_rider(route->pop);
+        call->next_pop = pop_next_call(route->pop);
     }
     ack_call_start(call);
     if (route->pop != NULL)

@@ -3,10 +3,10 @@
 
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
-#include "worker/call/admin.h"
 #include "worker/access/audit.h"
+#include "worker/call/admin.h"
+#include "worker/pop/request/pop_engine.h"
 #include "worker/wait/wake.h"
-#include "worker/pop/pop_engine.h"
 
 PG_STATEMENT(get_statement, "maintenance_get", "select push, pop from queen.maintenance_get_v1()");
 

@@ -3,7 +3,7 @@
 
 #include "base/logger.h"
 #include "base/run_file.h"
-#include "worker/pop/pop_engine.h"
+#include "worker/pop/request/pop_engine.h"
 #include "worker/wait/waiters.h"
 
 bool drain_declines(struct worker *w, struct request *r)

@@ -3,7 +3,7 @@
 #include "worker/status/parked.h"
 
 #include "pg/periodic.h"
-#include "worker/pop/pop.h"
+#include "worker/pop/wait/pop_set.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -30,9 +30,9 @@ static void parked_array(const struct table *sets, enum pg_oid element, struct p
         for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next) {
             const struct pop_set *set = TABLE_OWNER(node, struct pop_set, node);
             const struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
-            for (size_t k = 0; call != NULL && !set->by_labels && k < call->count; k++) {
+            for (size_t k = 0; call != NULL && !set->by_labels && k < call->request->count; k++) {
                 if (element == PG_TEXT)
-                    pg_array_bytes(params, call->entries[k].queue);
+                    pg_array_bytes(params, call->request->entries[k].queue);
                 else
                     pg_array_int4(params, (int32_t)set->members);
             }
@@ -44,7 +44,7 @@ static void parked_array(const struct table *sets, enum pg_oid element, struct p
 static void parked_build(struct pg_job *job, struct pg_params *params)
 {
     struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
-    p->sent_any = p->w->pop->waiting > 0;
+    p->sent_any = p->w->pop->long_polls > 0;
     pg_param_text(params, slice_of(p->host));
     pg_param_int4(params, getpid());
     parked_array(&p->w->pop->sets, PG_TEXT, params);
@@ -54,7 +54,7 @@ static void parked_build(struct pg_job *job, struct pg_params *params)
 static uint64_t parked_skip(struct pg_job *job)
 {
     const struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
-    return p->w->pop->waiting == 0 && !p->stored_any ? IDLE_MS : 0;
+    return p->w->pop->long_polls == 0 && !p->stored_any ? IDLE_MS : 0;
 }
 
 static uint64_t parked_done(struct pg_job *job, const struct pg_outcome *outcome)

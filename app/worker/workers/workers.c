@@ -4,7 +4,7 @@
 #include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "worker/call/report.h"
-#include "worker/pop/pop_stop.h"
+#include "worker/pop/wait/pop_stop.h"
 
 enum {
     LIST_DEFAULT_LIMIT = 100,

@@ -5,7 +5,7 @@
 --             p_limited  also the groups that have got room under maxConcurrency
 -- Returns:    a first row with only the next mark. Then a row for each finding, where a NULL queue
 --             or group means all.
---             queue: may also stand for a worker that stops (app/worker/pop/pop_stop.h)
+--             queue: may also stand for a worker that stops (app/worker/pop/wait/pop_stop.h)
 --             only_pushed: it tells of new messages, which make no room under a limit
 --             digest: calls overlap, and a finding with a digest that the last call had is no news
 -- Algorithm:  a write is stamped before its commit, which may be any time later. So the mark has

@@ -1,0 +1,14 @@
+/* Copies a pop's parameters into a struct pop_request, with their defaults. */
+#ifndef WORKER_POP_REQUEST_H
+#define WORKER_POP_REQUEST_H
+
+#include "worker/pop/pop.h"
+
+/* The size of the copy, with its entries and texts. */
+size_t pop_request_bytes(const struct request *client, const struct pop_params *params);
+
+/* `request` points to so many zeroed bytes. */
+void pop_request_copy(struct pop_request *request, const struct worker *w,
+                      const struct request *client, const struct pop_params *params);
+
+#endif
