@@ -28,17 +28,19 @@
  *   start      A long poll joins its wait set. It parks at once if the set knows that there is
  *              nothing. Any other call starts an attempt, and is queued.
  *   turn       The call is first in its line, and a connection is free. Most calls now ask the
- * ready board, a cache in shared memory. If that names a partition, the call claims it. If it knows
- * of no work, a long poll parks. In any other case the call queues for a search by SQL. So a pop
- * reaches PostgreSQL only here, or by the next event. attached   A push or an ack of this worker
- * leases to the call in its own statement. claimed    The statement has ended. Messages go to the
- * client (deliver/pop_deliver.h). With none, a long poll parks, and another pop is answered empty.
- * A claim that decided nothing is repeated from the front of a line. woken      The wait set has
- * chosen the call for a new attempt (wait/pop_wake.h). The cause is a wake-up from a push, from the
- * end of a lease or from a refresh of the board, or the set's timer, or another member's success. A
- * wake-up is only a hint. If it is lost, the keeper or that timer brings another within
- * QUEEN_FALLBACK_POLL_MS. deadline   A long poll is answered empty, but first gets one attempt, and
- * waits a little for a running statement. Any other pop that has got no connection by then fails.
+ *              ready board, a cache in shared memory. If that names a partition, the call claims
+ *              it. If it knows of no work, a long poll parks. Otherwise the call queues for a
+ *              search by SQL. A claim reaches PostgreSQL only here, or by the next event.
+ *   attached   A push or an ack of this worker tries to lease to the call in its own statement.
+ *   claimed    The statement has ended. Messages go to the client (deliver/pop_deliver.h). With
+ *              none, a long poll parks, and another pop is answered empty. A claim that decided
+ *              nothing is repeated from the front of a line.
+ *   woken      The wait set has chosen the call for a new attempt (wait/pop_wake.h). The cause is
+ *              a push, the end of a lease, a refresh of the board, the set's timer, or another
+ *              member's success. A wake-up is only a hint. If it is lost, the keeper or that timer
+ *              brings another within QUEEN_FALLBACK_POLL_MS.
+ *   deadline   A long poll is answered empty, but first gets one attempt, and waits a little for a
+ *              running statement. Any other pop that has got no connection by then fails.
  *   stop       The client's library is stopping (wait/pop_stop.h), so the deadline is now.
  *   interrupt  The worker stops or pop maintenance begins, so a long poll is answered empty.
  *   left       The client has closed its connection, and the call is freed. But while a statement
