@@ -33,31 +33,35 @@ declare
     v_searched uuid; -- the last partition that a search has found
     v_listed record; -- its row in the work list
 begin
+    -- 1. Gather the rows by queue and group, with the messages that each row could serve.
+    --    Only restricted groups are looked at.
     for v_group in
-        select (array_agg(q))[1] as queue,
-               u.name,
-               row_number() over (order by min(u.rank)) as nth,
-               array_agg(u.rank order by u.claim, u.rank) as ranks,
+        select (array_agg(queue_row))[1] as queue,
+               taken.name,
+               row_number() over (order by min(taken.rank)) as nth,
+               array_agg(taken.rank order by taken.claim, taken.rank) as ranks,
                array_agg(
                    least(
-                       p_budgets[u.claim], case when m.conflation then 1 end,
+                       p_budgets[taken.claim], case when subscription.conflation then 1 end,
                        greatest(
-                           p.last_offset - greatest(c.committed, p.log_start - 1),
-                           (c.jobs_floor < 'infinity')::int))::int
-                   order by u.claim,
-                   u.rank) as wanted
+                           part.last_offset - greatest(consumer.committed, part.log_start - 1),
+                           (consumer.jobs_floor < 'infinity')::int))::int
+                   order by taken.claim, taken.rank) as wanted
         from (
-            select t.*, p_groups[t.claim] as name
-            from unnest(p_claims, p_partition_ids) with ordinality as t (claim, id, rank)
-        ) as u
-        cross join lateral queen.log_partition_v1(u.id) as p
-        cross join lateral queen.log_cursor_v1(u.id, u.name) as c
-        cross join lateral (select x from queen.queues x where x.id = p.queue_id limit 1) as k (q)
-        left join queen.consumer_groups_metadata m
-            on m.queue_id = p.queue_id and m.consumer_group = u.name
-        where queen.claim_is_restricted_v1(q, u.name)
-        group by p.queue_id, u.name
+            select given.*, p_groups[given.claim] as name
+            from unnest(p_claims, p_partition_ids) with ordinality as given (claim, id, rank)
+        ) as taken
+        cross join lateral queen.log_partition_v1(taken.id) as part
+        cross join lateral queen.log_cursor_v1(taken.id, taken.name) as consumer
+        cross join lateral (
+            select queues from queen.queues where queues.id = part.queue_id limit 1
+        ) as owning (queue_row)
+        left join queen.consumer_groups_metadata subscription
+            on subscription.queue_id = part.queue_id and subscription.consumer_group = taken.name
+        where queen.claim_is_restricted_v1(queue_row, taken.name)
+        group by part.queue_id, taken.name
     loop
+        -- 2. Take the group's turn, and count its room. Without the turn, its rows get nothing.
         foreach v_rank in array v_group.ranks loop
             v_caps[v_rank] := 0;
         end loop;
@@ -65,6 +69,8 @@ begin
         v_room := queen.group_admit_v1(v_group.queue, v_group.name);
         v_usage := v_room.usage;
         continue when v_usage is null;
+
+        -- 3. Deal out the room, claim by claim.
         v_searched := null;
         for i in 1 .. cardinality(v_group.ranks) loop
             exit when v_room.places = 0 or v_room.messages = 0;
@@ -79,28 +85,37 @@ begin
                 v_searched := p_partition_ids[v_rank];
             end if;
         end loop;
-        select w.position, w.position > v_usage.hand and w.position <= v_usage.round_end as in_round
+
+        -- 4. Record where the next search of the work list continues. A position outside the
+        --    current round starts a new round.
+        select log_work.position,
+               log_work.position > v_usage.hand
+                   and log_work.position <= v_usage.round_end as in_round
         into v_listed
-        from queen.log_work w
-        where w.partition_id = v_searched
-          and w.group_id = (
-              select g.id
-              from queen.log_groups g
-              where g.queue_id = v_usage.queue_id and g.consumer_group = v_group.name
+        from queen.log_work
+        where log_work.partition_id = v_searched
+          and log_work.group_id = (
+              select log_groups.id
+              from queen.log_groups
+              where log_groups.queue_id = v_usage.queue_id
+                and log_groups.consumer_group = v_group.name
           )
-        order by in_round desc, w.position
+        order by in_round desc, log_work.position
         limit 1;
         v_usage.hand := coalesce(v_listed.position, v_usage.hand);
         if not v_listed.in_round then
-            v_usage.round_end := (select s.last_value from queen.log_work_position_seq s);
+            v_usage.round_end := (
+                select positions.last_value from queen.log_work_position_seq positions
+            );
         end if;
         perform queen.group_usage_put_v1(v_usage);
     end loop;
 
-    select array_agg(u.claim order by u.rank), array_agg(u.id order by u.rank),
-           array_agg(u.cap order by u.rank)
+    -- 5. Leave out the rows that got no room.
+    select array_agg(capped.claim order by capped.rank), array_agg(capped.id order by capped.rank),
+           array_agg(capped.cap order by capped.rank)
     into claims, partition_ids, caps
-    from unnest(p_claims, p_partition_ids, v_caps) with ordinality as u (claim, id, cap, rank)
-    where u.cap is distinct from 0;
+    from unnest(p_claims, p_partition_ids, v_caps) with ordinality as capped (claim, id, cap, rank)
+    where capped.cap is distinct from 0;
 end
 $$;

@@ -1,21 +1,23 @@
 -- job_figures_v1: what the rows of log_jobs add to the figures of one group in a partition, or of
 -- several groups together.
 --
--- Parameters: aligned, for each group: p_heads  the first stored offset that its cursor has not
---             passed; p_floors  its jobs_floor
+-- Parameters: aligned, for each group:
+--             p_heads   the first stored offset that its cursor has not passed
+--             p_floors  its jobs_floor
 -- Returns:    counts of messages, so one that several groups have open counts once. All are NULL if
 --             there is no such row.
---             pending   to add to the messages from the lowest head on. Cancelled ones can make it
---             negative.
---             open      with an open row; running, retrying  with a row in that state
---             waiting   pending, but with nothing to deliver before a pause ends
---             ahead     with a row, from the lowest head on; head  the first offset from there on
---             that has no row
---             crashing, slow  rows as of why_crash_loop_v1; unconsumed  rows that total_consumed
---             counts already
---             oldest    when the first open one was pushed or replayed; ready_at, next_at  when the
---             first ready row fell due, and when the first pause ends; active_at  the last delivery
---             or nack
+--             pending            to add to the messages from the lowest head on. Cancelled ones can
+--                                make it negative.
+--             open               with an open row
+--             running, retrying  with a row in that state
+--             waiting            pending, but with nothing to deliver before a pause ends
+--             ahead              with a row, from the lowest head on
+--             head               the first offset from there on that has no row
+--             crashing, slow     rows as of why_crash_loop_v1
+--             unconsumed         rows that total_consumed counts already
+--             oldest             when the first open one was pushed or replayed
+--             ready_at, next_at  when the first ready row fell due, and when the first pause ends
+--             active_at          the last delivery or nack
 -- Algorithm:  it reads each row of jobs_counted_v1. After an outage, nearly all of them only wait,
 --             behind every cursor. Such a row is just counted from the index, unless another group
 --             may have one of that message.
@@ -62,33 +64,41 @@ declare
     v_first bigint;
     v_ahead bigint[];
 begin
-    select min(g.head), array_agg(r."offset") filter (where r."offset" is not null)
+    -- 1. Find the lowest head, and the groups that have rows. Of several groups, read the lowest
+    --    offsets, because below the second lowest no two share a message. Of one, read its tally.
+    select min(consumer.head),
+           array_agg(any_job."offset") filter (where any_job."offset" is not null)
     into v_head, v_lowest
-    from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
+    from unnest(p_group_ids, p_heads, p_floors) as consumer (group_id, head, floor)
     left join lateral (
-        select j."offset"
-        from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j
+        select job."offset"
+        from queen.jobs_counted_v1(
+            consumer.group_id, p_partition_id, consumer.floor, consumer.head) as job
         limit 1
-    ) as r on true;
+    ) as any_job on true;
     if v_lowest is null then
         return;
     elsif cardinality(v_lowest) > 1 then
         v_lowest := array(
             select (
-                select min(j."offset" + 0)
-                from queen.jobs_counted_v1(g.id, p_partition_id, g.floor, g.head) as j
+                select min(job."offset" + 0)
+                from queen.jobs_counted_v1(
+                    consumer.group_id, p_partition_id, consumer.floor, consumer.head) as job
             )
-            from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
+            from unnest(p_group_ids, p_heads, p_floors) as consumer (group_id, head, floor)
             order by 1
         );
     else
-        select t.*
+        select tally.*
         into v_tally
-        from unnest(p_group_ids) as g (id),
-             queen.retry_tally_v1(g.id, p_partition_id, v_head, c_now) as t;
+        from unnest(p_group_ids) as consumer (group_id),
+             queen.retry_tally_v1(consumer.group_id, p_partition_id, v_head, c_now) as tally;
     end if;
     v_below := least(v_head, v_lowest[2]);
 
+    -- 2. Count the plain rows, which have no lease and lie below v_below. The tally has their
+    --    figures. Without one, count the due rows and the later ones from the index, and note
+    --    the range of due times in which the other rows lie.
     if v_tally.head is not null then
         select v_tally.retries::numeric as rows,
                v_tally.retries::numeric as retrying,
@@ -102,94 +112,111 @@ begin
                null::timestamptz as others_until
         into v_plain;
     else
-        select coalesce(sum(t.rows), 0) as rows,
-               coalesce(sum(t.rows) filter (where not s.due), 0) as retrying,
-               coalesce(sum(t.copies), 0) as copies,
-               min(t.first) as first,
-               min(t.copied_at) as copied_at,
-               max(t.ended_at) as ended_at,
-               min(t.due_at) filter (where s.due) as ready_at,
-               min(t.due_at) filter (where not s.due) as next_at,
-               coalesce(min(t.others_from), 'infinity') as others_from,
-               max(t.others_upto) + interval '1 microsecond' as others_until
+        select coalesce(sum(counted.rows), 0) as rows,
+               coalesce(sum(counted.rows) filter (where not span.due), 0) as retrying,
+               coalesce(sum(counted.copies), 0) as copies,
+               min(counted.first) as first,
+               min(counted.copied_at) as copied_at,
+               max(counted.ended_at) as ended_at,
+               min(counted.due_at) filter (where span.due) as ready_at,
+               min(counted.due_at) filter (where not span.due) as next_at,
+               coalesce(min(counted.others_from), 'infinity') as others_from,
+               max(counted.others_upto) + interval '1 microsecond' as others_until
         into v_plain
-        from unnest(p_group_ids, p_floors) as g (id, floor)
+        from unnest(p_group_ids, p_floors) as consumer (group_id, floor)
         cross join lateral (
-            values (true, g.floor, c_now), (false, greatest(g.floor, c_now), 'infinity')
-        ) as s (due, since, until)
+            values (true, consumer.floor, c_now),
+                   (false, greatest(consumer.floor, c_now), 'infinity')
+        ) as span (due, since, until)
         cross join lateral (
-            select count(*) filter (where p.plain) as rows,
-                   count(*) filter (where j.copied_at is not null and p.plain) as copies,
-                   min(j."offset") filter (where j.copied_at is null and p.plain) as first,
-                   min(j.copied_at) as copied_at,
-                   max(j.ended_at) as ended_at,
-                   min(j.due_at) filter (where j.leased_at is null) as due_at,
-                   min(j.due_at) filter (where not p.plain) as others_from,
-                   max(j.due_at) filter (where not p.plain) as others_upto
-            from queen.jobs_open_v1(g.id, p_partition_id, s.since, s.until) as j,
-                 lateral (select j.leased_at is null and j."offset" < v_below as plain) as p
-            where g.floor is not null
-        ) as t;
+            select count(*) filter (where kind.plain) as rows,
+                   count(*) filter (where job.copied_at is not null and kind.plain) as copies,
+                   min(job."offset") filter (where job.copied_at is null and kind.plain) as first,
+                   min(job.copied_at) as copied_at,
+                   max(job.ended_at) as ended_at,
+                   min(job.due_at) filter (where job.leased_at is null) as due_at,
+                   min(job.due_at) filter (where not kind.plain) as others_from,
+                   max(job.due_at) filter (where not kind.plain) as others_upto
+            from queen.jobs_open_v1(
+                     consumer.group_id, p_partition_id, span.since, span.until) as job,
+                 lateral (select job.leased_at is null and job."offset" < v_below as plain) as kind
+            where consumer.floor is not null
+        ) as counted;
     end if;
 
+    -- 3. Read the other rows, and find the state of each.
     with marks as (
-        select j."offset", j.due_at, j.copied_at,
-               j."offset" >= g.head as unpassed,
-               j.due_at < 'infinity' as open,
-               queen.job_state_v1(u.job, c_now) as state,
-               x.crashing, x.slow,
-               greatest(j.leased_at, j.ended_at) as active_at
-        from unnest(p_group_ids, p_heads, p_floors) as g (id, head, floor)
+        select job."offset", job.due_at, job.copied_at,
+               job."offset" >= consumer.head as unpassed,
+               job.due_at < 'infinity' as open,
+               queen.job_state_v1(other.job_row, c_now) as state,
+               crash_loop.crashing, crash_loop.slow,
+               greatest(job.leased_at, job.ended_at) as active_at
+        from unnest(p_group_ids, p_heads, p_floors) as consumer (group_id, head, floor)
         cross join lateral (
-            select r
+            select counted
             from queen.jobs_counted_v1(
-                g.id, p_partition_id, v_plain.others_from, g.head, v_plain.others_until) as r
-            where (r.leased_at is null and r."offset" < v_below) is not true
+                consumer.group_id, p_partition_id, v_plain.others_from, consumer.head,
+                v_plain.others_until) as counted
+            where (counted.leased_at is null and counted."offset" < v_below) is not true
             union all
-            select r
-            from queen.jobs_untallied_v1(v_tally) as r
-            where g.id = v_tally.group_id
-        ) as u (job)
-        cross join lateral (select (u.job).*) as j
+            select untallied
+            from queen.jobs_untallied_v1(v_tally) as untallied
+            where consumer.group_id = v_tally.group_id
+        ) as other (job_row)
+        cross join lateral (select (other.job_row).*) as job
         cross join lateral queen.why_crash_loop_v1(
-            case when j.leased_at is not null then j."offset" end,
-            queen.job_expiries_v1(u.job, c_now),
-            queen.job_expiries_v1(u.job, c_now) - j.late_ack_expiries,
-            false) as x
+            case when job.leased_at is not null then job."offset" end,
+            queen.job_expiries_v1(other.job_row, c_now),
+            queen.job_expiries_v1(other.job_row, c_now) - job.late_ack_expiries,
+            p_isolating => false) as crash_loop
         offset 0
-    ), messages as (
-        select m."offset",
-               m."offset" between v_head and c_far - 1 as ahead,
-               bool_or(m.open) as open,
-               bool_or(m.state = 'running') as running,
-               min(m.due_at) filter (where m.state = 'ready') as ready_at,
-               min(m.due_at) filter (where m.state = 'retrying') as next_at,
+    ),
+    -- 4. Merge the rows that the groups have of one message.
+    messages as (
+        select marks."offset",
+               marks."offset" between v_head and c_far - 1 as ahead,
+               bool_or(marks.open) as open,
+               bool_or(marks.state = 'running') as running,
+               min(marks.due_at) filter (where marks.state = 'ready') as ready_at,
+               min(marks.due_at) filter (where marks.state = 'retrying') as next_at,
+               -- some group without a row has yet to pass it
                case
-                   when m."offset" not between v_head and c_far - 1
-                       then false -- some group without a row has yet to pass it
-                   else count(*) filter (where m.unpassed)
-                           < (select count(*) from unnest(p_heads) as h where h <= m."offset")
+                   when marks."offset" not between v_head and c_far - 1 then false
+                   else count(*) filter (where marks.unpassed) < (
+                       select count(*)
+                       from unnest(p_heads) as group_head
+                       where group_head <= marks."offset"
+                   )
                end as unread,
-               count(*) filter (where m.crashing) as crashing,
-               count(*) filter (where m.slow) as slow,
-               count(*) filter (where not m.unpassed and m.copied_at is null) as unconsumed,
-               min(m.copied_at) filter (where m.open) as copied_at,
-               max(m.active_at) as active_at
-        from marks m
-        group by m."offset"
+               count(*) filter (where marks.crashing) as crashing,
+               count(*) filter (where marks.slow) as slow,
+               count(*) filter (where not marks.unpassed and marks.copied_at is null) as unconsumed,
+               min(marks.copied_at) filter (where marks.open) as copied_at,
+               max(marks.active_at) as active_at
+        from marks
+        group by marks."offset"
     )
-    select count(*) filter (where m.open and not m.ahead)
-               - count(*) filter (where m.ahead and not (m.open or m.unread)),
-           count(*) filter (where m.open), count(*) filter (where m.running), count(m.next_at),
-           count(m.next_at) filter (where m.ready_at is null and not (m.running or m.unread)),
-           array_agg(m."offset") filter (where m.ahead),
-           coalesce(sum(m.crashing), 0), coalesce(sum(m.slow), 0), coalesce(sum(m.unconsumed), 0),
-           min(m."offset") filter (where m.unconsumed > 0),
-           min(m.copied_at), min(m.ready_at), min(m.next_at), max(m.active_at)
+    -- 5. Count the messages.
+    select count(*) filter (where message.open and not message.ahead)
+               - count(*) filter (where message.ahead and not (message.open or message.unread)),
+           count(*) filter (where message.open),
+           count(*) filter (where message.running),
+           count(message.next_at),
+           count(message.next_at)
+               filter (where message.ready_at is null and not (message.running or message.unread)),
+           array_agg(message."offset") filter (where message.ahead),
+           coalesce(sum(message.crashing), 0),
+           coalesce(sum(message.slow), 0),
+           coalesce(sum(message.unconsumed), 0),
+           min(message."offset") filter (where message.unconsumed > 0),
+           min(message.copied_at), min(message.ready_at), min(message.next_at),
+           max(message.active_at)
     into pending, open, running, retrying, waiting, v_ahead, crashing, slow, unconsumed, v_first,
          oldest, ready_at, next_at, active_at
-    from messages m;
+    from messages message;
 
+    -- 6. Add the plain rows.
     pending := pending + v_plain.rows;
     open := open + v_plain.rows;
     retrying := retrying + v_plain.retrying;
@@ -200,18 +227,26 @@ begin
     ready_at := least(ready_at, v_plain.ready_at);
     next_at := least(next_at, v_plain.next_at);
     active_at := greatest(active_at, v_plain.ended_at);
+
+    -- 7. Move the head past the unbroken run of messages with rows.
     ahead := coalesce(cardinality(v_ahead), 0);
     head := v_head;
     if ahead > 0 then
         head := (
             select v_head + count(*)
-            from (select o, row_number() over (order by o) as n from unnest(v_ahead) as o) as a
-            where a.o = v_head + a.n - 1
+            from (
+                select job_offset, row_number() over (order by job_offset) as nth
+                from unnest(v_ahead) as job_offset
+            ) as numbered
+            where numbered.job_offset = v_head + numbered.nth - 1
         );
     end if;
+
+    -- 8. Look up when the first unconsumed message was pushed.
     if v_first is not null then
         oldest := least(
-            oldest, (select h.created_at from queen.log_head_v1(p_partition_id, v_first) as h));
+            oldest,
+            (select segment.created_at from queen.log_head_v1(p_partition_id, v_first) as segment));
     end if;
 end
 $$;

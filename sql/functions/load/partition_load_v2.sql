@@ -3,13 +3,17 @@
 --
 -- Parameters: p_group  whose cursor counts; NULL = the lowest over all groups
 --             p_has_dead  false: the caller knows that it has no dead letters
--- Returns:    one row. total = retained messages; pending = behind the cursor (without one: all
---             that group 0 has not cancelled), leased ones included; processing = in live leases,
---             at most pending; wanted = first offset not consumed; consumed = positions retired,
---             over the groups that count; oldest = when the first pending message was pushed. dead
---             and oldest cost look-ups, and only when they are asked for.
---             retrying = with a retry that waits; ready = pending, and neither processing nor only
---             waiting; open = with an open row
+-- Returns:    one row. dead and oldest cost look-ups, and only when they are asked for.
+--             wanted      first offset not consumed
+--             total       retained messages
+--             pending     behind the cursor (without one: all that group 0 has not cancelled),
+--                         leased ones included
+--             processing  in live leases, at most pending
+--             consumed    positions retired, over the groups that count
+--             oldest      when the first pending message was pushed
+--             retrying    with a retry that waits
+--             ready       pending, and neither processing nor only waiting
+--             open        with an open row
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1 and
 --             job_figures_v1 (read)
 -- Locks:      none
@@ -39,71 +43,84 @@ returns table (
 )
 language sql stable
 as $$
-    select p.queue_id, p.id, queen.partition_label_v1(p.name), p.created_at, p.last_write_at,
-           case when p.oldest_live_at is not null then p.last_created_at end,
-           p.last_offset, s.log_start, t.wanted,
-           greatest(p.last_offset - s.log_start + 1, 0),
-           n.pending, n.processing,
-           greatest(t.consumed - coalesce(j.unconsumed, 0), 0),
+    select part.queue_id, part.id, queen.partition_label_v1(part.name), part.created_at,
+           part.last_write_at,
+           case when part.oldest_live_at is not null then part.last_created_at end as newest,
+           part.last_offset, retained.log_start, cursors.wanted,
+           greatest(part.last_offset - retained.log_start + 1, 0) as total,
+           backlog.pending, backlog.processing,
+           greatest(cursors.consumed - coalesce(jobs.unconsumed, 0), 0) as consumed,
            case
                when p_has_dead
                    then (
-                       select k.dead
+                       select catalog.dead
                            + (
-                               select coalesce(sum(w.dead), 0)
-                               from queen.log_work w
-                               where w.partition_id = p.id
+                               select coalesce(sum(log_work.dead), 0)
+                               from queen.log_work
+                               where log_work.partition_id = part.id
                            )::bigint
-                       from queen.log_catalog_v1(p.id) as k
+                       from queen.log_catalog_v1(part.id) as catalog
                    )
                else 0
-           end,
+           end as dead,
            least(
-               j.oldest,
+               jobs.oldest,
                case
-                   when p.last_offset >= t.wanted
+                   when part.last_offset >= cursors.wanted
                        then (
-                           select h.created_at
-                           from queen.log_head_v1(p.id, coalesce(j.head, t.wanted)) as h
+                           select segment.created_at
+                           from queen.log_head_v1(
+                               part.id, coalesce(jobs.head, cursors.wanted)) as segment
                        )
-               end),
-           coalesce(j.retrying, 0),
-           greatest(n.pending - n.processing - coalesce(j.waiting, 0), 0),
-           coalesce(j.open, 0),
-           p.last_offset + 1 - coalesce(p.first_offset, 0)
-    from queen.log_partition_v1(p_partition_id) as p
+               end) as oldest,
+           coalesce(jobs.retrying, 0) as retrying,
+           greatest(backlog.pending - backlog.processing - coalesce(jobs.waiting, 0), 0) as ready,
+           coalesce(jobs.open, 0) as open,
+           part.last_offset + 1 - coalesce(part.first_offset, 0) as pushed
+    from queen.log_partition_v1(p_partition_id) as part
+    -- 1. Find where the log starts. What a clear has yet to delete counts as gone.
     cross join lateral (
-        select coalesce(k.upto + 1, p.log_start) as log_start
-        from queen.log_cleared_v1(p.queue_id, p.id) as k
+        select coalesce(cleared.upto + 1, part.log_start) as log_start
+        from queen.log_cleared_v1(part.queue_id, part.id) as cleared
         offset 0
-    ) as s
+    ) as retained
+    -- 2. Add up the cursors that count.
     cross join lateral (
-        select greatest(min(c.committed) + 1, s.log_start) as wanted,
+        select greatest(min(consumer.committed) + 1, retained.log_start) as wanted,
                coalesce(
-                   sum(greatest((c.cursor).batch_end - greatest(c.committed, p.log_start - 1), 0))
-                       filter (where queen.lease_is_live_v1(c.cursor, statement_timestamp())),
+                   sum(
+                       greatest(
+                           (consumer.cursor).batch_end
+                               - greatest(consumer.committed, part.log_start - 1),
+                           0))
+                       filter (
+                           where queen.lease_is_live_v1(consumer.cursor, statement_timestamp())),
                    0)::bigint as leased,
-               coalesce(sum((c.cursor).total_consumed), 0)::bigint as consumed,
-               array_agg(c.group_id) as group_ids,
-               array_agg(greatest(c.committed + 1, s.log_start)) as heads,
-               array_agg((c.cursor).jobs_floor) as floors,
-               count((c.cursor).jobs_floor) > 0 as has_rows
-        from queen.log_cursors_v1(row(p.*)) as c
-        where p_group is null or c.consumer_group = p_group
-    ) as t
+               coalesce(sum((consumer.cursor).total_consumed), 0)::bigint as consumed,
+               array_agg(consumer.group_id) as group_ids,
+               array_agg(greatest(consumer.committed + 1, retained.log_start)) as heads,
+               array_agg((consumer.cursor).jobs_floor) as floors,
+               count((consumer.cursor).jobs_floor) > 0 as has_rows
+        from queen.log_cursors_v1(row(part.*)) as consumer
+        where p_group is null or consumer.consumer_group = p_group
+    ) as cursors
+    -- 3. Count their rows of log_jobs. A job partition without a cursor counts those of group 0.
     left join lateral (
         select *
         from queen.job_figures_v1(
-            p.id, coalesce(t.group_ids, '{0}'), coalesce(t.heads, array[t.wanted]),
-            coalesce(t.floors, '{infinity}'))
-        where t.has_rows or (t.group_ids is null and queen.job_partition_is_v1(p.id))
+            part.id, coalesce(cursors.group_ids, '{0}'),
+            coalesce(cursors.heads, array[cursors.wanted]), coalesce(cursors.floors, '{infinity}'))
+        where cursors.has_rows or (cursors.group_ids is null and queen.job_partition_is_v1(part.id))
         offset 0
-    ) as j on true
+    ) as jobs on true
+    -- 4. Combine the figures of the cursors and of the rows.
     cross join lateral (
-        select x.pending, least(t.leased + coalesce(j.running, 0), x.pending) as processing
+        select combined.pending,
+               least(cursors.leased + coalesce(jobs.running, 0), combined.pending) as processing
         from (
-            select greatest(p.last_offset - t.wanted + 1, 0) + coalesce(j.pending, 0) as pending
-        ) as x
-    ) as n
+            select greatest(part.last_offset - cursors.wanted + 1, 0)
+                + coalesce(jobs.pending, 0) as pending
+        ) as combined
+    ) as backlog
     offset 0;
 $$;

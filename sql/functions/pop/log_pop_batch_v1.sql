@@ -32,106 +32,123 @@ declare
 begin
     return query
     with leased as (
-        update queen.log_consumers c
+        update queen.log_consumers consumer
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
              committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
              lease_conflated, sizing, expiries_since_late_ack)
                 = (
                     select *
                     from queen.cursor_leased_v1(
-                        row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.upto,
-                        false, null, t.sizing)
+                        row(consumer.*), v_now, p_workers[batch.rank], batch.lease_seconds,
+                        batch.wanted, batch.upto,
+                        p_conflated => false, p_auto_acked => null, p_sizing => batch.sizing)
                 ),
             last_change = nextval('queen.log_cursor_changes'),
-            generation = greatest(c.generation, c.total_consumed / 32)
+            generation = greatest(consumer.generation, consumer.total_consumed / 32)
         from (
-            select u.rank::int, k.place, k.wanted, p.upto, p.name, p.more, q.lease_seconds,
-                   s.places, z.sizing
-            from unnest(p_partition_ids) with ordinality as u (id, rank)
+            select claim.rank::int, locked.place, locked.wanted, part.upto, part.name, part.more,
+                   plain.lease_seconds, segments.places, autopilot.sizing
+            from unnest(p_partition_ids) with ordinality as claim (id, rank)
+            -- 1. Lock each cursor that has no hold, earlier attempt, expiry or due retry.
             cross join lateral (
-                select x.ctid as place,
-                       x.committed + 1 as wanted,
-                       x.jobs_floor < 'infinity' as retries,
-                       case when p_chosen[u.rank] is not null then x end as sized
-                from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-                where x.ctid = (
-                          select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r
+                select candidate.ctid as place,
+                       candidate.committed + 1 as wanted,
+                       candidate.jobs_floor < 'infinity' as retries,
+                       case when p_chosen[claim.rank] is not null then candidate end as sized
+                from queen.log_consumers candidate, queen.claim_hold_v1(candidate, v_now) as hold
+                where candidate.ctid = (
+                          select newest.place
+                          from queen.log_cursor_row_v1(claim.id, p_groups[claim.rank]) as newest
                       )
                   and hold.reason is null
-                  and x.attempt_offset is null
-                  and x.expiries is null
-                  and (x.jobs_floor < v_now) is not true
-                for update of x skip locked
-            ) as k
+                  and candidate.attempt_offset is null
+                  and candidate.expiries is null
+                  and (candidate.jobs_floor < v_now) is not true
+                for update of candidate skip locked
+            ) as locked
+            -- 2. Find where the batch ends, and check that the claim is plain.
             cross join lateral (
-                select x.name, x.queue_id,
-                       least(k.wanted + p_budgets[u.rank] - 1, x.last_offset) as upto,
-                       (x.last_offset >= k.wanted + p_budgets[u.rank] or k.retries) is true as more
-                from queen.log_partition_v1(u.id) as x
-                where k.wanted between x.log_start and x.last_offset
-                  and x.last_created_at <= v_now
-                  and x.name <> queen.job_partition_name_v1()
+                select stored.name, stored.queue_id,
+                       least(locked.wanted + p_budgets[claim.rank] - 1, stored.last_offset) as upto,
+                       (stored.last_offset >= locked.wanted + p_budgets[claim.rank]
+                        or locked.retries) is true as more
+                from queen.log_partition_v1(claim.id) as stored
+                where locked.wanted between stored.log_start and stored.last_offset
+                  and stored.last_created_at <= v_now
+                  and stored.name <> queen.job_partition_name_v1()
                 offset 0
-            ) as p
+            ) as part
             cross join lateral queen.log_plain_claim_v1(
-                p.queue_id, p_queues[u.rank], p_groups[u.rank], p_lease_seconds[u.rank]) as q
+                part.queue_id, p_queues[claim.rank], p_groups[claim.rank],
+                p_lease_seconds[claim.rank]) as plain
+            -- 3. Find the batch's segments. They must hold its first message, and fit in c_most.
             cross join lateral (
-                select array_agg(x.ctid) as places
-                from queen.log_segments x
-                where x.partition_id = u.id
-                  and x.end_offset >= k.wanted
-                  and x.base_offset <= p.upto
-                  and x.base_offset >= (
-                      select h.base_offset
-                      from queen.log_segments h
-                      where h.partition_id = u.id and h.base_offset <= k.wanted
-                      order by h.base_offset desc
+                select array_agg(segment.ctid) as places
+                from queen.log_segments segment
+                where segment.partition_id = claim.id
+                  and segment.end_offset >= locked.wanted
+                  and segment.base_offset <= part.upto
+                  and segment.base_offset >= (
+                      select head.base_offset
+                      from queen.log_segments head
+                      where head.partition_id = claim.id and head.base_offset <= locked.wanted
+                      order by head.base_offset desc
                       limit 1
                   )
-                having min(x.base_offset) <= k.wanted
-                  and sum(queen.log_segment_size_v1(x.blob)::int)
-                      + queen.log_answer_size_v1(0, p.upto - k.wanted + 1) <= c_most
-            ) as s
+                having min(segment.base_offset) <= locked.wanted
+                  and sum(queen.log_segment_size_v1(segment.blob)::int)
+                      + queen.log_answer_size_v1(0, part.upto - locked.wanted + 1) <= c_most
+            ) as segments
+            -- 4. If the broker chose the size, leave out a batch that autopilot limits.
             cross join lateral (
                 select case
-                    when p_chosen[u.rank] is not null
+                    when p_chosen[claim.rank] is not null
                         then queen.lease_sizing_v1(
-                            k.sized, v_now, u.rank::int, k.wanted, q.lease_seconds, q.dies_whole)
+                            locked.sized, v_now, claim.rank::int, locked.wanted,
+                            plain.lease_seconds, plain.dies_whole)
                 end as sizing
                 offset 0
-            ) as z
-            where not queen.lease_sizing_isolates_v1(z.sizing)
+            ) as autopilot
+            where not queen.lease_sizing_isolates_v1(autopilot.sizing)
             offset 0
-        ) as t
-        where c.ctid = t.place
-        returning t.*
+        ) as batch
+        -- 5. Lease the batches that are left.
+        where consumer.ctid = batch.place
+        returning batch.*
     )
-    select l.rank, l.rank::bigint, p_queues[l.rank], s.partition_id, l.name, l.upto,
-           l.lease_seconds, 1, s.base_offset,
-           greatest(l.wanted - s.base_offset, 0)::int,
-           (least(s.end_offset, l.upto) - greatest(s.base_offset, l.wanted) + 1)::int,
-           s.created_at, s.blob, l.more, null::text
-    from leased l
+    -- 6. Return their segments.
+    select leased.rank as claim, leased.rank::bigint, p_queues[leased.rank] as queue,
+           segment.partition_id, leased.name as partition, leased.upto as batch_end,
+           leased.lease_seconds, 1 as attempt, segment.base_offset,
+           greatest(leased.wanted - segment.base_offset, 0)::int as start_idx,
+           (least(segment.end_offset, leased.upto)
+               - greatest(segment.base_offset, leased.wanted) + 1)::int as take,
+           segment.created_at, segment.blob, leased.more, null::text as last_error
+    from leased
     cross join lateral (
-        select x.partition_id, x.base_offset, x.end_offset, x.created_at, x.blob
-        from queen.log_segments x
-        where x.ctid = any (l.places)
+        select stored.partition_id, stored.base_offset, stored.end_offset, stored.created_at,
+               stored.blob
+        from queen.log_segments stored
+        where stored.ctid = any (leased.places)
         offset 0
-    ) as s
+    ) as segment
     union all
-    select r.*
+    -- 7. Pass the other claims to log_pop_serve_v1. Those served above get a NULL partition.
+    select others.*
     from (
-        select array_agg(l.rank) as ranks
-        from leased l
+        select array_agg(leased.rank) as ranks
+        from leased
         having count(*) < cardinality(p_claims)
     ) as served
     cross join lateral queen.log_pop_serve_v1(
         p_claims,
         array(
-            select case when n <> all (served.ranks) is not false then p_partition_ids[n] end
-            from unnest(p_claims) as n
+            select case
+                when claim <> all (served.ranks) is not false then p_partition_ids[claim]
+            end
+            from unnest(p_claims) as claim
         ),
         p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues, p_most_bytes,
-        p_chosen => p_chosen) as r;
+        p_chosen => p_chosen) as others;
 end
 $$;

@@ -28,58 +28,72 @@ declare
     v_served int;
 begin
     return query
-    update queen.log_consumers c
+    update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
          lease_conflated, sizing, expiries_since_late_ack)
             = (
                 select *
                 from queen.cursor_leased_v1(
-                    row(c.*), v_now, p_workers[t.rank], t.lease_seconds, t.wanted, t.wanted)
+                    row(consumer.*), v_now, p_workers[message.rank], message.lease_seconds,
+                    message.wanted, message.wanted)
             ),
         last_change = nextval('queen.log_cursor_changes'),
-        generation = greatest(c.generation, c.total_consumed / 32)
+        generation = greatest(consumer.generation, consumer.total_consumed / 32)
     from (
-        select u.rank::int, k.place, k.wanted,
-               p.name as partition,
-               (p.last_offset > k.wanted or k.retries) is true as more,
-               q.lease_seconds, s.base_offset, s.created_at, s.blob
-        from unnest(p_partition_ids) with ordinality as u (id, rank)
+        select claim.rank::int, locked.place, locked.wanted,
+               part.name as partition,
+               (part.last_offset > locked.wanted or locked.retries) is true as more,
+               plain.lease_seconds, segment.base_offset, segment.created_at, segment.blob
+        from unnest(p_partition_ids) with ordinality as claim (id, rank)
+        -- 1. Lock each cursor that has no hold, earlier attempt, expiry or due retry.
         cross join lateral (
-            select x.ctid as place, x.committed + 1 as wanted, x.jobs_floor < 'infinity' as retries
-            from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
-            where x.ctid = (
-                      select r.place from queen.log_cursor_row_v1(u.id, p_groups[u.rank]) as r
+            select candidate.ctid as place,
+                   candidate.committed + 1 as wanted,
+                   candidate.jobs_floor < 'infinity' as retries
+            from queen.log_consumers candidate, queen.claim_hold_v1(candidate, v_now) as hold
+            where candidate.ctid = (
+                      select newest.place
+                      from queen.log_cursor_row_v1(claim.id, p_groups[claim.rank]) as newest
                   )
               and hold.reason is null
-              and x.attempt_offset is null
-              and x.expiries is null
-              and (x.jobs_floor < v_now) is not true
-            for update of x skip locked
-        ) as k
-        cross join lateral queen.log_partition_v1(u.id) as p
+              and candidate.attempt_offset is null
+              and candidate.expiries is null
+              and (candidate.jobs_floor < v_now) is not true
+            for update of candidate skip locked
+        ) as locked
+        -- 2. Check that the claim is plain.
+        cross join lateral queen.log_partition_v1(claim.id) as part
         cross join lateral queen.log_plain_claim_v1(
-            p.queue_id, p_queues[u.rank], p_groups[u.rank], p_lease_seconds[u.rank]) as q
+            part.queue_id, p_queues[claim.rank], p_groups[claim.rank],
+            p_lease_seconds[claim.rank]) as plain
+        -- 3. Find the segment of the next message. It must fit in p_most_bytes.
         cross join lateral (
-            select x.base_offset, x.end_offset, x.created_at, x.blob
-            from queen.log_segments x
-            where x.partition_id = u.id and x.base_offset <= k.wanted
-            order by x.base_offset desc
+            select stored.base_offset, stored.end_offset, stored.created_at, stored.blob
+            from queen.log_segments stored
+            where stored.partition_id = claim.id and stored.base_offset <= locked.wanted
+            order by stored.base_offset desc
             limit 1
-        ) as s
-        where p.log_start <= k.wanted
-          and s.end_offset >= k.wanted
-          and s.created_at <= v_now
-          and p.name <> queen.job_partition_name_v1()
+        ) as segment
+        where part.log_start <= locked.wanted
+          and segment.end_offset >= locked.wanted
+          and segment.created_at <= v_now
+          and part.name <> queen.job_partition_name_v1()
           and (p_most_bytes is null
-               or queen.log_answer_size_v1(queen.log_segment_size_v1(s.blob), 1) <= p_most_bytes)
+               or queen.log_answer_size_v1(queen.log_segment_size_v1(segment.blob), 1)
+                   <= p_most_bytes)
         offset 0
-    ) as t
-    where c.ctid = t.place
-    returning t.rank, t.rank::bigint, p_queues[t.rank], c.partition_id, t.partition, t.wanted,
-              t.lease_seconds, 1, t.base_offset, (t.wanted - t.base_offset)::int, 1, t.created_at,
-              t.blob, t.more, null::text;
+    ) as message
+    -- 4. Lease the message, and return its segment.
+    where consumer.ctid = message.place
+    returning message.rank as claim, message.rank::bigint, p_queues[message.rank] as queue,
+              consumer.partition_id, message.partition, message.wanted as batch_end,
+              message.lease_seconds, 1 as attempt, message.base_offset,
+              (message.wanted - message.base_offset)::int as start_idx, 1 as take,
+              message.created_at, message.blob, message.more, null::text as last_error;
     get diagnostics v_served = row_count;
+
+    -- 5. Pass the other claims to log_pop_serve_v1. Those served above get a NULL partition.
     if v_served < cardinality(p_claims) then
         return query
         select *
@@ -89,14 +103,14 @@ begin
                 select case
                     when not exists (
                             select 1
-                            from queen.log_cursor_v1(u.id, u.consumer_group) as c
-                            where c.lease_acquired_at = v_now
+                            from queen.log_cursor_v1(claim.id, claim.consumer_group) as consumer
+                            where consumer.lease_acquired_at = v_now
                         )
-                        then u.id
+                        then claim.id
                 end
                 from unnest(p_partition_ids, p_groups)
-                    with ordinality as u (id, consumer_group, rank)
-                order by u.rank
+                    with ordinality as claim (id, consumer_group, rank)
+                order by claim.rank
             ),
             p_groups, p_budgets, p_lease_seconds, p_workers, p_auto_ack, p_queues, p_most_bytes);
     end if;

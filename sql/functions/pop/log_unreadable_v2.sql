@@ -25,63 +25,75 @@ language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
-    v_row queen.log_consumers;
+    v_cursor queen.log_consumers;
     v_end bigint;
     v_group_id bigint;
 begin
     p_partition_id := queen.job_partition_v1(p_partition_id);
     released := false;
     filed := 0;
+
+    -- 1. Lock the cursor.
     select *
-    into v_row
-    from queen.log_consumers c
-    where c.partition_id = p_partition_id and c.consumer_group = p_group
-    order by c.generation desc
+    into v_cursor
+    from queen.log_consumers consumer
+    where consumer.partition_id = p_partition_id and consumer.consumer_group = p_group
+    order by consumer.generation desc
     limit 1
     for update;
     if not found then
         return;
     end if;
-    perform queen.dlq_insert_v1(v_row, o.off, p_error, 0, null, null, null)
-    from unnest(p_from, p_to) as r (low, high)
-    cross join lateral generate_series(r.low, r.high) as o (off)
+
+    -- 2. File a dead letter without a snapshot for each offset that has none yet.
+    perform queen.dlq_insert_v1(
+        v_cursor, message.off, p_error,
+        p_retries => 0, p_message_id => null, p_txn => null, p_payload => null)
+    from unnest(p_from, p_to) as run (low, high)
+    cross join lateral generate_series(run.low, run.high) as message (off)
     where not exists (
               select
-              from queen.log_dlq d
-              where d.partition_id = p_partition_id
-                and d.consumer_group = p_group
-                and d."offset" = o.off
+              from queen.log_dlq letter
+              where letter.partition_id = p_partition_id
+                and letter.consumer_group = p_group
+                and letter."offset" = message.off
           );
     get diagnostics filed = row_count;
-    if queen.lease_is_retry_v1(v_row) or queen.job_cursor_is_v1(p_partition_id, p_group) then
+
+    -- 3. Jobs and retries end when their rows are deleted.
+    if queen.lease_is_retry_v1(v_cursor) or queen.job_cursor_is_v1(p_partition_id, p_group) then
         v_group_id := queen.log_group_id_v1(
-            (select p.queue_id from queen.log_partition_v1(p_partition_id) as p), p_group);
-        perform queen.jobs_delete_v1(v_group_id, p_partition_id, r.low, r.high)
-        from unnest(p_from, p_to) as r (low, high);
+            (select part.queue_id from queen.log_partition_v1(p_partition_id) as part), p_group);
+        perform queen.jobs_delete_v1(v_group_id, p_partition_id, run.low, run.high)
+        from unnest(p_from, p_to) as run (low, high);
         perform queen.job_cursor_settle_v1(p_partition_id, p_group, v_group_id, clock_timestamp());
         released := true;
         return;
     end if;
-    if v_row.batch_end is null or v_row.worker_id is distinct from p_worker then
+
+    -- 4. If the lease is still this pop's, cut the unreadable messages off the end of its batch.
+    if v_cursor.batch_end is null or v_cursor.worker_id is distinct from p_worker then
         return;
     end if;
     if not p_whole then
-        v_end := v_row.batch_end;
+        v_end := v_cursor.batch_end;
         for i in reverse cardinality(p_from) .. 1 loop
             exit when p_to[i] <> v_end;
             v_end := p_from[i] - 1;
         end loop;
-        if v_end > v_row.committed then
-            update queen.log_consumers c
-            set batch_end = v_end, shelved = queen.log_unshelve_v1(row(c.*))
-            where c.partition_id = p_partition_id
-              and c.consumer_group = p_group
-              and c.generation = v_row.generation
-              and c.batch_end > v_end;
+        if v_end > v_cursor.committed then
+            update queen.log_consumers consumer
+            set batch_end = v_end, shelved = queen.log_unshelve_v1(row(consumer.*))
+            where consumer.partition_id = p_partition_id
+              and consumer.consumer_group = p_group
+              and consumer.generation = v_cursor.generation
+              and consumer.batch_end > v_end;
             return;
         end if; -- else all that could be delivered is acknowledged already
     end if;
-    update queen.log_consumers c
+
+    -- 5. Nothing is left for a client to ack, so complete the batch and release the lease.
+    update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
          released_worker, released_from, released_end, released_upto, released_signal,
@@ -89,15 +101,15 @@ begin
             = (
                 select *
                 from queen.cursor_released_v1(
-                    c, clock_timestamp(), p_worker,
-                    coalesce(c.handoff_from, c.committed + 1),
-                    c.batch_end, c.batch_end - c.committed, 'dlq', c.batch_end)
+                    consumer, clock_timestamp(), p_worker,
+                    coalesce(consumer.handoff_from, consumer.committed + 1), consumer.batch_end,
+                    consumer.batch_end - consumer.committed, 'dlq', consumer.batch_end)
             ),
         last_change = nextval('queen.log_cursor_changes'),
-        shelved = queen.log_unshelve_v1(row(c.*))
-    where c.partition_id = p_partition_id
-      and c.consumer_group = p_group
-      and c.generation = v_row.generation;
+        shelved = queen.log_unshelve_v1(row(consumer.*))
+    where consumer.partition_id = p_partition_id
+      and consumer.consumer_group = p_group
+      and consumer.generation = v_cursor.generation;
     released := true;
 end
 $$;
