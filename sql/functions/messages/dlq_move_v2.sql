@@ -5,9 +5,10 @@
 --                 dlq_retry_v1.
 --             p_hash, p_blob, p_message_id  of the message under its new transaction id, dlq:<p_id>
 --             p_request_id .. p_suspect_offsets  as of log_push_multi_v1
--- Returns:    result: moved; duplicate (the id is in the dedup window, and the letter stays); gone
---             (no such letter) off: of the message, or of the one that is there. letter_id and
---             message_id identify an earlier copy.
+-- Returns:    result  moved; duplicate (the id is in the dedup window, and the letter stays); gone
+--                 (no such letter)
+--             off     of the message, or of the one that is there
+--             letter_id, message_id  identify an earlier copy
 --             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the
 --             original.
 -- Raises:     as dlq_new_ids_check_v1, unless p_queue is another queue
@@ -48,26 +49,28 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_digest constant bytea := queen.push_digest_v1('Default', 'dlq:' || p_id);
+    c_queued constant int := 1; -- statuses of log_push_multi_v1
+    c_duplicate constant int := 2;
     v_target constant uuid := (
-        select p.id
-        from queen.queues q, queen.log_partition_named_v1(q.id, p_partition) as p
-        where q.name = p_queue
+        select part.id
+        from queen.queues, queen.log_partition_named_v1(queues.id, p_partition) as part
+        where queues.name = p_queue
     );
     v_origin bigint; -- NULL if the dead letter is not in the target partition
     v_push queen.push_result;
 begin
-    if p_retry
-    then -- the first try may have left a held replay
-        select 'moved', f.replay_offset
+    -- 1. Answer a repeated call whose first try has left a held replay.
+    if p_retry then
+        select 'moved', flow_jobs.replay_offset
         into result, off
-        from queen.flow_jobs f
-        where f.message_id = (
-                  select t.message_id
-                  from queen.log_timers_pushed_v1(p_queue, p_hash) as t
-                  where t.push_digest = c_digest
+        from queen.flow_jobs
+        where flow_jobs.message_id = (
+                  select timer.message_id
+                  from queen.log_timers_pushed_v1(p_queue, p_hash) as timer
+                  where timer.push_digest = c_digest
                   union all
-                  select r.message_id
-                  from queen.push_receipt_v1(p_queue, c_digest, now()) as r
+                  select receipt.message_id
+                  from queen.push_receipt_v1(p_queue, c_digest, now()) as receipt
                   limit 1
               );
         if found then
@@ -75,20 +78,26 @@ begin
             return;
         end if;
     end if;
+
+    -- 2. Hand over a replay for the failed group alone.
     if p_partition = '' then
         select *
         into result, off
         from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
         return;
     end if;
+
+    -- 3. If the letter returns to its own queue, check that it may get a new id.
     perform queen.dlq_new_ids_check_v1(array[p_id])
-    where (select d.queue_id from queen.log_dlq d where d.id = p_id)
-              = (select q.id from queen.queues q where q.name = p_queue);
+    where (select letter.queue_id from queen.log_dlq letter where letter.id = p_id)
+              = (select queues.id from queen.queues where queues.name = p_queue);
+
+    -- 4. Hold the copy of a job that must wait for its flow.
     if p_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
-        select 'moved', d."offset"
+        select 'moved', letter."offset"
         into result, off
-        from queen.log_dlq d
-        where d.id = p_id
+        from queen.log_dlq letter
+        where letter.id = p_id
         for update;
         if found and queen.dlq_is_held_v1(p_id, p_for_group => false) then
             perform queen.dlq_hold_v1(
@@ -96,43 +105,60 @@ begin
             return;
         end if;
     end if;
-    select queen.dlq_origin_v1(v_target, d."offset"),
-           queen.dlq_pending_copy_v1(v_target, d.consumer_group, d."offset")
+
+    -- 5. Look for an earlier copy that the letter's group has yet to consume. If there is one,
+    --    only delete the letter.
+    select queen.dlq_origin_v1(v_target, letter."offset"),
+           queen.dlq_pending_copy_v1(v_target, letter.consumer_group, letter."offset")
     into v_origin, off
-    from queen.log_dlq d
-    where d.id = p_id and d.partition_id is not distinct from v_target;
+    from queen.log_dlq letter
+    where letter.id = p_id and letter.partition_id is not distinct from v_target;
     if queen.dlq_delete_v1(case when off is not null then array[p_id] end, 'replayed') = 0 then
+        -- 6. Otherwise push a copy, and then delete the letter. QD404 undoes the push.
         begin
-            if exists (select from queen.log_dlq d where d.id = p_id) then
+            if exists (select from queen.log_dlq letter where letter.id = p_id) then
                 select *
                 into v_push
                 from queen.log_push_multi_v1(
                     array[p_queue], array[p_partition], array[1], array[p_hash],
-                    coalesce(p_verified, '{-1}'), array[p_blob], p_request_id, false,
-                    p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
-                    p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets);
+                    coalesce(p_verified, '{-1}'), array[p_blob], p_request_id,
+                    p_retry => false,
+                    p_verified_from => p_verified_from,
+                    p_verified_ids => p_verified_ids,
+                    p_verified_at => p_verified_at,
+                    p_unverified_at => p_unverified_at,
+                    p_suspect_segments => p_suspect_segments,
+                    p_suspect_items => p_suspect_items,
+                    p_suspect_counts => p_suspect_counts,
+                    p_suspect_offsets => p_suspect_offsets);
             end if;
-            if v_push.status = 2 and exists (select from queen.log_dlq d where d.id = p_id)
-            then -- or another replay has stored it
+            -- If the letter is gone by now, the duplicate is the copy of another replay.
+            if v_push.status = c_duplicate
+                and exists (select from queen.log_dlq letter where letter.id = p_id)
+            then
                 select 'duplicate', v_push.dup_offset[1] into result, off;
                 return;
-            elsif queen.dlq_delete_v1(case when v_push.status = 1 then array[p_id] end, 'replayed')
-                    = 0
+            elsif queen.dlq_delete_v1(
+                    case when v_push.status = c_queued then array[p_id] end, 'replayed') = 0
             then
                 raise sqlstate 'QD404';
             end if;
             off := v_push.base_offset;
         exception when sqlstate 'QD404' then
+            -- The letter is gone. A repeated call looks for the copy that its first try stored.
             perform queen.await_standby_v1();
-            select f.found
+            select stored.found
             into off
-            from queen.queues q
-            cross join lateral queen.log_partition_named_v1(q.id, p_partition) as p
+            from queen.queues
+            cross join lateral queen.log_partition_named_v1(queues.id, p_partition) as part
             cross join lateral queen.log_txn_find_v1(
-                p.id, array[p_hash], p.txns_start, null, null) as f
-            join queen.log_txns t on t.partition_id = p.id and t.base_offset = f.found
-            where p_retry and q.name = p_queue and t.request_id = p_request_id;
+                part.id, array[p_hash], part.txns_start, p_to => null, p_since => null) as stored
+            join queen.log_txns
+                on log_txns.partition_id = part.id and log_txns.base_offset = stored.found
+            where p_retry and queues.name = p_queue and log_txns.request_id = p_request_id;
         end;
+
+        -- 7. Record a copy in the letter's own partition, so that other letters can share it.
         result := case when off is null then 'gone' else 'moved' end;
         if off is not null then
             perform queen.dlq_copies_add_v1(
@@ -140,18 +166,22 @@ begin
             where v_origin is not null;
             return;
         end if;
-        delete from queen.dlq_receipts r
-        where r.id = p_id and r.partition_id = v_target
-        returning r.copy_offset
+
+        -- 8. A letter that is gone may have a receipt, which names the copy that served it.
+        delete from queen.dlq_receipts receipt
+        where receipt.id = p_id and receipt.partition_id = v_target
+        returning receipt.copy_offset
         into off;
         if not found then
             return;
         end if;
     end if;
+
+    -- 9. Answer with the ids of the earlier copy.
     result := 'moved';
-    select c.letter_id, c.message_id
+    select dlq_copies.letter_id, dlq_copies.message_id
     into letter_id, message_id
-    from queen.dlq_copies c
-    where c.partition_id = v_target and c."offset" = off;
+    from queen.dlq_copies
+    where dlq_copies.partition_id = v_target and dlq_copies."offset" = off;
 end
 $$;

@@ -9,9 +9,10 @@
 --             p_each               every dead letter is pushed, also those that share an original
 -- Returns:    no row if the queue does not exist. Otherwise first a row with the columns up to
 --             `groups`:
---                 replayable, unreadable  matching dead letters with and without a payload expired
---             those of `unreadable` whose payload had expired upto                    the p_to that
---             was applied groups                  the queue's consumer groups, as a JSON array
+--                 replayable, unreadable  matching dead letters with and without a payload
+--                 expired                 those of `unreadable` whose payload had expired
+--                 upto                    the p_to that was applied
+--                 groups                  the queue's consumer groups, as a JSON array
 --             A cause has no index, so a step by cause counts only itself and one further step as
 --             replayable.
 --             The first row's `id` is then where that step starts.
@@ -61,9 +62,9 @@ as $$
 declare
     c_step_bytes constant bigint := 4 << 20;
     v_queue constant uuid := (
-        select q.id
-        from queen.queues q
-        where q.name = p_queue and queen.scope_has_v1(q.name)
+        select queues.id
+        from queen.queues
+        where queues.name = p_queue and queen.scope_has_v1(queues.name)
     );
     -- Dead letters lie in the future after the clock was set back.
     v_upto constant timestamptz := least(
@@ -71,136 +72,162 @@ declare
         greatest(
             clock_timestamp(),
             (
-                select d.failed_at
-                from queen.log_dlq d
-                where d.queue_id = any (array[v_queue])
-                order by d.queue_id, d.failed_at desc
+                select letter.failed_at
+                from queen.log_dlq letter
+                where letter.queue_id = any (array[v_queue])
+                order by letter.queue_id, letter.failed_at desc
                 limit 1
             )));
     v_partitions constant uuid[] := array(
-        select q.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as q
+        select named.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as named
     );
     v_looks_ahead constant boolean := p_cause <> '' and p_limit > 0;
     c_readers constant text[] := array(
-        select g.consumer_group
-        from queen.log_groups g
-        where g.queue_id = v_queue and g.cursors_from is not null
+        select log_groups.consumer_group
+        from queen.log_groups
+        where log_groups.queue_id = v_queue and log_groups.cursors_from is not null
     );
     v_start record;
 begin
     if v_queue is null then
         return;
     end if;
-    select d.partition_id, d."offset"
+
+    -- 1. Find where the step starts.
+    select letter.partition_id, letter."offset"
     into v_start
-    from queen.log_dlq d
-    where d.id = p_start_at and d.queue_id = v_queue;
-    -- A dry run must count no job that has succeeded after a seek.
-    perform queen.job_letters_settle_v1(row(g.*), s.partition_id)
-    from queen.log_groups g,
+    from queen.log_dlq letter
+    where letter.id = p_start_at and letter.queue_id = v_queue;
+
+    -- 2. Settle the rewound dead letters.
+    -- 2a. A dry run must count no job that has succeeded after a seek.
+    perform queen.job_letters_settle_v1(row(log_groups.*), rewound.partition_id)
+    from queen.log_groups,
          lateral (
-             select distinct on (d.rewound_for, d.partition_id) d.partition_id
-             from queen.log_dlq d
-             where d.rewound_for between g.id and g.id
-             order by d.rewound_for, d.partition_id
-         ) as s
-    where p_limit = 0 and g.queue_id = v_queue;
-    -- Nor may a step hold one. When those go, later dead letters move into it.
+             select distinct on (letter.rewound_for, letter.partition_id) letter.partition_id
+             from queen.log_dlq letter
+             where letter.rewound_for between log_groups.id and log_groups.id
+             order by letter.rewound_for, letter.partition_id
+         ) as rewound
+    where p_limit = 0 and log_groups.queue_id = v_queue;
+    -- 2b. Nor may a step hold one. When those go, later dead letters move into it.
     while queen.job_letters_are_rewound_v1() loop
         exit when (
-                select coalesce(sum(queen.job_letters_settle_v1(row(g.*), s.partition_id)), 0) = 0
+            select coalesce(
+                sum(queen.job_letters_settle_v1(row(log_groups.*), touched.partition_id)), 0) = 0
+            from (
+                select distinct candidates.partition_id
                 from (
-                    select distinct f.partition_id
-                    from (
-                        select d.partition_id
-                        from queen.log_dlq d
-                        where d.queue_id = any (array[v_queue])
-                          and (coalesce(p_partition, '') = ''
-                               or d.partition_id = any (v_partitions))
-                          and queen.dlq_selects_v1(
-                              row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
-                          and d.payload is not null
-                          and (p_each or not queen.dlq_is_stranded_v1(row(d.*), c_readers))
-                          and (v_start.partition_id is null
-                               or (d.partition_id, d."offset")
-                                   >= (v_start.partition_id, v_start."offset"))
-                        order by d.queue_id, d.partition_id, d."offset", d.failed_at
-                        limit p_limit
-                    ) as f
-                ) as s
-                join queen.log_groups g on g.queue_id = v_queue
-                where exists (
-                          select
-                          from queen.job_letters_rewound_v1(
-                              g.id, s.partition_id, 0, 1::bigint << 62)
-                      )
-            );
+                    select letter.partition_id
+                    from queen.log_dlq letter
+                    where letter.queue_id = any (array[v_queue])
+                      and (coalesce(p_partition, '') = ''
+                           or letter.partition_id = any (v_partitions))
+                      and queen.dlq_selects_v1(
+                          row(letter.*), p_group, p_from, v_upto, p_reason, p_cause)
+                      and letter.payload is not null
+                      and (p_each or not queen.dlq_is_stranded_v1(row(letter.*), c_readers))
+                      and (v_start.partition_id is null
+                           or (letter.partition_id, letter."offset")
+                               >= (v_start.partition_id, v_start."offset"))
+                    order by letter.queue_id, letter.partition_id, letter."offset", letter.failed_at
+                    limit p_limit
+                ) as candidates
+            ) as touched
+            join queen.log_groups on log_groups.queue_id = v_queue
+            where exists (
+                      select
+                      from queen.job_letters_rewound_v1(
+                          log_groups.id, touched.partition_id,
+                          p_from => 0, p_upto => 1::bigint << 62)
+                  )
+        );
     end loop;
+
     return query
+    -- 3. Take the first p_limit dead letters that match and can be replayed.
     with matching as not materialized (
-        select d.*
-        from queen.log_dlq d
-        where d.queue_id = any (array[v_queue])
-          and (coalesce(p_partition, '') = '' or d.partition_id = any (v_partitions))
-          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
+        select letter.*
+        from queen.log_dlq letter
+        where letter.queue_id = any (array[v_queue])
+          and (coalesce(p_partition, '') = '' or letter.partition_id = any (v_partitions))
+          and queen.dlq_selects_v1(row(letter.*), p_group, p_from, v_upto, p_reason, p_cause)
     ), onward as not materialized (
-        select m.*
-        from matching m
-        where m.payload is not null
-          and (p_each or not queen.dlq_is_stranded_v1(row(m.*), c_readers))
+        select matching.*
+        from matching
+        where matching.payload is not null
+          and (p_each or not queen.dlq_is_stranded_v1(row(matching.*), c_readers))
           and (v_start.partition_id is null
-               or (m.partition_id, m."offset") >= (v_start.partition_id, v_start."offset"))
+               or (matching.partition_id, matching."offset")
+                   >= (v_start.partition_id, v_start."offset"))
     ), taken as (
-        select m.id, m.partition_id, m."offset", length(m.payload) as bytes
-        from onward m
-        order by m.queue_id, m.partition_id, m."offset", m.failed_at
+        select onward.id, onward.partition_id, onward."offset", length(onward.payload) as bytes
+        from onward
+        order by onward.queue_id, onward.partition_id, onward."offset", onward.failed_at
         limit p_limit
-    ), originals as (
-        select distinct on (d.partition_id, origin) d.*,
-                        queen.dlq_origin_v1(d.partition_id, d."offset") as origin
-        from taken d
-        order by d.partition_id, origin, d."offset", d.id
+    ),
+    -- 4. Keep one dead letter for each original, and add up the bytes before it.
+    originals as (
+        select distinct on (taken.partition_id, origin)
+               taken.*, queen.dlq_origin_v1(taken.partition_id, taken."offset") as origin
+        from taken
+        order by taken.partition_id, origin, taken."offset", taken.id
     ), placed as (
-        select o.*, row_number() over w as place, sum(o.bytes) over w - o.bytes as bytes_before
-        from originals o
-        window w as (order by o.partition_id, o."offset")
-    ), step as (
-        select d.*, o.place,
+        select originals.*,
+               row_number() over by_offset as place,
+               sum(originals.bytes) over by_offset - originals.bytes as bytes_before
+        from originals
+        window by_offset as (order by originals.partition_id, originals."offset")
+    ),
+    -- 5. Gather all matches of the originals that fit, and decide which to push. An original
+    --    needs no new copy if each of its dead letters has a pending one.
+    step as (
+        select letter.*, placed.place,
                p_each
-               or queen.dlq_keeps_id_v1(d.id)
-               or (d.id = o.id
+               or queen.dlq_keeps_id_v1(letter.id)
+               or (letter.id = placed.id
                    and bool_or(
                        queen.dlq_pending_copy_v1(
-                           d.partition_id, d.consumer_group, d."offset") is null)
-                       over (partition by o.place)) as pushed
-        from placed o
-        cross join unnest(queen.dlq_of_origin_v1(o.partition_id, o.origin)) as letter (id)
-        cross join lateral (select * from queen.log_dlq e where e.id = letter.id limit 1) as d
-        where o.bytes_before < c_step_bytes
-          and queen.dlq_selects_v1(row(d.*), p_group, p_from, v_upto, p_reason, p_cause)
-          and (p_each or not queen.dlq_is_stranded_v1(row(d.*), c_readers))
-    ), ahead as (
-        select m.id
-        from onward m
-        where v_looks_ahead and m.id not in (select s.id from step s)
-        order by m.queue_id, m.partition_id, m."offset", m.failed_at
+                           letter.partition_id, letter.consumer_group, letter."offset") is null)
+                       over (partition by placed.place)) as pushed
+        from placed
+        cross join unnest(queen.dlq_of_origin_v1(placed.partition_id, placed.origin))
+            as sibling (id)
+        cross join lateral (
+            select * from queen.log_dlq where log_dlq.id = sibling.id limit 1
+        ) as letter
+        where placed.bytes_before < c_step_bytes
+          and queen.dlq_selects_v1(row(letter.*), p_group, p_from, v_upto, p_reason, p_cause)
+          and (p_each or not queen.dlq_is_stranded_v1(row(letter.*), c_readers))
+    ),
+    -- 6. In a replay by cause, look one step ahead.
+    ahead as (
+        select onward.id
+        from onward
+        where v_looks_ahead and onward.id not in (select step.id from step)
+        order by onward.queue_id, onward.partition_id, onward."offset", onward.failed_at
         limit p_limit
-    ), passed as (
+    ),
+    -- 7. In the last step, count the stranded dead letters.
+    passed as (
         select count(*) as letters
         from (
             select
-            from matching m
-            where m.payload is not null and queen.dlq_is_stranded_v1(row(m.*), c_readers)
-            order by m.queue_id, m.partition_id, m."offset", m.failed_at
-        ) as s
+            from matching
+            where matching.payload is not null
+              and queen.dlq_is_stranded_v1(row(matching.*), c_readers)
+            order by matching.queue_id, matching.partition_id, matching."offset", matching.failed_at
+        ) as stranded_letters
         where not p_each
           and case
               when v_looks_ahead then not exists (select from ahead)
               else (select count(*) from taken) < p_limit
           end
     )
-    select t.replayable, t.unreadable, v_upto, t.groups, t.partition_id, t.id, t.message_id,
-           t.transaction_id, t.payload, (select p.letters from passed p), t.expired
+    -- 8. Return the row of counts, and then the dead letters of the step.
+    select answer.replayable, answer.unreadable, v_upto, answer.groups, answer.partition_id,
+           answer.id, answer.message_id, answer.transaction_id, answer.payload,
+           (select passed.letters from passed) as stranded, answer.expired
     from (
         select 0 as place,
                case
@@ -208,32 +235,36 @@ begin
                        then (select count(*) from step) + (select count(*) from ahead)
                    else queen.dlq_count_v1(
                            p_queue, p_group, p_partition, p_from, v_upto, p_reason, p_cause)
-                           - count(*) - (select p.letters from passed p)
+                           - count(*) - (select passed.letters from passed)
                end as replayable,
                count(*) as unreadable,
                coalesce(queen.dlq_receivers_v1(p_queue), '[]') as groups,
                null::uuid as partition_id,
-               (select a.id from ahead a limit 1) as id,
+               (select ahead.id from ahead limit 1) as id,
                null::uuid as message_id,
                null::bytea as transaction_id,
                null::bytea as payload,
                count(*) filter (where queen.dlq_payload_expired_v1(without_payload.id)) as expired
         from (
-            select m.id
-            from matching m
-            where m.payload is null
-            order by m.queue_id, m."offset"
+            select matching.id
+            from matching
+            where matching.payload is null
+            order by matching.queue_id, matching."offset"
         ) as without_payload
         union all
-        select case when s.pushed then s.place end, null, null, null, s.partition_id, s.id,
-               s.message_id,
-               case when s.pushed then s.transaction_id end,
-               case when s.pushed then s.payload end, null
-        from step s
-    ) as t
-    order by t.place nulls last;
-    if p_limit > 0
-    then -- an empty step tells a repeated replay that the first one succeeded
+        select case when step.pushed then step.place end as place,
+               null as replayable, null as unreadable, null as groups,
+               step.partition_id, step.id, step.message_id,
+               case when step.pushed then step.transaction_id end as transaction_id,
+               case when step.pushed then step.payload end as payload,
+               null as expired
+        from step
+    ) as answer
+    order by answer.place nulls last;
+
+    -- 9. Wait for the standby, because an empty step tells a repeated replay that the first one
+    --    succeeded.
+    if p_limit > 0 then
         perform queen.await_standby_v1();
     end if;
 end

@@ -50,7 +50,7 @@ declare
         'another message is next: one can be dead-lettered only at ' || c_cursor;
     c_leased constant text := 'the next messages are leased to a consumer';
     c_asked_id constant uuid := p_partition_id;
-    v_row queen.log_consumers;
+    v_cursor queen.log_consumers;
     v_next bigint;
     v_leased boolean;
     v_group_id bigint;
@@ -58,58 +58,71 @@ declare
     v_alone boolean; -- it leaves the cursor where it is
 begin
     p_partition_id := queen.job_partition_v1(p_partition_id);
+
+    -- 1. Register the queue mode if nobody has consumed the partition, and the message is a job or
+    --    the first stored one.
     perform queen.log_group_register_v1(
-        array[p.queue_id], '{__QUEUE_MODE__}', '{all}', '{""}', '{null}')
-    from queen.log_partition_v1(p_partition_id) as p
+        array[part.queue_id], p_groups => '{__QUEUE_MODE__}', p_sub_modes => '{all}',
+        p_sub_froms => '{""}', p_conflate => '{null}')
+    from queen.log_partition_v1(p_partition_id) as part
     where not c_named
-      and not exists (select from queen.log_cursors_v1(p))
-      and (queen.job_partition_is_v1(p.id)
+      and not exists (select from queen.log_cursors_v1(part))
+      and (queen.job_partition_is_v1(part.id)
            or p_off = (
-               select min(s.base_offset)
-               from queen.log_segments s
-               where s.partition_id = p.id
+               select min(segment.base_offset)
+               from queen.log_segments segment
+               where segment.partition_id = part.id
            ));
+
+    -- 2. Lock the group's cursor. Refuse the call if there is none.
     perform queen.log_cursors_ensure_v1(array[p_partition_id], array[p_group]);
     select *
-    into v_row
+    into v_cursor
     from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     if not found then
         refusal := case
             when c_named then 'the group does not consume this partition'
             when exists (
                     select 1
-                    from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p)
+                    from queen.log_partition_v1(p_partition_id) as part, queen.log_cursors_v1(part)
                 )
                 then 'only named groups consume this partition'
             else c_not_next
         end;
         return;
     end if;
-    if exists (select 1 from queen.log_dlq d where d.id = p_id) then
+
+    -- 3. A repeated call finds its dead letter.
+    if exists (select 1 from queen.log_dlq letter where letter.id = p_id) then
         return;
     end if;
+
+    -- 4. Lock the message's row of log_jobs, if it has one, and check the ids of the request.
     v_group_id := queen.log_group_id_v1(
-        (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
+        (select catalog.queue_id from queen.log_catalog_v1(p_partition_id) as catalog), p_group);
     select *
     into v_job
-    from queen.log_jobs j
-    where j.group_id = v_group_id and j.partition_id = p_partition_id and j."offset" = p_off
+    from queen.log_jobs job
+    where job.group_id = v_group_id and job.partition_id = p_partition_id and job."offset" = p_off
     for update;
-    perform queen.change_ids_check_v1(p_ids, p_group, null, null, c_asked_id);
-    select greatest(h.base_offset, v_row.committed + 1)
+    perform queen.change_ids_check_v1(
+        p_ids, p_group, p_queue => null, p_partition => null, p_partition_id => c_asked_id);
+
+    -- 5. Decide whether the message may be filed.
+    select greatest(segment.base_offset, v_cursor.committed + 1)
     into v_next
-    from queen.log_head_v1(p_partition_id, v_row.committed + 1) as h;
+    from queen.log_head_v1(p_partition_id, v_cursor.committed + 1) as segment;
     v_alone :=
         v_job.due_at is not null
         or (p_off > v_next and queen.job_cursor_is_v1(p_partition_id, p_group)) is true;
     v_leased := case
         when v_alone
             then queen.job_state_v1(v_job, clock_timestamp()) is not distinct from 'running'
-        else queen.lease_is_live_v1(v_row, clock_timestamp())
+        else queen.lease_is_live_v1(v_cursor, clock_timestamp())
     end;
     refusal := case
         when v_job.due_at = 'infinity' then 'this message is cancelled or a dead letter already'
-        when p_off <= v_row.committed and not v_alone then c_cursor || ' is past this message'
+        when p_off <= v_cursor.committed and not v_alone then c_cursor || ' is past this message'
         when v_leased and p_end_lease is null then c_leased
         when v_leased and not p_end_lease
             then c_leased || ': wait, or have an admin send endLease:true'
@@ -118,33 +131,37 @@ begin
     if refusal is not null then
         return;
     end if;
+
+    -- 6. File an open job or retry, or a job beyond the next one, without moving the cursor.
     if v_alone then
         redelivered := case when v_leased then 0 end;
         perform queen.job_dead_letter_v1(
-            v_row, v_group_id, v_job, p_off, p_error, p_message_id, p_txn, p_payload, p_id,
+            v_cursor, v_group_id, v_job, p_off, p_error, p_message_id, p_txn, p_payload, p_id,
             p_created_at);
         return;
     end if;
+
+    -- 7. Otherwise end the lease, file the message, and move the cursor past it.
     redelivered := case
         when not v_leased then null
-        when queen.lease_is_retry_v1(v_row)
-            then queen.job_leases_expire_v1(v_row, v_group_id, false)
-        else queen.delivery_size_v1(v_row, p_off + 1)
+        when queen.lease_is_retry_v1(v_cursor)
+            then queen.job_leases_expire_v1(v_cursor, v_group_id, p_dry_run => false)
+        else queen.delivery_size_v1(v_cursor, p_off + 1)
     end;
     perform queen.dlq_insert_v1(
-        v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload, p_id,
+        v_cursor, p_off, p_error, v_cursor.batch_retry_count, p_message_id, p_txn, p_payload, p_id,
         p_created_at,
-        case when v_row.attempt_offset = p_off then v_row.attempt_count else 0 end);
-    update queen.log_consumers c
+        case when v_cursor.attempt_offset = p_off then v_cursor.attempt_count else 0 end);
+    update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, expiries)
             = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
         last_change = nextval('queen.log_cursor_changes'),
-        total_consumed = c.total_consumed + 1,
-        last_error = queen.nack_error_v1(c.last_error, p_off),
-        shelved = queen.log_unshelve_v1(row(c.*))
-    where c.partition_id = p_partition_id
-      and c.consumer_group = p_group
-      and c.generation = v_row.generation;
+        total_consumed = consumer.total_consumed + 1,
+        last_error = queen.nack_error_v1(consumer.last_error, p_off),
+        shelved = queen.log_unshelve_v1(row(consumer.*))
+    where consumer.partition_id = p_partition_id
+      and consumer.consumer_group = p_group
+      and consumer.generation = v_cursor.generation;
 end
 $$;
