@@ -52,6 +52,7 @@ declare
     v_receipt queen.push_receipts;
     v_held boolean;
 begin
+    -- 1. Check the arguments, and that the queue and the disk can take the message.
     if p_tenant is null then
         raise exception 'tenant is required' using errcode = '22023';
     end if;
@@ -63,10 +64,10 @@ begin
         queen.outbox_field_v1('payload', btrim(p_payload::text, e' \t\r\n'), 16 << 20)::json;
     v_queue := queen.outbox_field_v1('queue', p_queue, 512);
     v_queue := queen.name_stored_v1(p_tenant::text, v_queue); -- inlined only with a plain argument
-    select q.id, q.encryption_enabled
+    select queues.id, queues.encryption_enabled
     into v_queue_id, v_encrypted
-    from queen.queues q
-    where q.name = v_queue;
+    from queen.queues
+    where queues.name = v_queue;
     if v_encrypted then
         raise exception 'queue "%" is encrypted, and the database has no key: push over HTTP',
             p_queue
@@ -81,6 +82,9 @@ begin
         c_id_field,
         coalesce(nullif(p_transaction_id, ''), c_id::text),
         case when c_deliver_at is null then 1024 else 512 end);
+
+    -- 2. A row with a time becomes a timer. Check that timers are on, and that no other message
+    --    has its key.
     if c_deliver_at is not null then
         if not queen.switch_is_on_v1('timers_schedule_enabled') then
             raise exception 'timers_disabled: scheduling of timers is switched off'
@@ -88,37 +92,44 @@ begin
         end if;
         v_digest := queen.push_digest_v1(v_partition, v_transaction_id);
         perform
-        from queen.log_timers t
-        where t.queue = v_queue
-          and t.timer_key = v_transaction_id
-          and t.push_digest is distinct from v_digest;
+        from queen.log_timers timer
+        where timer.queue = v_queue
+          and timer.timer_key = v_transaction_id
+          and timer.push_digest is distinct from v_digest;
         if found then
             raise exception '% "%" is the key of a waiting timer for another partition or message',
                 c_id_field, v_transaction_id
                 using errcode = '22023';
         end if;
-        -- A consumer that postpones its job may ack before the keeper reads this row.
+
+        -- 3. Note whether a consumer holds the original now. One that postpones its job may ack
+        --    before the keeper reads this row.
         if p_transaction_id <> ''
             and v_partition = 'Default'
             and c_deliver_at > statement_timestamp()
         then
             select *
             into v_receipt
-            from queen.push_receipts r
-            where r.queue_id = v_queue_id and r.digest = v_digest;
+            from queen.push_receipts receipt
+            where receipt.queue_id = v_queue_id and receipt.digest = v_digest;
             v_held := queen.push_fired_is_held_v1(
                 v_queue_id, v_queue, v_partition, v_receipt.undelayed_hash, v_receipt.delivered_at,
                 p_undelayed => true);
         end if;
     end if;
+
+    -- 4. Without a job queue, refuse a flow and warn of a unique key. The keeper may create one.
     if c_job_queue and v_queue_id is null then
         null;
     elsif p_flow is not null then
         perform queen.flow_queue_check_v1(v_queue);
     elsif p_unique_key is not null and queen.queue_spread_v1(v_queue) >= 0 then
-        raise warning 'unique_key applies only to jobs without a partition, and "%" is not a job queue yet',
+        raise warning 'unique_key applies only to jobs without a partition, '
+            'and "%" is not a job queue yet',
             p_queue;
     end if;
+
+    -- 5. Insert the row. The notification wakes the keeper when the caller commits.
     insert into queen.outbox (
         message_id, queue, partition, transaction_id, payload, deliver_at, original_held,
         unique_key, flow, undelayed, job_queue)

@@ -61,96 +61,124 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
+    -- the queues in which a row repeats a fired delayed message that a consumer holds
     c_dropped_in constant text[] := array(
-        select distinct o.queue
-        from unnest(p_ids, p_timer_hashes) as u (id, hash)
+        select distinct entry.queue
+        from unnest(p_ids, p_timer_hashes) as given (id, hash)
         cross join lateral (
             select *
-            from queen.outbox x
-            where x.id = u.id and x.deliver_at > x.pushed_at
+            from queen.outbox
+            where outbox.id = given.id and outbox.deliver_at > outbox.pushed_at
             limit 1
-        ) as o
+        ) as entry
         cross join lateral queen.push_receipt_v1(
-            o.queue, queen.push_digest_v1(o.partition, o.transaction_id), now()) as r
+            entry.queue, queen.push_digest_v1(entry.partition, entry.transaction_id),
+            now()) as receipt
         where case
-                  when r.in_window and r.undelayed_hash is null
+                  when receipt.in_window and receipt.undelayed_hash is null
                       then queen.push_fired_is_held_v1(
-                          r.queue_id, o.queue, o.partition, u.hash, r.fired_at)
+                          receipt.queue_id, entry.queue, entry.partition, given.hash,
+                          receipt.fired_at)
               end
     );
     v_rows record;
     v_batch record;
     v_first timestamptz;
     v_wait_ms bigint;
-    v_row queen.push_result;
+    v_probe queen.push_result;
     v_postponed int;
 begin
+    -- 1. Read what steps 5 and 6 need of the rows, which are deleted before then.
     select coalesce(
-               array_agg(o.message_id) filter (where o.deliver_at > o.pushed_at), '{}') as ahead,
-           coalesce(array_agg(o.message_id) filter (where o.original_held), '{}') as held,
-           array_agg(o.queue) filter (where o.unique_key is not null) as queues,
-           array_agg(o.unique_key) filter (where o.unique_key is not null) as keys,
-           array_agg(u.hash) filter (where o.unique_key is not null) as hashes,
-           array_agg(o.message_id) filter (where o.unique_key is not null) as ids
+               array_agg(entry.message_id) filter (where entry.deliver_at > entry.pushed_at),
+               '{}') as ahead,
+           coalesce(array_agg(entry.message_id) filter (where entry.original_held), '{}') as held,
+           array_agg(entry.queue) filter (where entry.unique_key is not null) as queues,
+           array_agg(entry.unique_key) filter (where entry.unique_key is not null) as keys,
+           array_agg(given.hash) filter (where entry.unique_key is not null) as hashes,
+           array_agg(entry.message_id) filter (where entry.unique_key is not null) as ids
     into v_rows
-    from unnest(p_ids, p_timer_hashes) as u (id, hash),
-         lateral (select * from queen.outbox x where x.id = u.id limit 1) as o;
+    from unnest(p_ids, p_timer_hashes) as given (id, hash),
+         lateral (select * from queen.outbox where outbox.id = given.id limit 1) as entry;
+
+    -- 2. Lock the rows.
     perform
-    from queen.outbox o
-    where o.id = any (p_ids)
-    order by o.id
+    from queen.outbox
+    where outbox.id = any (p_ids)
+    order by outbox.id
     for update;
+
+    -- 3. Set their timers, in batches that have each key once.
     for v_batch in
-        select array_agg(r.push order by r.queue, r.key) as pushes,
-               array_agg(r.pushed_at order by r.queue, r.key) as pushed_at,
-               min(r.deliver_at) as first_at
+        select array_agg(timer.push order by timer.queue, timer.key) as pushes,
+               array_agg(timer.pushed_at order by timer.queue, timer.key) as pushed_at,
+               min(timer.deliver_at) as first_at
         from (
-            select o.queue collate "C" as queue,
-                   o.transaction_id collate "C" as key,
-                   o.pushed_at, o.deliver_at,
+            select entry.queue collate "C" as queue,
+                   entry.transaction_id collate "C" as key,
+                   entry.pushed_at, entry.deliver_at,
                    row_number()
                        over (
-                           partition by o.queue collate "C", o.transaction_id collate "C"
-                           order by o.id) as batch,
-                   (o.queue, o.transaction_id, o.partition,
+                           partition by entry.queue collate "C", entry.transaction_id collate "C"
+                           order by entry.id) as batch,
+                   (entry.queue, entry.transaction_id, entry.partition,
                     case
-                        when queen.flow_kind_v1(o.flow) > 0 then o.deliver_at
-                        else greatest(o.deliver_at, now())
+                        when queen.flow_kind_v1(entry.flow) > 0 then entry.deliver_at
+                        else greatest(entry.deliver_at, now())
                     end,
-                    convert_to(o.transaction_id, 'UTF8'), o.message_id, u.hash, u.blob, false,
-                    o.undelayed, o.flow)::queen.timer_push as push
-            from unnest(p_ids, p_timer_hashes, p_timer_blobs) as u (id, hash, blob)
-            cross join lateral (select * from queen.outbox x where x.id = u.id limit 1) as o
-        ) as r
-        group by r.batch
-        order by r.batch
+                    convert_to(entry.transaction_id, 'UTF8'), entry.message_id, given.hash,
+                    given.blob,
+                    false, -- may_postpone
+                    entry.undelayed, entry.flow)::queen.timer_push as push
+            from unnest(p_ids, p_timer_hashes, p_timer_blobs) as given (id, hash, blob)
+            cross join lateral (
+                select * from queen.outbox where outbox.id = given.id limit 1
+            ) as entry
+        ) as timer
+        group by timer.batch
+        order by timer.batch
     loop
         v_first := least(v_first, v_batch.first_at);
         perform queen.outbox_timers_push_v1(v_batch.pushes, v_batch.pushed_at);
     end loop;
-    delete from queen.outbox o where o.id = any (p_ids);
+
+    -- 4. Delete the rows. If there were none, another call has moved them.
+    delete from queen.outbox where outbox.id = any (p_ids);
     v_wait_ms := ceil(extract(epoch from v_first - clock_timestamp()) * 1000);
     if v_wait_ms is null then
         return;
     end if;
+
+    -- 5. Probe the log for their ids. A timer that repeats a message stays only if it postpones it.
     perform queen.queues_take_delays_v1(p_queues, p_partitions);
-    for v_row in
+    for v_probe in
         select *
         from queen.log_push_multi_v1(
-            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
-            p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
-            p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
+            p_retry => false,
+            p_verified_from => p_verified_from,
+            p_verified_ids => p_verified_ids,
+            p_verified_at => p_verified_at,
+            p_unverified_at => p_unverified_at,
+            p_suspect_segments => p_suspect_segments,
+            p_suspect_items => p_suspect_items,
+            p_suspect_counts => p_suspect_counts,
+            p_suspect_offsets => p_suspect_offsets,
+            p_tell => p_tell)
     loop
         select count(*)
         into v_postponed
         from queen.push_repeats_settle_v1(
             p_queues, p_partitions, p_hashes,
-            case when v_row.dup_index is not null then array[v_row] end,
-            v_rows.ahead, v_rows.held) as r
-        where r.postponers <> '{}';
+            case when v_probe.dup_index is not null then array[v_probe] end,
+            v_rows.ahead, v_rows.held) as settled
+        where settled.postponers <> '{}';
         return query
-        select v_row.*, v_wait_ms, v_postponed, p_queues[v_row.ordinal] = any (c_dropped_in);
+        select v_probe.*, v_wait_ms, v_postponed,
+               p_queues[v_probe.ordinal] = any (c_dropped_in) as dropped;
     end loop;
+
+    -- 6. Claim the unique keys. A job is dropped if another waits under its key.
     perform queen.job_keys_merge_v1(v_rows.queues, v_rows.keys, v_rows.hashes, v_rows.ids);
 end
 $$;

@@ -37,19 +37,22 @@ declare
     v_state text;
     v_flow jsonb;
 begin
+    -- 1. Find the first row with the id.
     select *
     into v_row
-    from queen.outbox o
-    where o.queue = p_queue collate "C"
-      and o.transaction_id = p_transaction_id collate "C"
-      and p_partition in ('', o.partition)
+    from queen.outbox
+    where outbox.queue = p_queue collate "C"
+      and outbox.transaction_id = p_transaction_id collate "C"
+      and p_partition in ('', outbox.partition)
       and queen.scope_has_v1(p_queue)
-    order by o.id + 0
-    limit 1; -- not along the primary key
+    order by outbox.id + 0 -- not along the primary key
+    limit 1;
     if not found then
         return;
     end if;
-    select * into v_queue from queen.queues q where q.name = p_queue;
+
+    -- 2. Derive the job's state, and what it waits for in its flow.
+    select * into v_queue from queen.queues where queues.name = p_queue;
     v_state := case
         when v_row.deliver_at > now() then 'scheduled'
         when v_row.flow ?| '{concurrency,after}' then 'held'
@@ -65,8 +68,11 @@ begin
                     when v_row.flow ? 'after' then 'jobs'
                     else 'place'
                 end));
+
+    -- 3. Render its status. The names of the columns are the JSON keys.
     select queen.json_extend_v1(
-        row_to_json(j), case when v_flow is not null then json_build_object('flow', v_flow) end)
+        row_to_json(job_status),
+        case when v_flow is not null then json_build_object('flow', v_flow) end)
     into status
     from (
         select v_state as state,
@@ -84,14 +90,19 @@ begin
                false as "canCancel",
                null as "endedAt",
                null as "durationMs"
-    ) as j;
+    ) as job_status;
+
+    -- 4. Give every group that status.
     select coalesce(
         json_agg(
-            queen.json_extend_v1(json_build_object('consumerGroup', g.consumer_group), status::json)
-            order by g.consumer_group),
+            queen.json_extend_v1(
+                json_build_object('consumerGroup', job_group.consumer_group), status::json)
+            order by job_group.consumer_group),
         '[]')
     into groups
-    from queen.job_groups_v1(v_queue.id) as g;
+    from queen.job_groups_v1(v_queue.id) as job_group;
+
+    -- 5. Fill in the message. The columns of a place in the log stay NULL.
     source := case when v_row.deliver_at is null then 'outbox' else 'timer' end;
     partition := v_row.partition;
     created_at := v_row.pushed_at;
