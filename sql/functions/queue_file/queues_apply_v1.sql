@@ -11,7 +11,7 @@
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
 --             schedule  subject is its key, and `schedule` its former row. It was deleted unless
---             the file has it.
+--                       the file has it.
 --             warning   subject is the text
 --             audit     subject lists the changed options, and old_value the weakened safeguards
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
@@ -51,34 +51,37 @@ declare
     v_options text;
     v_wanted record;
 begin
+    -- 1. Lock the schedules, create the missing queues, and lock the queues.
     perform
-    from queen.schedules s
-    where s.queue = any (p_queues)
-    order by s.queue, s.key
+    from queen.schedules
+    where schedules.queue = any (p_queues)
+    order by schedules.queue, schedules.key
     for update;
-    v_existing := array(select q.name from queen.queues q where q.name = any (p_queues));
+    v_existing := array(select queues.name from queen.queues where queues.name = any (p_queues));
     perform queen.log_queue_create_v1(p_queues);
     perform
-    from queen.queues q
-    where q.name = any (p_queues)
-    order by q.id
+    from queen.queues
+    where queues.name = any (p_queues)
+    order by queues.id
     for update;
 
+    -- 2. Apply the options of each queue.
     for queue_name, v_options in select * from unnest(p_queues, p_options) loop
         return query
-        select queue_name, a.*, null::queen.schedules
+        select queue_name, change.*, null::queen.schedules as schedule
         from queen.queue_apply_options_v1(
             queue_name,
             queen.queue_file_options_v1(queue_name, v_options),
-            queue_name <> all (v_existing), p_override) as a;
+            queue_name <> all (v_existing), p_override) as change;
     end loop;
 
+    -- 3. Put each schedule of the file, unless the stored one matches it.
     kind := 'schedule';
     for v_wanted in
         select *
         from unnest(
             p_owners, p_keys, p_crons, p_timezones, p_every_seconds, p_partitions, p_payloads,
-            p_first_at, p_syntaxes, p_skips, p_matched_at, p_same_at) as u (
+            p_first_at, p_syntaxes, p_skips, p_matched_at, p_same_at) as wanted (
             queue, key, cron, timezone, every_seconds, partition, payload, first_at, syntax, skips,
             matched_at, same_at)
     loop
@@ -99,24 +102,31 @@ begin
         end if;
         return next;
     end loop;
+
+    -- 4. Delete the schedules of these queues that the file lacks.
     return query
-    delete from queen.schedules s
-    where s.queue = any (p_queues)
-      and (s.queue, s.key) not in (select * from unnest(p_owners, p_keys))
-    returning s.queue, kind, s.key, null::text, null::text, s;
+    delete from queen.schedules stored
+    where stored.queue = any (p_queues)
+      and (stored.queue, stored.key) not in (select * from unnest(p_owners, p_keys))
+    returning stored.queue, kind, stored.key, null::text as old_value, null::text as new_value,
+              stored;
+
+    -- 5. Warn of each schedule whose overlap setting has no effect.
     return query
-    select s.queue, text 'warning',
+    select schedules.queue, text 'warning' as kind,
            format(
                'schedule "%s": overlap has no effect: it applies only to jobs without a partition',
-               s.key),
-           null::text, null::text, null::queen.schedules
-    from queen.schedules s
-    join queen.queues q on q.name = s.queue
-    where s.queue = any (p_queues)
-      and s.skips_overlap
-      and (s.partition <> 'Default' or queen.spread_in_effect_v1(q.spread, q.lease_scope) >= 0)
-    order by s.key;
+               schedules.key) as subject,
+           null::text as old_value, null::text as new_value, null::queen.schedules as schedule
+    from queen.schedules
+    join queen.queues on queues.name = schedules.queue
+    where schedules.queue = any (p_queues)
+      and schedules.skips_overlap
+      and (schedules.partition <> 'Default'
+           or queen.spread_in_effect_v1(queues.spread, queues.lease_scope) >= 0)
+    order by schedules.key;
 
+    -- 6. Roll back a dry run.
     if p_dry_run then
         raise sqlstate 'QS004';
     end if;

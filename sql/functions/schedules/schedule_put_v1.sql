@@ -44,13 +44,18 @@ begin
         raise exception 'timers_disabled: scheduling of timers is switched off'
             using errcode = 'QS001';
     end if;
+
+    -- The loop repeats only if another call has created the schedule meanwhile.
     loop
+        -- 1. Lock the row, and check the request's conditions.
         select *
         into v_old
-        from queen.schedules s
-        where s.queue = p_queue and s.key = p_key
+        from queen.schedules schedule
+        where schedule.queue = p_queue and schedule.key = p_key
         for update;
         exit when not queen.schedule_meets_v1(v_old.updated_at, p_if_match, p_if_none_match);
+
+        -- 2. Choose the time of the next tick.
         if v_old.next_at <= clock_timestamp() and not v_old.paused
             or (v_old.cron, v_old.timezone, v_old.every_seconds) is not distinct from (
                 p_cron, p_timezone, p_every_seconds)
@@ -62,8 +67,10 @@ begin
                 date_trunc('second', v_after) + make_interval(secs => p_every_seconds), p_first_at);
             exit when v_next <= v_after;
         end if;
+
+        -- 3. Update the row, or insert it.
         if v_old.key is not null then
-            update queen.schedules s
+            update queen.schedules schedule
             set cron = p_cron,
                 timezone = p_timezone,
                 every_seconds = p_every_seconds,
@@ -74,41 +81,47 @@ begin
                 cron_syntax = p_cron_syntax,
                 attempts = 0,
                 last_error = null,
-                retry_at = case when s.paused then s.retry_at end,
+                retry_at = case when schedule.paused then schedule.retry_at end,
                 awaits_key = false,
                 skips_overlap = p_skips_overlap,
-                digest = case when s.updated_at = p_same_at then queen.schedule_digest_v1(s) end,
+                digest = case
+                    when schedule.updated_at = p_same_at then queen.schedule_digest_v1(schedule)
+                end,
                 last_job_id = case
-                    when p_skips_overlap and p_partition = 'Default' then s.last_job_id
+                    when p_skips_overlap and p_partition = 'Default' then schedule.last_job_id
                 end
-            where s.queue = p_queue and s.key = p_key
-            returning s.*
+            where schedule.queue = p_queue and schedule.key = p_key
+            returning schedule.*
             into v_new;
         else
-            insert into queen.schedules as s (
+            insert into queen.schedules as schedule (
                 queue, key, cron, timezone, every_seconds, partition, payload, next_at, cron_syntax,
                 skips_overlap)
             values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload,
                     v_next, p_cron_syntax, p_skips_overlap)
             on conflict
             do nothing
-            returning s.*
+            returning schedule.*
             into v_new;
             continue when not found;
             -- A schedule that was made and has ticked since the look-up causes no conflict.
-            delete from queen.schedules s
-            where s.queue = p_queue
-              and s.key = p_key
-              and s.generation = v_new.generation
+            delete from queen.schedules schedule
+            where schedule.queue = p_queue
+              and schedule.key = p_key
+              and schedule.generation = v_new.generation
               and exists (
                   select
-                  from queen.schedules x
-                  where x.queue = p_queue and x.key = p_key and x.generation < v_new.generation
+                  from queen.schedules earlier
+                  where earlier.queue = p_queue
+                    and earlier.key = p_key
+                    and earlier.generation < v_new.generation
               );
             continue when found;
         end if;
+
+        -- 4. Return the row, and create its queue if that is missing.
         return next v_new;
-        perform queen.log_queue_create_v1(array[p_queue], true);
+        perform queen.log_queue_create_v1(array[p_queue], p_adoptable => true);
         exit;
     end loop;
 end

@@ -34,7 +34,7 @@ as $$
 declare
     c_envelope constant bytea := e'\\x01'; -- app/log/cipher.h
     c_need_key constant int[] := array(
-        select n + 1 from queen.queues_need_key_among_v1(p_queues) as n
+        select from_zero + 1 from queen.queues_need_key_among_v1(p_queues) as from_zero
     );
     c_generation constant bigint := queen.generation_now_v1();
     v_ordinals int[];
@@ -46,76 +46,104 @@ declare
     v_hashes bytea[];
     v_blobs bytea[];
 begin
-    select array_agg(t.ordinal), array_agg(t.place)
+    -- 1. Lock the schedules that have not changed since they were read.
+    select array_agg(taken.ordinal), array_agg(taken.place)
     into v_ordinals, v_places
-    from queen.schedules_take_v1(p_queues, p_keys, p_versions) as t;
+    from queen.schedules_take_v1(p_queues, p_keys, p_versions) as taken;
+
+    -- 2. Advance them, and count a tick that would overlap as skipped. Leave out those whose
+    --    payload has yet to be encrypted.
     with advanced as (
-        update queen.schedules s
-        set next_at = p_nexts[t.i],
-            payload = coalesce(p_payloads[t.i], s.payload),
+        update queen.schedules schedule
+        set next_at = p_nexts[tick.ordinal],
+            payload = coalesce(p_payloads[tick.ordinal], schedule.payload),
             digest = case
-                when p_payloads[t.i] is null then s.digest
-                else queen.schedule_digest_v1(s)
+                when p_payloads[tick.ordinal] is null then schedule.digest
+                else queen.schedule_digest_v1(schedule)
             end,
             (last_tick_at, skipped, skipped_at, skip_reason)
                 = (
-                    select case when o.why is null then p_ticks[t.i] else s.last_tick_at end,
-                           s.skipped + (o.why is not null)::int,
-                           case when o.why is null then s.skipped_at else p_ticks[t.i] end,
-                           coalesce(o.why, s.skip_reason)
-                    from (select queen.schedule_overlap_v1(s.last_job_id) as why offset 0) as o
+                    select case
+                               when overlap.why is null then p_ticks[tick.ordinal]
+                               else schedule.last_tick_at
+                           end,
+                           schedule.skipped + (overlap.why is not null)::int,
+                           case
+                               when overlap.why is null then schedule.skipped_at
+                               else p_ticks[tick.ordinal]
+                           end,
+                           coalesce(overlap.why, schedule.skip_reason)
+                    from (
+                        select queen.schedule_overlap_v1(schedule.last_job_id) as why offset 0
+                    ) as overlap
                 ),
             attempts = 0,
             last_error = null,
             retry_at = null,
             awaits_key = false,
             generation = c_generation
-        from unnest(v_ordinals, v_places) as t (i, place)
-        where s.ctid = t.place
-          and (t.i <> all (c_need_key)
-               or p_payloads[t.i] is not null
-               or substr(s.payload, 1, 1) = c_envelope)
-        returning s.queue,
-                  queen.spread_partition_v1(s.queue, s.partition, p_hashes[t.i]) as partition,
-                  s.key, s.last_tick_at, t.i,
-                  s.last_tick_at = p_ticks[t.i] as pushes,
-                  s.skips_overlap
-    ), segments as (
-        select a.queue, a.partition,
-               sum(p_counts[a.i])::int as count,
-               string_agg(p_hashes[a.i], ''::bytea order by a.last_tick_at, a.key) as hashes,
-               string_agg(p_blobs[a.i], ''::bytea order by a.last_tick_at, a.key) as blob
-        from advanced a
-        where a.pushes
-        group by a.queue, a.partition
+        from unnest(v_ordinals, v_places) as tick (ordinal, place)
+        where schedule.ctid = tick.place
+          and (tick.ordinal <> all (c_need_key)
+               or p_payloads[tick.ordinal] is not null
+               or substr(schedule.payload, 1, 1) = c_envelope)
+        returning schedule.queue,
+                  queen.spread_partition_v1(
+                      schedule.queue, schedule.partition, p_hashes[tick.ordinal]) as partition,
+                  schedule.key, schedule.last_tick_at, tick.ordinal,
+                  schedule.last_tick_at = p_ticks[tick.ordinal] as pushes,
+                  schedule.skips_overlap
+    ),
+    -- 3. Join the ticks of each partition into one segment.
+    segments as (
+        select advanced.queue, advanced.partition,
+               sum(p_counts[advanced.ordinal])::int as count,
+               string_agg(
+                   p_hashes[advanced.ordinal], ''::bytea
+                   order by advanced.last_tick_at, advanced.key) as hashes,
+               string_agg(
+                   p_blobs[advanced.ordinal], ''::bytea
+                   order by advanced.last_tick_at, advanced.key) as blob
+        from advanced
+        where advanced.pushes
+        group by advanced.queue, advanced.partition
     )
-    select array_agg(s.queue), array_agg(s.partition), array_agg(s.count), array_agg(s.hashes),
-           array_agg(s.blob),
+    select array_agg(segments.queue), array_agg(segments.partition), array_agg(segments.count),
+           array_agg(segments.hashes), array_agg(segments.blob),
            (
-               select array_agg(a.i)
-               from advanced a
-               where a.pushes and a.skips_overlap and a.partition = queen.job_partition_name_v1()
+               select array_agg(advanced.ordinal)
+               from advanced
+               where advanced.pushes
+                 and advanced.skips_overlap
+                 and advanced.partition = queen.job_partition_name_v1()
            )
     into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_watched
-    from segments s;
+    from segments;
+
+    -- 4. Store the segments.
     if v_queues is not null then
         return query
         select *
         from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs);
     end if;
+
+    -- 5. Record the new job of each schedule that skips overlaps, for its next tick to check.
     if v_watched is not null then
-        update queen.schedules s
+        update queen.schedules schedule
         set last_job_id = (
             select queen.job_id_v1(
-                p.id,
+                part.id,
                 queen.job_search_v1(
-                    p.id, p_hashes[u.i], p.last_offset - cardinality(p_hashes), p.last_offset))
-            from queen.queues q,
-                 queen.log_partition_named_v1(q.id, queen.job_partition_name_v1()) as p
-            where q.name = p_queues[u.i]
+                    part.id, p_hashes[watched.ordinal], part.last_offset - cardinality(p_hashes),
+                    part.last_offset))
+            from queen.queues,
+                 queen.log_partition_named_v1(queues.id, queen.job_partition_name_v1()) as part
+            where queues.name = p_queues[watched.ordinal]
         )
-        from unnest(v_watched) as u (i)
-        where s.queue = p_queues[u.i] and s.key = p_keys[u.i] and s.generation = c_generation;
+        from unnest(v_watched) as watched (ordinal)
+        where schedule.queue = p_queues[watched.ordinal]
+          and schedule.key = p_keys[watched.ordinal]
+          and schedule.generation = c_generation;
     end if;
 end
 $$;
