@@ -12,7 +12,7 @@
 --             created_at   NULL if the segment was gone when the dead letter was filed
 --             blob         the segment, or the dead letter's payload
 --             ruled_out    the segment's stored hashes do not include p_hash, and it holds no
---             replayed copy, which is also found by its original's id
+--                          replayed copy, which is also found by its original's id
 --             bytes        what it takes to search it: the unpacked messages, or else the hashes
 -- Algorithm:  as search_partitions_v1.
 -- Tables:     log_segments, log_dlq, log_jobs, dlq_copies, those of log_hashes_v1 (read)
@@ -38,66 +38,77 @@ returns table (
 )
 language sql stable
 as $$
+    -- 1. The segments of the log. Their stored hashes may rule them out.
     (
-        select s.base_offset, s.end_offset, s.created_at, null::timestamptz, s.blob, null::uuid,
-               null::bytea, h.lacks is true,
+        select segment.base_offset, segment.end_offset, segment.created_at,
+               null::timestamptz as failed_at, segment.blob,
+               null::uuid as message_id, null::bytea as transaction_id,
+               hash_check.lacks is true as ruled_out,
                case
-                   when h.lacks then h.bytes
-                   else greatest(queen.log_segment_size_v1(s.blob), length(s.blob))
-               end,
-               false
-        from queen.log_segments s
+                   when hash_check.lacks then hash_check.bytes
+                   else greatest(queen.log_segment_size_v1(segment.blob), length(segment.blob))
+               end as bytes,
+               false as is_replay
+        from queen.log_segments segment
         left join lateral (
-            select position(p_hash in t.hashes) = 0
+            select position(p_hash in hash_row.hashes) = 0
                    and (
-                       select c."offset"
-                       from queen.dlq_copies c
-                       where c.partition_id = s.partition_id
-                         and c."offset" between s.base_offset and s.end_offset
-                       order by c."offset"
+                       select dlq_copies."offset"
+                       from queen.dlq_copies
+                       where dlq_copies.partition_id = segment.partition_id
+                         and dlq_copies."offset" between segment.base_offset and segment.end_offset
+                       order by dlq_copies."offset"
                        limit 1
                    ) is null as lacks,
-                   length(t.hashes) as bytes
-            from queen.log_hashes_v1() as t
+                   length(hash_row.hashes) as bytes
+            from queen.log_hashes_v1() as hash_row
             where p_hash is not null
-              and t.partition_id = s.partition_id
-              and t.base_offset = s.base_offset
+              and hash_row.partition_id = segment.partition_id
+              and hash_row.base_offset = segment.base_offset
             limit 1
-        ) as h on true
-        where s.partition_id = p_partition_id and s.base_offset < p_below
-        order by s.base_offset desc
+        ) as hash_check on true
+        where segment.partition_id = p_partition_id and segment.base_offset < p_below
+        order by segment.base_offset desc
     )
     union all
     (
+        -- 2. Below the log's start, walk down the offsets that have a dead letter or a job row.
         with recursive remnants (at) as (
             select queen.search_remnant_below_v1(
                 p_partition_id, least(p_below, p_log_start), p_group_ids)
             where p_log_start > 0
             union all
-            select queen.search_remnant_below_v1(p_partition_id, r.at, p_group_ids)
-            from remnants r
-            where r.at is not null
+            select queen.search_remnant_below_v1(p_partition_id, remnants.at, p_group_ids)
+            from remnants
+            where remnants.at is not null
         )
-        select r.at, r.at, m.created_at, m.failed_at, m.payload, m.message_id, m.transaction_id,
-               false, m.bytes, m.is_replay
-        from remnants r
+        -- 3. Take one source for each: a dead letter, or else a replay.
+        select remnants.at as base_offset, remnants.at as end_offset, source.created_at,
+               source.failed_at, source.payload, source.message_id, source.transaction_id,
+               false as ruled_out, source.bytes, source.is_replay
+        from remnants
         left join lateral (
             (
-                select d.created_at, d.failed_at, d.payload, d.message_id, d.transaction_id,
+                select letter.created_at, letter.failed_at, letter.payload, letter.message_id,
+                       letter.transaction_id,
                        false as is_replay,
-                       coalesce(length(d.payload), 0)
-                           + coalesce(length(d.transaction_id), 0) as bytes
-                from queen.log_dlq d
-                where d.partition_id = p_partition_id and d."offset" between r.at and r.at
-                order by d."offset" desc
+                       coalesce(length(letter.payload), 0)
+                           + coalesce(length(letter.transaction_id), 0) as bytes
+                from queen.log_dlq letter
+                where letter.partition_id = p_partition_id
+                  and letter."offset" between remnants.at and remnants.at
+                order by letter."offset" desc
             )
             union all
-            select nullif(j.created_at, j.copied_at), j.copied_at, j.blob, null, null, true,
-                   greatest(queen.log_segment_size_v1(j.blob), length(j.blob))
-            from unnest(p_group_ids) as g (id), queen.job_row_v1(g.id, p_partition_id, r.at) as j
-            where j.blob is not null
+            select nullif(job.created_at, job.copied_at) as created_at,
+                   job.copied_at as failed_at, job.blob as payload,
+                   null as message_id, null as transaction_id, true as is_replay,
+                   greatest(queen.log_segment_size_v1(job.blob), length(job.blob)) as bytes
+            from unnest(p_group_ids) as replaying_group (id),
+                 queen.job_row_v1(replaying_group.id, p_partition_id, remnants.at) as job
+            where job.blob is not null
             limit 1
-        ) as m on true
-        where r.at is not null
+        ) as source on true
+        where remnants.at is not null
     );
 $$;

@@ -59,6 +59,9 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off set enable_sort = off
 as $$
 declare
+    c_recent_round constant int := 0;
+    c_older_round constant int := 1;
+    c_end_round constant int := 2;
     c_recent constant timestamptz := p_started - interval '1 hour';
     c_before constant timestamptz := least(p_to + interval '1 microsecond', p_started);
     c_opening_rows constant int := 5; -- what it costs to find a partition's first source
@@ -66,7 +69,7 @@ declare
     v_before timestamptz;
     v_rows int := 0;
     v_bytes bigint := 0;
-    v_at record;
+    v_entry record; -- a row of search_partitions_v1
     v_source record;
     v_group_ids bigint[] := '{}'; -- those with replays in the queue v_groups_of
     v_groups_of uuid;
@@ -74,53 +77,61 @@ begin
     round := p_round;
     passed := 0;
     <<rounds>>
-    while round < 2 loop
-        v_from := greatest(p_from, case when round = 0 then c_recent else '-infinity' end);
-        v_before := least(c_before, case when round = 1 then c_recent end);
-        for v_at in
+    while round < c_end_round loop
+        -- 1. Find the round's range of times, and walk the partitions from the position on.
+        v_from := greatest(
+            p_from, case when round = c_recent_round then c_recent else '-infinity' end);
+        v_before := least(c_before, case when round = c_older_round then c_recent end);
+        for v_entry in
             select *
             from queen.search_partitions_v1(p_queue, p_partition, p_queue_id, p_name)
             where v_from < v_before
         loop
-            queue_id := v_at.queue_id;
-            partition := v_at.name;
+            queue_id := v_entry.queue_id;
+            partition := v_entry.name;
             below := case when queue_id = p_queue_id and partition = p_name then p_below end;
             exit rounds when v_rows >= p_rows;
             v_rows := v_rows + 1;
-            continue when ((v_at.part).last_created_at >= v_from) is not true;
+            continue when ((v_entry.part).last_created_at >= v_from) is not true;
 
+            -- 2. Open a partition that has been written since v_from.
             v_rows := v_rows + c_opening_rows;
-            queue := queen.name_plain_v1(v_at.queue);
-            partition_id := (v_at.part).id;
-            below := coalesce(below, queen.log_cursor_start_v1(v_at.part, v_before) + 1);
-            if p_replays and (v_at.part).log_start > 0 and v_groups_of is distinct from queue_id
+            queue := queen.name_plain_v1(v_entry.queue);
+            partition_id := (v_entry.part).id;
+            below := coalesce(below, queen.log_cursor_start_v1(v_entry.part, v_before) + 1);
+            if p_replays and (v_entry.part).log_start > 0 and v_groups_of is distinct from queue_id
             then
                 -- The groups count as half a step at most, so that every step advances.
-                select g.ids, v_rows + least(g.groups_read, p_rows / 2)
+                select replaying.ids, v_rows + least(replaying.groups_read, p_rows / 2)
                 into v_group_ids, v_rows
-                from queen.search_replaying_groups_v1(queue_id) as g;
+                from queen.search_replaying_groups_v1(queue_id) as replaying;
                 v_groups_of := queue_id;
             end if;
+
+            -- 3. Read its sources, newest first, until they are too old or the step is full.
             for v_source in
                 select *
                 from queen.search_sources_v1(
-                    partition_id, (v_at.part).log_start, below, p_hash, v_group_ids)
+                    partition_id, (v_entry.part).log_start, below, p_hash, v_group_ids)
             loop
                 exit when v_source.created_at < v_from;
                 exit rounds when v_rows >= p_rows
                     or (v_bytes > 0 and v_bytes + v_source.bytes > p_bytes);
                 v_rows := v_rows + 1;
-                if v_source.end_offset < (v_at.part).log_start then
+                if v_source.end_offset < (v_entry.part).log_start then
                     v_rows := v_rows + cardinality(v_group_ids);
                 end if;
                 below := least(below, v_source.end_offset + 1);
                 created_at := coalesce(v_source.created_at, v_source.failed_at);
+
+                -- 4. Count a source that its hashes rule out. Return any other of this round.
                 if v_source.ruled_out then
                     v_bytes := v_bytes + v_source.bytes;
                     passed := passed + below - v_source.base_offset;
                 elsif (case
-                           when v_source.created_at is null then round = 1 and created_at < c_before
-                           else least(created_at, (v_at.part).last_created_at) < v_before
+                           when v_source.created_at is null
+                               then round = c_older_round and created_at < c_before
+                           else least(created_at, (v_entry.part).last_created_at) < v_before
                        end)
                 then
                     v_bytes :=
@@ -139,14 +150,20 @@ begin
                 below := v_source.base_offset;
             end loop;
         end loop;
+
+        -- 5. Start the next round at the first partition.
         round := round + 1;
         p_queue_id := '00000000-0000-0000-0000-000000000000';
         p_name := '';
         p_below := null;
     end loop;
+
+    -- 6. Return the position at which the search continues.
     return query
     select round, coalesce(queue_id, p_queue_id), coalesce(partition, ''), below, passed,
-           null::bigint, null, null::uuid, null::timestamptz, null::boolean, null::bytea,
-           null::uuid, null::bytea, null::boolean, null::boolean;
+           null::bigint as base_offset, null as queue, null::uuid as partition_id,
+           null::timestamptz as created_at, null::boolean as in_log, null::bytea as blob,
+           null::uuid as message_id, null::bytea as transaction_id, null::boolean as is_replay,
+           null::boolean as payload_expired;
 end
 $$;

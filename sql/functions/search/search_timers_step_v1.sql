@@ -49,11 +49,12 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off set enable_sort = off
 as $$
 declare
+    c_end_round constant int := 3;
     c_no_id constant uuid := '00000000-0000-0000-0000-000000000000';
     c_queue_rows constant int := 3; -- what it costs to find a queue and its first timer
     v_bytes bigint := 0;
     v_size bigint;
-    v_at record;
+    v_queue record; -- a row of search_timer_queues_v1
     v_timer record;
 begin
     select p_round, p_queue_id, p_name, p_after into round, queue_id, queue, key;
@@ -61,24 +62,32 @@ begin
     rows_read := 0;
     started := greatest(p_started, clock_timestamp());
     <<rounds>>
-    while round < 3 loop
-        for v_at in select * from queen.search_timer_queues_v1(p_queue, round, queue_id, queue) loop
-            queue_id := coalesce(v_at.id, c_no_id);
-            exit rounds when rows_read >= p_rows and v_at.id is not null;
+    while round < c_end_round loop
+        -- 1. Walk the queues from the position on. A foreign queue is only counted.
+        for v_queue in
+            select * from queen.search_timer_queues_v1(p_queue, round, queue_id, queue)
+        loop
+            queue_id := coalesce(v_queue.id, c_no_id);
+            exit rounds when rows_read >= p_rows and v_queue.id is not null;
             rows_read := rows_read + c_queue_rows;
-            continue when not queen.scope_has_v1(v_at.name);
+            continue when not queen.scope_has_v1(v_queue.name);
 
-            if queue <> queen.name_plain_v1(v_at.name) then
-                queue := queen.name_plain_v1(v_at.name);
+            -- 2. Read the queue's timers from the position on, until the step is full.
+            if queue <> queen.name_plain_v1(v_queue.name) then
+                queue := queen.name_plain_v1(v_queue.name);
                 key := '';
             end if;
             is_job := null;
-            for v_timer in select * from queen.search_timers_v1(round, v_at.id, v_at.name, key) loop
+            for v_timer in
+                select * from queen.search_timers_v1(round, v_queue.id, v_queue.name, key)
+            loop
                 v_size := greatest(queen.log_segment_size_v1(v_timer.blob), length(v_timer.blob));
                 exit rounds when rows_read >= p_rows
                     or (v_bytes > 0 and v_bytes + v_size > p_bytes);
                 rows_read := rows_read + 1;
                 key := v_timer.key;
+
+                -- 3. Pass over a timer that does not match the partition, the times or the hash.
                 continue when p_partition not in ('', v_timer.partition);
                 continue when v_timer.created_at < p_from or v_timer.created_at > p_to;
                 if v_timer.hash <> p_hash then
@@ -86,6 +95,7 @@ begin
                     continue;
                 end if;
 
+                -- 4. Return the timer. A held replay for one group also names that group.
                 v_bytes := v_bytes + v_size + octet_length(queue || key || v_timer.partition);
                 blob := v_timer.blob;
                 partition := v_timer.partition;
@@ -95,27 +105,31 @@ begin
                 if is_job is null then
                     is_job := exists (
                         select
-                        from queen.queues q
-                        where q.id = v_at.id and queen.queue_has_jobs_v1(q)
+                        from queen.queues
+                        where queues.id = v_queue.id and queen.queue_has_jobs_v1(queues)
                     );
                 end if;
                 consumer_group := null;
                 if v_timer.replay_id is not null then
                     select (
-                        select g.consumer_group
-                        from queen.log_groups g
-                        where g.id = f.replayed_for
+                        select log_groups.consumer_group
+                        from queen.log_groups
+                        where log_groups.id = flow_jobs.replayed_for
                     )
                     into consumer_group
-                    from queen.flow_jobs f
-                    where f.message_id = v_timer.replay_id;
+                    from queen.flow_jobs
+                    where flow_jobs.message_id = v_timer.replay_id;
                 end if;
                 return next;
                 passed := 0;
             end loop;
         end loop;
+
+        -- 5. Start the next round at the first queue.
         select round + 1, c_no_id, '', '' into round, queue_id, queue, key;
     end loop;
+
+    -- 6. Return the position at which the search continues.
     blob := null;
     return next;
 end
