@@ -46,74 +46,91 @@ declare
     v_bases bigint[];
     v_times timestamptz[];
 begin
-    select array_agg(q.id order by u.ord, n), array_agg(u.ord order by u.ord, n),
-           array_agg(n - 1 order by u.ord, n)
+    -- 1. Find the queue and the segment of each message. Stop if a queue is missing.
+    select array_agg(queue.id order by segment.ord, nth),
+           array_agg(segment.ord order by segment.ord, nth),
+           array_agg(nth - 1 order by segment.ord, nth)
     into v_queue_ids, v_segments, v_steps
-    from unnest(p_queues, p_counts) with ordinality as u (name, count, ord)
-    left join lateral (select x.id from queen.queues x where x.name = u.name limit 1) as q on true
-    cross join lateral generate_series(1, u.count) as n;
+    from unnest(p_queues, p_counts) with ordinality as segment (name, count, ord)
+    left join lateral (
+        select queues.id from queen.queues where queues.name = segment.name limit 1
+    ) as queue on true
+    cross join lateral generate_series(1, segment.count) as nth;
     if array_position(v_queue_ids, null) is not null then
         return query
-        select n, 'missing', null::uuid, null::timestamptz, null::bigint, null::uuid
-        from unnest(array_positions(v_queue_ids, null)) as n;
+        select missing_place, 'missing' as outcome, null::uuid as message_id,
+               null::timestamptz as created_at, null::bigint as "offset", null::uuid as partition_id
+        from unnest(array_positions(v_queue_ids, null)) as missing_place;
         return;
     end if;
 
     begin
+        -- 2. Claim the deduplication keys that are new or have expired.
         with claimed as (
-            insert into queen.sqs_keys as k (queue_id, digest, message_id, expires_at)
-            select u.*, c_now + c_window
-            from unnest(v_queue_ids, p_keys, p_message_ids) as u (queue_id, digest, id)
-            order by u.queue_id, u.digest
+            insert into queen.sqs_keys as dedup_key (queue_id, digest, message_id, expires_at)
+            select message.*, c_now + c_window
+            from unnest(v_queue_ids, p_keys, p_message_ids) as message (queue_id, digest, id)
+            order by message.queue_id, message.digest
             on conflict (queue_id, digest)
             do update
             set message_id = excluded.message_id, expires_at = excluded.expires_at
-            where k.expires_at <= c_now
-            returning k.message_id
+            where dedup_key.expires_at <= c_now
+            returning dedup_key.message_id
         )
-        select array(select c.message_id from claimed c)
+        select array(select claimed.message_id from claimed)
         into v_claimed;
+
+        -- 3. If some keys are in use, return their originals and give up the claims.
         if cardinality(v_claimed) < cardinality(p_keys) then
             return query
-            select u.ord::int, 'duplicate', k.message_id, k.created_at, k."offset", null::uuid
+            select message.ord::int, 'duplicate' as outcome, original.message_id,
+                   original.created_at, original."offset", null::uuid as partition_id
             from unnest(v_queue_ids, p_keys, p_message_ids)
-                with ordinality as u (queue_id, digest, id, ord)
+                with ordinality as message (queue_id, digest, id, ord)
             cross join lateral (
                 select *
-                from queen.sqs_keys x
-                where x.queue_id = u.queue_id and x.digest = u.digest
+                from queen.sqs_keys
+                where sqs_keys.queue_id = message.queue_id and sqs_keys.digest = message.digest
                 limit 1
-            ) as k
-            where u.id not in (select unnest(v_claimed));
+            ) as original
+            where message.id not in (select unnest(v_claimed));
             raise sqlstate 'QT001';
         end if;
+
+        -- 4. Give them up too if maxSize leaves no room.
         if not queen.queue_room_take_v1(
-                p_queues, p_counts, array_fill(0, array[cardinality(p_queues)]), '{}', '{}')
+                p_queues, p_counts, p_requests => array_fill(0, array[cardinality(p_queues)]),
+                p_acked => '{}', p_acked_by => '{}')
         then
             raise sqlstate 'QT001';
         end if;
-    exception when sqlstate 'QT001'
-    then -- rolls back; the rows that were returned stay
+    exception when sqlstate 'QT001' then
+        -- This rolls back the claims. The rows that were returned stay.
         perform queen.await_standby_v1();
         return;
     end;
 
+    -- 5. Lock the partitions, and store the segments.
     v_ids := queen.sqs_partitions_lock_v1(p_queues, p_partitions, p_counts);
-    select array_agg(a.base_offset order by a.ordinal), array_agg(a.created_at order by a.ordinal)
+    select array_agg(stored.base_offset order by stored.ordinal),
+           array_agg(stored.created_at order by stored.ordinal)
     into v_bases, v_times
-    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, null) as a;
+    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, p_request_id => null) as stored;
+
+    -- 6. Record each message's time and offset with its key, for the answer to a duplicate.
     return query
-    update queen.sqs_keys k
-    set created_at = v_times[u.segment], "offset" = v_bases[u.segment] + u.step
+    update queen.sqs_keys dedup_key
+    set created_at = v_times[message.segment], "offset" = v_bases[message.segment] + message.step
     from unnest(v_queue_ids, p_keys, v_segments, v_steps)
-        with ordinality as u (queue_id, digest, segment, step, ord)
+        with ordinality as message (queue_id, digest, segment, step, ord)
     cross join lateral (
-        select x.ctid as place
-        from queen.sqs_keys x
-        where x.queue_id = u.queue_id and x.digest = u.digest
+        select sqs_keys.ctid as place
+        from queen.sqs_keys
+        where sqs_keys.queue_id = message.queue_id and sqs_keys.digest = message.digest
         limit 1
-    ) as r
-    where k.ctid = r.place
-    returning u.ord::int, 'stored', k.message_id, k.created_at, k."offset", v_ids[u.segment];
+    ) as key_row
+    where dedup_key.ctid = key_row.place
+    returning message.ord::int, 'stored' as outcome, dedup_key.message_id, dedup_key.created_at,
+              dedup_key."offset", v_ids[message.segment] as partition_id;
 end
 $$;

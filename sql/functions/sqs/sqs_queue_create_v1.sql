@@ -28,10 +28,12 @@ declare
     v_given jsonb;
     v_differing text;
 begin
-    select * into v_queue from queen.queues q where q.name = p_queue;
+    -- 1. Check the name of a new queue.
+    select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         if c_name !~ e'^[A-Za-z0-9_-]+(\\.fifo)?$' or length(c_name) > 80 then
-            raise exception 'QueueName must have 1 to 80 letters, digits, hyphens or underscores, including .fifo at the end for a FIFO queue'
+            raise exception 'QueueName must have 1 to 80 letters, digits, hyphens or underscores, '
+                'including .fifo at the end for a FIFO queue'
                 using errcode = '22Q03';
         elsif c_fifo <> queen.sqs_attribute_value_v1(
                 'FifoQueue', coalesce(p_attributes ->> 'FifoQueue', 'false'))::boolean
@@ -40,6 +42,8 @@ begin
                 using errcode = '22Q03';
         end if;
     end if;
+
+    -- 2. Set up a new queue, or one that only a schedule or a delayed push has created.
     if v_queue.id is null
         or (v_queue.made_by_schedule and (v_queue.sqs_closed_until > now()) is not true)
     then
@@ -47,67 +51,75 @@ begin
             v_queue.name := p_queue;
             select *
             into answer, warnings, changed, weakened
-            from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, false);
+            from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, p_converts => false);
             return;
         exception when duplicate_object then
             null; -- another call has created it meanwhile, or it has been used
         end;
     end if;
+
+    -- 3. Lock and reread a queue that may be unconfigured. Refuse one that is being deleted.
     if v_queue.id is null or v_queue.unconfigured or v_queue.made_by_schedule then
         select *
         into v_queue
-        from queen.queues q
-        where q.name = p_queue
+        from queen.queues
+        where queues.name = p_queue
         for update;
         if not found then
             raise serialization_failure using message = 'the queue was deleted meanwhile';
         end if;
     end if;
-
     if v_queue.sqs_closed_until > now() then
         raise exception 'the queue "%" is being deleted; try again in a few seconds',
             left(c_name, 80)
             using errcode = '22Q07';
     end if;
+
+    -- 4. Convert a queue that its first use has created, unless native consumers have read it.
     v_convertible := v_queue.unconfigured is true and coalesce(c_asks_fifo, c_fifo) = c_fifo;
     if v_convertible
         and (not queen.sqs_queue_was_read_v1(v_queue.id) or queen.sqs_is_only_reader_v1(v_queue.id))
     then
         select *
         into answer, warnings, changed, weakened
-        from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, true);
+        from queen.sqs_queue_set_up_v1(v_queue, p_attributes, p_tags, p_converts => true);
         return;
     end if;
+
+    -- 5. Compare the given attributes with the queue's.
     v_given := queen.sqs_attributes_given_v1(
         p_attributes, queen.sqs_is_fifo_v1(v_queue) or c_asks_fifo is true);
-    select string_agg(g.key, ', ')
+    select string_agg(given.key, ', ')
     into v_differing
-    from jsonb_each_text(v_given) as g
-    join queen.sqs_attributes_v1() as a on a.name = g.key
+    from jsonb_each_text(v_given) as given
+    join queen.sqs_attributes_v1() as known on known.name = given.key
     cross join lateral (
         select ('{"FifoQueue": "false"}'
-                    || queen.sqs_queue_attributes_v1(v_queue)) ->> g.key as value
-    ) as s
-    where case a.type
-              when 'json' then g.value::jsonb is distinct from s.value::jsonb
+                    || queen.sqs_queue_attributes_v1(v_queue)) ->> given.key as value
+    ) as stored
+    where case known.type
+              when 'json' then given.value::jsonb is distinct from stored.value::jsonb
               when 'redrive'
                   then exists (
                       select *
-                      from queen.sqs_redrive_policy_v1(g.value)
+                      from queen.sqs_redrive_policy_v1(given.value)
                       except
                       select *
-                      from queen.sqs_redrive_policy_v1(s.value)
+                      from queen.sqs_redrive_policy_v1(stored.value)
                   )
               when 'choice'
-                  then s.value is null
-                  or g.value is distinct from queen.sqs_attribute_value_v1(g.key, s.value)
-              else g.value is distinct from s.value
+                  then stored.value is null
+                  or given.value
+                      is distinct from queen.sqs_attribute_value_v1(given.key, stored.value)
+              else given.value is distinct from stored.value
           end;
     if v_differing is not null and not v_convertible then
         raise exception 'the queue "%" exists with another value for %',
             left(c_name, 80), v_differing
             using errcode = '22Q06';
     end if;
+
+    -- 6. Leave the queue as it is, and warn where it differs from what was asked for.
     perform queen.sqs_tags_check_v1(p_tags), queen.await_standby_v1();
     answer := '{"options": {"encryptionEnabled": false}}';
     warnings := case
