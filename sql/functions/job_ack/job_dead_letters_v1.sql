@@ -26,29 +26,34 @@ as $$
 #variable_conflict use_column
 declare
     c_no_reason constant text := 'Retries exhausted';
-    c_queue constant queen.queues := (select q from queen.log_queue_of_v1(p_partition_id) as q);
+    c_queue constant queen.queues := (
+        select queue from queen.log_queue_of_v1(p_partition_id) as queue
+    );
     c_group_id constant bigint := queen.log_group_id_v1(c_queue.id, p_group);
-    c_max constant int := nullif(
+    c_max_deliveries constant int := nullif(
         coalesce(c_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
 begin
+    -- 1. Lock the cursor, and then the rows.
     select *
     into v_cursor
     from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
     perform
-    from unnest(p_offsets) as u (off),
+    from unnest(p_offsets) as request (off),
          lateral (
              select
-             from queen.log_jobs x
-             where x.group_id = c_group_id
-               and x.partition_id = p_partition_id
-               and x."offset" = u.off
+             from queen.log_jobs job
+             where job.group_id = c_group_id
+               and job.partition_id = p_partition_id
+               and job."offset" = request.off
              limit 1
              for update
-         ) as l;
+         ) as locked;
+
+    -- 2. Without a lease id, also file the jobs that have no lease: those that wait for a retry or
+    -- for their first delivery.
     if p_worker = '' and queen.job_cursor_is_v1(p_partition_id, p_group) then
-        -- Without a lease id, a job may also wait for a retry, or for its first delivery.
         for i in 1 .. coalesce(cardinality(p_offsets), 0) loop
             select *
             into v_job
@@ -66,49 +71,60 @@ begin
             return next;
         end loop;
     end if;
+
+    -- 3. Delete the leased rows. Record the failed attempt of each, and store its dead letter.
     return query
     with removed as (
-        delete from queen.log_jobs j
+        delete from queen.log_jobs deleted
         using (
-            select u.*, r.place
-            from unnest(p_offsets, p_message_ids, p_txns, p_payloads, p_errors) as u (
+            select request.*, leased.place
+            from unnest(p_offsets, p_message_ids, p_txns, p_payloads, p_errors) as request (
                 off, message_id, txn, payload, error)
             cross join lateral (
-                select x.ctid as place
-                from queen.log_jobs x
-                where x.group_id = c_group_id
-                  and x.partition_id = p_partition_id
-                  and x."offset" = u.off
-                  and (x.leased_at is not null and p_worker in ('', x.worker_id)) is true
+                select job.ctid as place
+                from queen.log_jobs job
+                where job.group_id = c_group_id
+                  and job.partition_id = p_partition_id
+                  and job."offset" = request.off
+                  and (job.leased_at is not null and p_worker in ('', job.worker_id)) is true
                 limit 1
-            ) as r
-        ) as u
-        where j.ctid = u.place
-        returning j as job,
-                  nullif(u.error, c_no_reason) as own_error,
-                  u.off, u.message_id, u.txn, u.payload, j.failures, j.created_at,
+            ) as leased
+        ) as request
+        where deleted.ctid = request.place
+        returning deleted as job,
+                  nullif(request.error, c_no_reason) as own_error,
+                  request.off, request.message_id, request.txn, request.payload, deleted.failures,
+                  deleted.created_at,
                   -- the claim of an exhausted job delivers nothing
-                  j.attempts - (j.expiries >= c_max is true)::int as attempts,
-                  coalesce(nullif(u.error, c_no_reason), j.last_error, c_no_reason) as error
+                  deleted.attempts
+                      - (deleted.expiries >= c_max_deliveries is true)::int as attempts,
+                  coalesce(
+                      nullif(request.error, c_no_reason), deleted.last_error, c_no_reason) as error
     )
-    select r.off,
+    select removed.off,
            queen.dlq_insert_v1(
-               c, r.off, r.error, r.failures, r.message_id, r.txn, r.payload, null, r.created_at,
-               r.attempts)
-    from removed r, -- log_dlq.lease_id comes from the cursor's worker_id
+               consumer, removed.off, removed.error, removed.failures, removed.message_id,
+               removed.txn, removed.payload,
+               p_id => null,
+               p_created_at => removed.created_at,
+               p_attempts => removed.attempts)
+    from removed,
+         -- log_dlq.lease_id comes from the cursor's worker_id
          jsonb_populate_record(
              v_cursor,
              jsonb_build_object(
                  'worker_id', case
-                     when (r.job).expiries = 0 then null
-                     when r.attempts = (r.job).attempts then (r.job).worker_id
+                     when (removed.job).expiries = 0 then null
+                     when removed.attempts = (removed.job).attempts then (removed.job).worker_id
                      else ''
-                 end)) as c
+                 end)) as consumer
     where case
-              when r.attempts = (r.job).attempts
-                  then queen.job_attempt_add_v1(c_queue, r.job, 'failed', r.own_error)
+              when removed.attempts = (removed.job).attempts
+                  then queen.job_attempt_add_v1(c_queue, removed.job, 'failed', removed.own_error)
               else true
           end;
+
+    -- 4. Bring the cursor into line with the rows that are left.
     if found then
         perform queen.job_cursor_settle_v1(
             p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1]);

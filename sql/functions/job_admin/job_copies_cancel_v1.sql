@@ -30,79 +30,91 @@ declare
     end;
     v_name text;
     v_group queen.log_groups;
-    v_at record;
+    v_position record;
     v_offset bigint;
     v_offsets bigint[];
     v_places record;
 begin
-    select c.changed
+    -- 1. Cancel the timers that have the id.
+    select outcome.changed
     into changed
     from (
-             select array_agg(t.message_id) as ids,
-                    array_agg(queen.job_number_v1(t.deliver_at)) as numbers
-             from queen.queues q, queen.log_timers_pushed_v1(q.name, p_hash) as t
-             where q.id = p_queue_id and t.partition = p_partition
-         ) as w,
-         queen.job_timers_change_v1('cancel', p_queue_id, w.ids, w.numbers) as c;
-    select p.txns_start
+             select array_agg(timer.message_id) as ids,
+                    array_agg(queen.job_number_v1(timer.deliver_at)) as numbers
+             from queen.queues queue, queen.log_timers_pushed_v1(queue.name, p_hash) as timer
+             where queue.id = p_queue_id and timer.partition = p_partition
+         ) as timers,
+         queen.job_timers_change_v1('cancel', p_queue_id, timers.ids, timers.numbers) as outcome;
+
+    -- 2. Cancel the jobs in the log, group by group. Below scan_below, their hashes are purged.
+    select job_partition.txns_start
     into scan_below
-    from queen.log_partition_v1(c_jobs) as p;
+    from queen.log_partition_v1(c_jobs) as job_partition;
     for v_name in
-        select coalesce(p_group, g.consumer_group)
+        select coalesce(p_group, log_group.consumer_group)
         from (select) as one
-        left join queen.job_groups_v1(p_queue_id) as g on p_group is null
+        left join queen.job_groups_v1(p_queue_id) as log_group on p_group is null
         order by 1
     loop
         v_group := queen.job_group_v1(p_queue_id, v_name);
-        v_at := queen.job_position_v1(v_group, c_jobs, now());
+        v_position := queen.job_position_v1(v_group, c_jobs, now());
+        -- 2a. Search the hashes of the jobs ahead of the cursor, newest first.
         v_offsets := array[p_found];
-        v_offset := v_at.last + 1;
+        v_offset := v_position.last + 1;
         while v_offset is not null loop
-            v_offset := queen.job_search_v1(c_jobs, p_hash, v_at.committed + 1, v_offset - 1);
+            v_offset := queen.job_search_v1(c_jobs, p_hash, v_position.committed + 1, v_offset - 1);
             v_offsets := v_offsets || v_offset;
         end loop;
-        select array_agg(u.id) as ids, array_agg(u.off) as offsets
+        -- 2b. Add the jobs that have a row, and cancel all that have not ended.
+        select array_agg(place.id) as ids, array_agg(place.off) as offsets
         into v_places
         from (
-            select c_jobs, o
-            from unnest(v_offsets) as o
-            where o is not null
+            select c_jobs, found_offset
+            from unnest(v_offsets) as found_offset
+            where found_offset is not null
             union
-            select j.partition_id, j."offset"
-            from queen.jobs_returned_v1(v_group.id, p_hash) as j
-            where j.partition_id in (select queen.partitions_named_v1(p_queue_id, p_partition))
+            select job.partition_id, job."offset"
+            from queen.jobs_returned_v1(v_group.id, p_hash) as job
+            where job.partition_id in (select queen.partitions_named_v1(p_queue_id, p_partition))
             union -- a first delivery
-            select c_jobs, j."offset"
+            select c_jobs, job."offset"
             from queen.jobs_open_v1(
-                v_group.id, c_jobs, (v_at.cursor).jobs_floor,
-                case when p_running then 'infinity' else now() end) as j
-            where j.hash = p_hash
-        ) as u (id, off)
+                v_group.id, c_jobs, (v_position.cursor).jobs_floor,
+                case when p_running then 'infinity' else now() end) as job
+            where job.hash = p_hash
+        ) as place (id, off)
         where not exists (
                   select
-                  from queen.job_row_v1(v_group.id, u.id, u.off) as j
-                  where j.due_at = 'infinity'
+                  from queen.job_row_v1(v_group.id, place.id, place.off) as job
+                  where job.due_at = 'infinity'
               );
         if v_places.ids is not null then
             changed :=
                 changed
                     + (queen.job_change_v1(
-                           'cancel', p_queue_id, v_name, null, 'log', v_places.ids,
-                           v_places.offsets, p_running)).changed;
+                           'cancel', p_queue_id, v_name,
+                           p_state => null,
+                           p_source => 'log',
+                           p_ids => v_places.ids,
+                           p_numbers => v_places.offsets,
+                           p_running => p_running)).changed;
         end if;
+        -- 2c. Note the first offset at which a job without a hash may wait.
         scan_from := least(
-            scan_from, v_at.committed + 1,
+            scan_from, v_position.committed + 1,
             (
-                select j."offset"
-                from queen.log_jobs j
-                where j.group_id = v_group.id
-                  and j.partition_id = c_jobs
-                  and j."offset" between v_at.first and scan_below - 1
-                  and (j.hash is null and j.due_at < 'infinity') is true
-                order by j."offset"
+                select job."offset"
+                from queen.log_jobs job
+                where job.group_id = v_group.id
+                  and job.partition_id = c_jobs
+                  and job."offset" between v_position.first and scan_below - 1
+                  and (job.hash is null and job.due_at < 'infinity') is true
+                order by job."offset"
                 limit 1
             ));
     end loop;
+
+    -- 3. If such jobs may wait, ask the worker to search their segments, unless it has done so.
     scan_id := case when p_found is null and scan_from < scan_below then c_jobs end;
 end
 $$;

@@ -37,91 +37,102 @@ declare
     v_rows record;
     v_dead record;
 begin
-    select coalesce(array_agg(u.id), '{}') as ids,
-           coalesce(sum(c.ready), 0) as ready,
-           coalesce(sum(c.running), 0) as running,
-           coalesce(sum(c.retrying), 0) as retrying,
+    -- 1. In the partitions that have too many retries, count the open jobs only up to the limit.
+    select coalesce(array_agg(log_partition.id), '{}') as ids,
+           coalesce(sum(cut.ready), 0) as ready,
+           coalesce(sum(cut.running), 0) as running,
+           coalesce(sum(cut.retrying), 0) as retrying,
            array_remove(
                array[
-                   case when bool_or(c.ready_is_cut) then 'ready' end,
-                   case when bool_or(c.retrying = p_limit) then 'retrying' end],
+                   case when bool_or(cut.ready_is_cut) then 'ready' end,
+                   case when bool_or(cut.retrying = p_limit) then 'retrying' end],
                null) as states
     into v_cut
-    from queen.job_group_partitions_v1(c_group) as u (id),
-         queen.job_counts_cut_v1(c_group, u.id, p_limit, c_now) as c
+    from queen.job_group_partitions_v1(c_group) as log_partition (id),
+         queen.job_counts_cut_v1(c_group, log_partition.id, p_limit, c_now) as cut
     where p_limit is not null;
     at_least := v_cut.states;
 
-    select case when v_cut.ids = '{}' then sum(l.total - l.pending) end,
-           sum(l.ready) + v_cut.ready, sum(l.processing) + v_cut.running,
-           sum(l.retrying) + v_cut.retrying
+    -- 2. Add the figures of the resting partitions, and of the other active ones.
+    select case when v_cut.ids = '{}' then sum(figures.total - figures.pending) end,
+           sum(figures.ready) + v_cut.ready, sum(figures.processing) + v_cut.running,
+           sum(figures.retrying) + v_cut.retrying
     into completed, ready, running, retrying
     from (
-        select coalesce(i.total, 0) as total,
-               coalesce(i.pending, 0) as pending,
-               coalesce(i.pending, 0) as ready,
+        select coalesce(idle.total, 0) as total,
+               coalesce(idle.pending, 0) as pending,
+               coalesce(idle.pending, 0) as ready,
                0 as processing,
                0 as retrying
-        from queen.queue_idle_v1(p_queue_id, c_name) as i
+        from queen.queue_idle_v1(p_queue_id, c_name) as idle
         union all
-        select p.total, p.pending, p.ready, p.processing, p.retrying
+        select partition_load.total, partition_load.pending, partition_load.ready,
+               partition_load.processing, partition_load.retrying
         from (
-                 select x.id
-                 from queen.log_active_v1(p_queue_id) as x
-                 where x.id <> all (v_cut.ids)
+                 select active.id
+                 from queen.log_active_v1(p_queue_id) as active
+                 where active.id <> all (v_cut.ids)
                  offset 0
-             ) as a,
-             queen.partition_load_v2(a.id, c_name, false) as p
-    ) as l;
+             ) as uncut,
+             queen.partition_load_v2(uncut.id, c_name, p_has_dead => false) as partition_load
+    ) as figures;
 
-    select coalesce(sum(s.cancelled), 0) as cancelled,
-           coalesce(sum(g.cancelled), 0) as gone_cancelled,
-           coalesce(sum(g.open), 0) as gone_open,
-           coalesce(sum(r.held), 0) as held
+    -- 3. Count the cancelled rows, the marks of held replays, and the rows whose original is gone.
+    select coalesce(sum(stored.cancelled), 0) as cancelled,
+           coalesce(sum(gone.cancelled), 0) as gone_cancelled,
+           coalesce(sum(gone.open), 0) as gone_open,
+           coalesce(sum(replays.held), 0) as held
     into v_rows
-    from queen.job_group_partitions_v1(c_group) as u (id)
-    cross join lateral queen.job_position_v1(c_group, u.id, c_now) as p
+    from queen.job_group_partitions_v1(c_group) as log_partition (id)
+    cross join lateral queen.job_position_v1(c_group, log_partition.id, c_now) as position
     cross join lateral (
-        select count(*) as cancelled from queen.jobs_cancelled_v1(c_group.id, u.id, p.first)
-    ) as s
+        select count(*) as cancelled
+        from queen.jobs_cancelled_v1(c_group.id, log_partition.id, position.first)
+    ) as stored
     cross join lateral (
-        select count(*) as held from queen.job_held_replays_v1(c_group.id, u.id, p.first)
-    ) as r
+        select count(*) as held
+        from queen.job_held_replays_v1(c_group.id, log_partition.id, position.first)
+    ) as replays
     cross join lateral (
-        select count(*) filter (where j.due_at = 'infinity') as cancelled,
-               count(*) filter (where j.due_at < 'infinity') as open
-        from queen.log_jobs j
-        where j.group_id = c_group.id
-          and j.partition_id = u.id
-          and j."offset" < p.first
-          and j.blob is not null
-    ) as g;
+        select count(*) filter (where job.due_at = 'infinity') as cancelled,
+               count(*) filter (where job.due_at < 'infinity') as open
+        from queen.log_jobs job
+        where job.group_id = c_group.id
+          and job.partition_id = log_partition.id
+          and job."offset" < position.first
+          and job.blob is not null
+    ) as gone;
 
-    select coalesce(sum(d.letters), 0) as letters,
-           coalesce(sum(d.stored), 0) as stored,
-           coalesce(sum(d.marked), 0) as marked
+    -- 4. Count the dead letters.
+    select coalesce(sum(dead_letters.letters), 0) as letters,
+           coalesce(sum(dead_letters.stored), 0) as stored,
+           coalesce(sum(dead_letters.marked), 0) as marked
     into v_dead
-    from queen.job_dead_v1(c_group, c_now) as d;
-    select coalesce(sum(d.jobs), 0)
+    from queen.job_dead_v1(c_group, c_now) as dead_letters;
+
+    -- 5. Count the scheduled jobs: those that delayedProcessing holds, and the timers.
+    select coalesce(sum(delayed.jobs), 0)
     into scheduled
-    from queen.jobs_delayed_v1(c_group, c_now) as d;
+    from queen.jobs_delayed_v1(c_group, c_now) as delayed;
     ready := greatest(ready - scheduled, 0);
     scheduled := scheduled + queen.job_scheduled_v1(p_queue_id);
     if not p_held_apart then
         scheduled := scheduled
             + (
-                select queen.job_held_v1(q.name, queen.flow_count_limit_v1())
-                from queen.queues q
-                where q.id = p_queue_id
+                select queen.job_held_v1(queue.name, queen.flow_count_limit_v1())
+                from queen.queues queue
+                where queue.id = p_queue_id
             );
     end if;
+
+    -- 6. Correct the counts, so that each job is in one state.
     dead := v_dead.letters;
     completed := completed + v_rows.gone_open - v_rows.cancelled - v_dead.stored;
     cancelled := v_rows.cancelled + v_rows.gone_cancelled - v_dead.marked - v_rows.held
         + (
             select count(*)
-            from queen.cancelled_timers t
-            where t.queue_id = p_queue_id
+            from queen.cancelled_timers timer
+            where timer.queue_id = p_queue_id
         );
 end
 $$;

@@ -32,7 +32,11 @@ as $$
 #variable_conflict use_column
 declare
     c_now constant timestamptz := clock_timestamp();
-    c_queue constant text := (select q.name from queen.queues q where q.id = p_group.queue_id);
+    c_queue constant text := (
+        select queue.name
+        from queen.queues queue
+        where queue.id = p_group.queue_id
+    );
     c_jobs constant uuid := coalesce(
         queen.job_partition_of_v1(p_group.queue_id), '00000000-0000-0000-0000-000000000000');
     c_only constant uuid[] := case
@@ -50,74 +54,80 @@ declare
     v_since timestamptz;
     v_until timestamptz := 'infinity';
 begin
-    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at)
+    -- 1. Look for a timer whose key is the id.
+    select 'timer', timer.message_id, queen.job_number_v1(timer.deliver_at)
     into source, id, number
-    from queen.log_timers t
+    from queen.log_timers timer
     where p_offset is null
-      and t.queue = c_queue collate "C"
-      and t.timer_key = p_key collate "C"
-      and t.txn = p_txn
-      and p_partition in ('', t.partition);
+      and timer.queue = c_queue collate "C"
+      and timer.timer_key = p_key collate "C"
+      and timer.txn = p_txn
+      and p_partition in ('', timer.partition);
     if found then
         return;
     end if;
 
-    -- A held replay has another key, and so has a job of a flow whose id was taken.
-    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at)
+    -- 2. Look for a timer of a flow by its hash. A held replay has another key, and so has a job of
+    -- a flow whose id was taken.
+    select 'timer', timer.message_id, queen.job_number_v1(timer.deliver_at)
     into source, id, number
     from (
-        select x.*
-        from queen.log_timers x
-        where x.queue = c_queue collate "C"
-          and x.hash between p_hash and p_hash
-          and x.push_digest is not null
-        order by x.hash
+        select same_hash.*
+        from queen.log_timers same_hash
+        where same_hash.queue = c_queue collate "C"
+          and same_hash.hash between p_hash and p_hash
+          and same_hash.push_digest is not null
+        order by same_hash.hash
         offset 0
-    ) as t
+    ) as timer
     where p_offset is null
-      and t.in_flow
-      and p_partition in ('', t.partition)
+      and timer.in_flow
+      and p_partition in ('', timer.partition)
       and (
-          select coalesce(f.replayed_for, p_group.id)
-          from queen.flow_jobs f
-          where f.message_id = t.message_id
+          select coalesce(flow_job.replayed_for, p_group.id)
+          from queen.flow_jobs flow_job
+          where flow_job.message_id = timer.message_id
       ) = p_group.id
     limit 1;
     if found then
         return;
     end if;
 
-    select 'log', j.partition_id, j."offset"
+    -- 3. Look for an open row. With an offset, a row that has ended counts too.
+    select 'log', job.partition_id, job."offset"
     into source, id, number
     from (
-        select x.*
-        from unnest(c_only) as u (id), queen.job_row_v1(p_group.id, u.id, p_offset) as x
+        select job_row.*
+        from unnest(c_only) as named (id),
+             queen.job_row_v1(p_group.id, named.id, p_offset) as job_row
         union all
-        select x.*
-        from queen.jobs_returned_v1(p_group.id, p_hash) as x
+        select job_row.*
+        from queen.jobs_returned_v1(p_group.id, p_hash) as job_row
         where p_offset is null
         union all -- first deliveries
-        select x.*
-        from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as c,
-             queen.jobs_with_lease_v1(p_group.id, c_jobs, c.jobs_floor) as x
+        select job_row.*
+        from queen.log_cursor_v1(c_jobs, p_group.consumer_group) as consumer,
+             queen.jobs_with_lease_v1(p_group.id, c_jobs, consumer.jobs_floor) as job_row
         where p_offset is null
-    ) as j
-    where j.hash = p_hash
-      and (j.due_at < 'infinity' or p_offset is not null) is true
-      and (c_only is null or array[j.partition_id] <@ c_only)
-    order by j."offset" + 0 desc
+    ) as job
+    where job.hash = p_hash
+      and (job.due_at < 'infinity' or p_offset is not null) is true
+      and (c_only is null or array[job.partition_id] <@ c_only)
+    order by job."offset" + 0 desc
     limit 1;
     if found then
         return;
     end if;
 
-    select t.message_id, t.cancelled_at
+    -- 4. Note the latest cancelled timer. If there is none, try the shortcut through the history.
+    select cancelled.message_id, cancelled.cancelled_at
     into v_cancelled
-    from queen.cancelled_timers t
+    from queen.cancelled_timers cancelled
     where p_offset is null
-      and t.hash = p_hash
-      and (t.queue_id = p_group.queue_id and p_partition in ('', t.partition)) is true
-    order by t.cancelled_at desc
+      and cancelled.hash = p_hash
+      and (cancelled.queue_id = p_group.queue_id
+           and p_partition in ('', cancelled.partition)) is true
+    order by cancelled.cancelled_at desc
     limit 1;
     if p_offset is null and p_partition in ('', 'Default') and v_cancelled.cancelled_at is null then
         select 'log', c_jobs, queen.job_latest_v1(p_group, c_jobs, p_txn, p_hash)
@@ -127,34 +137,35 @@ begin
         end if;
     end if;
 
+    -- 5. Search the hashes in rounds of growing age. The cancelled timer wins over older messages.
     foreach v_since in array c_rounds || '-infinity'::timestamptz loop
         v_since := greatest(v_since, v_cancelled.cancelled_at);
-        select 'log', w.id, s.off
+        select 'log', candidate.id, hit.off
         into source, id, number
         from (
-            select u.id
-            from unnest(c_only) as u (id)
+            select named.id
+            from unnest(c_only) as named (id)
             union all
             (
-                select p.id
-                from queen.log_partitions p
+                select log_partition.id
+                from queen.log_partitions log_partition
                 where c_only is null
-                  and p.queue_id = p_group.queue_id
-                  and p.last_write_at >= v_since - interval '2 seconds'
-                order by p.last_write_at desc
+                  and log_partition.queue_id = p_group.queue_id
+                  and log_partition.last_write_at >= v_since - interval '2 seconds'
+                order by log_partition.last_write_at desc
             )
-        ) as w
+        ) as candidate
         cross join lateral (
             select queen.job_search_v1(
-                w.id, p_hash,
+                candidate.id, p_hash,
                 greatest(
                     p_offset,
-                    queen.log_offset_at_v1(w.id, v_since) + 1,
-                    queen.log_cleared_upto_v1(w.id) + 1),
-                least(p_offset, queen.log_offset_at_v1(w.id, v_until))) as off
+                    queen.log_offset_at_v1(candidate.id, v_since) + 1,
+                    queen.log_cleared_upto_v1(candidate.id) + 1),
+                least(p_offset, queen.log_offset_at_v1(candidate.id, v_until))) as off
             offset 0
-        ) as s
-        where s.off is not null
+        ) as hit
+        where hit.off is not null
         limit 1;
         if found then
             return;
@@ -165,58 +176,66 @@ begin
         v_until := v_since;
     end loop;
 
-    -- A dead letter or a row outlasts the hashes. It must not hide a later job, of which the
-    -- history tells.
+    -- 6. Look in the history. A dead letter or a row outlasts the hashes, and must not hide a later
+    -- job.
     if p_offset is null and p_partition in ('', 'Default') then
-        select 'log', c_jobs, max(a."offset" + 0)
+        select 'log', c_jobs, max(attempt."offset" + 0)
         into source, id, number
-        from queen.job_attempts a
-        where a.hash = queen.job_attempt_hash_v1(p_hash) and (a.group_id = p_group.id) is true;
+        from queen.job_attempts attempt
+        where attempt.hash = queen.job_attempt_hash_v1(p_hash)
+          and (attempt.group_id = p_group.id) is true;
         if number >= (queen.job_position_v1(p_group, c_jobs, c_now)).first
             and number > greatest(
                 (
-                    select max(j."offset" + 0)
-                    from queen.jobs_returned_v1(p_group.id, p_hash) as j
-                    where (j.partition_id = c_jobs) is true
+                    select max(job."offset" + 0)
+                    from queen.jobs_returned_v1(p_group.id, p_hash) as job
+                    where (job.partition_id = c_jobs) is true
                 ),
                 (
-                    select max(d."offset")
-                    from queen.dlq_of_address_v1(c_jobs, p_txn) as l,
-                         lateral (select * from queen.log_dlq x where x.id = l.id limit 1) as d
-                    where d.consumer_group = p_group.consumer_group
+                    select max(letter."offset")
+                    from queen.dlq_of_address_v1(c_jobs, p_txn) as address,
+                         lateral (
+                             select * from queen.log_dlq stored where stored.id = address.id limit 1
+                         ) as letter
+                    where letter.consumer_group = p_group.consumer_group
                 ))
         then
             return;
         end if;
     end if;
 
-    select d.id, d.failed_at, d.partition_id, d."offset"
+    -- 7. Look for the latest dead letter.
+    select letter.id, letter.failed_at, letter.partition_id, letter."offset"
     into v_letter
     from unnest(
         coalesce(
             c_only,
             array(
-                select k.id
-                from queen.log_catalog k
-                where k.queue_id = p_group.queue_id and k.dead > 0
+                select catalog.id
+                from queen.log_catalog catalog
+                where catalog.queue_id = p_group.queue_id and catalog.dead > 0
                 union
-                select w.partition_id
-                from queen.log_listed_v1(p_group.queue_id, 0) as w
-                where w.dead <> 0
-            ))) as u (id)
-    cross join lateral queen.dlq_of_address_v1(u.id, p_txn) as l
-    cross join lateral (select * from queen.log_dlq x where x.id = l.id limit 1) as d
-    where d.consumer_group = p_group.consumer_group and (d."offset" = p_offset) is not false
-    order by d.failed_at desc
+                select listed.partition_id
+                from queen.log_listed_v1(p_group.queue_id, p_group_id => 0) as listed
+                where listed.dead <> 0
+            ))) as candidate (id)
+    cross join lateral queen.dlq_of_address_v1(candidate.id, p_txn) as address
+    cross join lateral (
+        select * from queen.log_dlq stored where stored.id = address.id limit 1
+    ) as letter
+    where letter.consumer_group = p_group.consumer_group
+      and (letter."offset" = p_offset) is not false
+    order by letter.failed_at desc
     limit 1;
     if found then
         -- The letter tells the offset of a message whose hash is purged. The group may have come to
         -- that message again.
-        select 'log', p.id, v_letter."offset"
+        select 'log', log_partition.id, v_letter."offset"
         into source, id, number
-        from queen.log_partition_v1(v_letter.partition_id) as p
-        where v_letter."offset" < p.txns_start
-          and (queen.job_status_v1(p_group, 'log', p.id, v_letter."offset", c_now)).state <> 'dead';
+        from queen.log_partition_v1(v_letter.partition_id) as log_partition
+        where v_letter."offset" < log_partition.txns_start
+          and (queen.job_status_v1(
+                   p_group, 'log', log_partition.id, v_letter."offset", c_now)).state <> 'dead';
         if not found then
             select 'letter', v_letter.id, queen.job_number_v1(v_letter.failed_at)
             into source, id, number;
@@ -224,38 +243,40 @@ begin
         return;
     end if;
 
-    -- A cancelled row may outlast its message or that one's hash. One that was never delivered
-    -- leaves the search to the worker.
-    select 'log', j.partition_id, j."offset"
+    -- 8. Look for a cancelled row, which may outlast its message or that one's hash. One that was
+    -- never delivered leaves the search to the worker.
+    select 'log', job.partition_id, job."offset"
     into source, id, number
-    from queen.jobs_returned_v1(p_group.id, p_hash) as j
+    from queen.jobs_returned_v1(p_group.id, p_hash) as job
     where p_offset is null
-      and (c_only is null or array[j.partition_id] <@ c_only)
-      and (j.attempts > 0 or j.blob is not null)
-    order by j.ended_at desc
+      and (c_only is null or array[job.partition_id] <@ c_only)
+      and (job.attempts > 0 or job.blob is not null)
+    order by job.ended_at desc
     limit 1;
     if found then
         return;
     end if;
 
-    -- A timer that no push has set may have any key.
-    select 'timer', t.message_id, queen.job_number_v1(t.deliver_at)
+    -- 9. Look for a timer that no push has set. It may have any key.
+    select 'timer', timer.message_id, queen.job_number_v1(timer.deliver_at)
     into source, id, number
-    from queen.log_timers t
+    from queen.log_timers timer
     where p_offset is null
-      and t.queue = c_queue collate "C"
-      and t.txn = p_txn
-      and p_partition in ('', t.partition)
+      and timer.queue = c_queue collate "C"
+      and timer.txn = p_txn
+      and p_partition in ('', timer.partition)
     limit 1;
     if found then
         return;
     end if;
 
-    select 'unhashed', p.id, least(p.txns_start, p_offset + 1)
+    -- 10. Leave the search to the worker, if a partition has messages whose hashes are purged.
+    select 'unhashed', log_partition.id, least(log_partition.txns_start, p_offset + 1)
     into source, id, number
-    from unnest(coalesce(c_only, array[c_jobs])) as u (id), queen.log_partition_v1(u.id) as p
-    where p.txns_start > greatest(p.log_start, p_offset)
-    order by p.id = c_jobs desc
+    from unnest(coalesce(c_only, array[c_jobs])) as candidate (id),
+         queen.log_partition_v1(candidate.id) as log_partition
+    where log_partition.txns_start > greatest(log_partition.log_start, p_offset)
+    order by log_partition.id = c_jobs desc
     limit 1;
 end
 $$;

@@ -19,7 +19,9 @@ declare
     -- a release that met a lock is tried again by then
     c_soon constant timestamptz := c_now + interval '100 ms';
     c_most constant bigint := queen.flow_count_limit_v1();
-    c_queue constant queen.queues := (select q from queen.queues q where q.name = p_queue);
+    c_queue constant queen.queues := (
+        select queue from queen.queues queue where queue.name = p_queue
+    );
     c_group constant queen.log_groups := queen.job_group_v1(c_queue.id, p_group);
     c_jobs constant uuid := queen.job_partition_of_v1(c_queue.id);
     c_passed constant bigint := (queen.job_position_v1(c_group, c_jobs, c_now)).committed;
@@ -30,20 +32,23 @@ declare
     v_kind smallint := 0;
     v_due timestamptz;
 begin
+    -- 1. Check the queue as a whole. A pause or maintenance stops all deliveries. Otherwise a ready
+    -- job of a flow is about to be delivered, and so is a due timer of a flow if timers fire.
     if queen.claim_pause_v1(c_queue, p_group) is not null
-        or (select m.pop from queen.maintenance_get_v1() as m)
+        or (select maintenance.pop from queen.maintenance_get_v1() as maintenance)
     then
         return false;
     elsif exists (
             select
             from (
-                select f."offset"
-                from queen.flow_jobs f
-                where f.partition_id = c_jobs and f."offset" > c_passed
-                order by f."offset"
+                select flow_job."offset"
+                from queen.flow_jobs flow_job
+                where flow_job.partition_id = c_jobs and flow_job."offset" > c_passed
+                order by flow_job."offset"
                 limit c_most
-            ) as n
-            where (queen.job_status_v1(c_group, 'log', c_jobs, n."offset", c_now)).state = 'ready'
+            ) as ahead
+            where (queen.job_status_v1(c_group, 'log', c_jobs, ahead."offset", c_now)).state
+                      = 'ready'
         )
     then
         return true;
@@ -52,56 +57,66 @@ begin
     elsif exists (
             select
             from (
-                select t.in_flow
-                from queen.log_timers t
-                where t.queue = any (array[p_queue]) and t.visible_at <= c_now
-                order by t.queue, t.visible_at
+                select timer.in_flow
+                from queen.log_timers timer
+                where timer.queue = any (array[p_queue]) and timer.visible_at <= c_now
+                order by timer.queue, timer.visible_at
                 limit c_most
-            ) as d
-            where d.in_flow
+            ) as due
+            where due.in_flow
         )
     then
         return true;
     end if;
+
+    -- 2. Visit each key and kind that has a held job whose time has come.
     for step in 1 .. c_most loop
-        select f.key, f.kind, f.due_at
+        select flow_job.key, flow_job.kind, flow_job.due_at
         into v_key, v_kind, v_due
-        from queen.flow_jobs f
-        where f.queue = p_queue
-          and f.state = 'held'
-          and f.kind > 0
-          and (f.key, f.kind, f.due_at) > (v_key, v_kind, 'infinity')
-        order by f.key, f.kind, f.due_at
+        from queen.flow_jobs flow_job
+        where flow_job.queue = p_queue
+          and flow_job.state = 'held'
+          and flow_job.kind > 0
+          and (flow_job.key, flow_job.kind, flow_job.due_at) > (v_key, v_kind, 'infinity')
+        order by flow_job.key, flow_job.kind, flow_job.due_at
         limit 1;
         exit when not found;
         continue when v_due > c_now;
+        -- 2a. Read the keys that have a change or an imminent wake-up, once for all steps.
         v_woken := coalesce(
             v_woken,
             array(
-                select (n.change).key
-                from queen.flow_changes_v1() as n
+                select (pending.change).key
+                from queen.flow_changes_v1() as pending
                 union all
-                select a.key
-                from queen.flow_queues_v1() as q,
-                     queen.flow_agenda_v1(row(q.*), p_upto => c_soon) as a
-                where q.due_at <= c_soon and q.queue <> ''
+                select agenda.key
+                from queen.flow_queues_v1() as flow_queue,
+                     queen.flow_agenda_v1(row(flow_queue.*), p_upto => c_soon) as agenda
+                where flow_queue.due_at <= c_soon and flow_queue.queue <> ''
                 limit c_most
             ));
+        -- 2b. Find the key's open jobs: all under a concurrency limit, and otherwise the first.
         v_open := array(
-            select f.ctid
-            from queen.flow_jobs f
-            where f.key = v_key and f.state = 'open'
-            order by f.kind, f.due_at, coalesce(f.turn_id, f.message_id)
+            select flow_job.ctid
+            from queen.flow_jobs flow_job
+            where flow_job.key = v_key and flow_job.state = 'open'
+            order by flow_job.kind, flow_job.due_at, coalesce(flow_job.turn_id, flow_job.message_id)
             limit case v_kind when c_limited then c_most else 1 end
         );
+        -- 2c. A release is near if the key is woken, a place cools, or an open job has ended.
+        -- If the list of woken keys was cut short, every key counts as woken.
         if v_key = any (v_woken)
             or cardinality(v_woken) = c_most
             or (v_kind = c_limited
-                and exists (select from queen.flow_key_v1(v_key) as k where k.cooling > 0))
+                and exists (
+                    select
+                    from queen.flow_key_v1(v_key) as flow_key
+                    where flow_key.cooling > 0
+                ))
             or exists (
                 select
-                from queen.flow_jobs_progress_v3(v_open, c_now) as p
-                where p.progress in ('completed', 'failed')
+                from queen.flow_jobs_progress_v3(v_open, c_now) as open_job
+                where open_job.progress in ('completed', 'failed')
             )
         then
             return true;

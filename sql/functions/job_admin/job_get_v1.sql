@@ -52,51 +52,60 @@ declare
     c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     c_now constant timestamptz := clock_timestamp();
 begin
+    -- 1. Find the job's place, unless the worker has found it.
     if p_found is null then
-        select f.*
+        select place.*
         into source, id, number
         from queen.job_locate_v1(
-            c_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records, p_scanned) as f;
+            c_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records, p_scanned) as place;
     else
         select case when p_offset is null then 'cancelled' else 'log' end,
                p_found, coalesce(p_offset, 0)
         into source, id, number;
     end if;
+
+    -- 2. Ask the worker to search the segments, or return the job with its state in every group,
+    -- its history, its result and its progress.
     if source = 'unhashed' then
         return next;
     elsif source is not null then
         return query
-        select source, id, number, s.status, m.partition, m.partition_id, m."offset", m.created_at,
-               m.blob, m.index, m.message_id,
-               case when source = 'letter' then m.txn else p_txn end,
-               m.payload,
+        select source, id, number, shown.status, message.partition, message.partition_id,
+               message."offset", message.created_at, message.blob, message.index,
+               message.message_id,
+               case when source = 'letter' then message.txn else p_txn end,
+               message.payload,
                (
                    select '['
                        || coalesce(
                            string_agg(
-                               '{"consumerGroup":' || to_json(g.consumer_group) || ','
-                                   || substr(j.status, 2),
-                               ',' order by g.consumer_group),
+                               '{"consumerGroup":' || to_json(each_group.consumer_group) || ','
+                                   || substr(in_group.status, 2),
+                               ',' order by each_group.consumer_group),
                            '') || ']'
-                   from queen.job_groups_v1(p_queue_id) as g,
+                   from queen.job_groups_v1(p_queue_id) as each_group,
                         queen.job_json_v1(
-                            g,
+                            each_group,
                             case when source = 'letter' then 'log' else source end,
-                            coalesce(queen.job_partition_v1(m.partition_id), id),
-                            coalesce(m."offset", number), c_now) as j (status)
+                            coalesce(queen.job_partition_v1(message.partition_id), id),
+                            coalesce(message."offset", number), c_now) as in_group (status)
                ),
-               queen.job_history_v1(c_group, k.id, m."offset", c_now),
+               queen.job_history_v1(c_group, stored_partition.id, message."offset", c_now),
                (
-                   select a.payload
-                   from queen.job_attempts_v1(c_group.id, k.id, m."offset") as a
-                   where s.status::json ->> 'state' = 'completed'
+                   select attempt.payload
+                   from queen.job_attempts_v1(
+                       c_group.id, stored_partition.id, message."offset") as attempt
+                   where shown.status::json ->> 'state' = 'completed'
                    limit 1
                ),
-               (select j.progress from queen.job_row_v1(c_group.id, k.id, m."offset") as j)
-        from queen.job_json_v1(c_group, source, id, number, c_now) as s (status),
-             queen.job_message_v1(c_group, source, id, number) as m,
-             queen.job_partition_v1(m.partition_id) as k (id)
-        where s.status is not null;
+               (
+                   select job.progress
+                   from queen.job_row_v1(c_group.id, stored_partition.id, message."offset") as job
+               )
+        from queen.job_json_v1(c_group, source, id, number, c_now) as shown (status),
+             queen.job_message_v1(c_group, source, id, number) as message,
+             queen.job_partition_v1(message.partition_id) as stored_partition (id)
+        where shown.status is not null;
     end if;
 end
 $$;

@@ -26,37 +26,43 @@ declare
     c_back constant boolean := p_state = 'completed';
     c_ready constant boolean := p_state = 'ready';
     c_running constant boolean := p_state = 'running';
-    v_at record := queen.job_position_v1(p_group, p_partition_id, p_now);
-    c_since constant timestamptz := case when c_ready then (v_at.cursor).jobs_floor else p_now end;
+    v_position record := queen.job_position_v1(p_group, p_partition_id, p_now);
+    c_since constant timestamptz := case
+        when c_ready then (v_position.cursor).jobs_floor
+        else p_now
+    end;
     c_until constant timestamptz := case when c_ready then p_now else 'infinity' end;
     c_due constant bigint := least(
-        v_at.last,
+        v_position.last,
         case
             when p_state in ('scheduled', 'ready')
                 then queen.job_due_upto_v1(p_group.queue_id, p_partition_id, p_now)
         end);
     v_low bigint := case p_state
-        when 'completed' then v_at.first
-        when 'running' then v_at.committed + 1
-        when 'ready' then v_at.leased + 1
-        when 'scheduled' then greatest(v_at.leased, c_due) + 1
+        when 'completed' then v_position.first
+        when 'running' then v_position.committed + 1
+        when 'ready' then v_position.leased + 1
+        when 'scheduled' then greatest(v_position.leased, c_due) + 1
     end;
     v_high bigint := case p_state
-        when 'completed' then v_at.committed
-        when 'running' then v_at.leased
+        when 'completed' then v_position.committed
+        when 'running' then v_position.leased
         when 'ready' then c_due
-        else v_at.last
+        else v_position.last
     end;
     v_width bigint := p_limit;
     v_from bigint;
     v_upto bigint;
     v_found bigint[] := '{}';
 begin
+    -- 1. Narrow the state's range of offsets to what follows the page before.
     if c_back then
         v_high := least(v_high, p_after - 1);
     elsif v_low <= p_after then
         v_low := p_after + 1;
     end if;
+
+    -- 2. Collect the jobs without a row from that range, in growing windows.
     while v_low <= v_high and cardinality(v_found) < p_limit loop
         v_from := case when c_back then greatest(v_low, v_high - v_width + 1) else v_low end;
         v_upto := least(v_high, v_from + v_width - 1);
@@ -64,16 +70,16 @@ begin
             || array(
                 select generate_series(v_from, v_upto)
                 except
-                select j."offset"
-                from queen.log_jobs j
-                where j.group_id = p_group.id
-                  and j.partition_id = p_partition_id
-                  and j."offset" between v_from and v_upto
-                  and not (c_back and j.reason is not distinct from 'completed')
+                select job."offset"
+                from queen.log_jobs job
+                where job.group_id = p_group.id
+                  and job.partition_id = p_partition_id
+                  and job."offset" between v_from and v_upto
+                  and not (c_back and job.reason is not distinct from 'completed')
                 except
-                select l."offset"
+                select letter."offset"
                 from queen.job_letters_at_v1(
-                    p_group.consumer_group, p_partition_id, v_from, v_upto) as l
+                    p_group.consumer_group, p_partition_id, v_from, v_upto) as letter
                 where c_back
             );
         if c_back then
@@ -83,92 +89,104 @@ begin
         end if;
         v_width := least(4 * v_width, c_widest);
     end loop;
+
+    -- 3. Add the jobs that have a row.
     if p_state = 'scheduled' then
         null; -- no row has that state
     elsif p_state = 'cancelled' then
+        -- 3a. Cancelled rows, but for those that stand for a dead letter or a held replay.
         v_found := array(
-            select o
-            from queen.jobs_cancelled_v1(p_group.id, p_partition_id, coalesce(p_after + 1, 0)) as o
+            select job_offset
+            from queen.jobs_cancelled_v1(
+                p_group.id, p_partition_id, coalesce(p_after + 1, 0)) as job_offset
             where (
-                      select (j."offset" >= v_at.first or j.blob is not null)
-                      and not queen.job_is_filed_v1(j, p_group.consumer_group)
-                      and (j.reason is distinct from 'replayed'
+                      select (job."offset" >= v_position.first or job.blob is not null)
+                      and not queen.job_is_filed_v1(job, p_group.consumer_group)
+                      and (job.reason is distinct from 'replayed'
                            or not exists (
                                select
-                               from queen.job_held_replays_v1(p_group.id, p_partition_id, o, o)
+                               from queen.job_held_replays_v1(
+                                   p_group.id, p_partition_id, job_offset, job_offset)
                            ))
-                      from queen.job_row_v1(p_group.id, p_partition_id, o) as j
+                      from queen.job_row_v1(p_group.id, p_partition_id, job_offset) as job
                   )
             limit p_limit
         );
     elsif c_back then
+        -- 3b. Jobs ahead of the cursor that were acked before their delivery.
         v_found := v_found
             || array(
-                select j."offset"
-                from queen.log_jobs j
-                where j.group_id = p_group.id
-                  and j.partition_id = p_partition_id
-                  and j."offset" > v_at.committed
-                  and (j."offset" >= p_after) is not true
-                  and j.reason = 'completed'
+                select job."offset"
+                from queen.log_jobs job
+                where job.group_id = p_group.id
+                  and job.partition_id = p_partition_id
+                  and job."offset" > v_position.committed
+                  and (job."offset" >= p_after) is not true
+                  and job.reason = 'completed'
             );
     elsif c_running then
+        -- 3c. Rows with a live lease.
         v_found := v_found
             || array(
-                select j."offset"
+                select job."offset"
                 from queen.jobs_with_lease_v1(
-                    p_group.id, p_partition_id, (v_at.cursor).jobs_floor) as j
-                where j.due_at >= p_now
-                  and (j."offset" >= v_at.first or j.copied_at is not null)
-                  and (j."offset" <= p_after) is not true
+                    p_group.id, p_partition_id, (v_position.cursor).jobs_floor) as job
+                where job.due_at >= p_now
+                  and (job."offset" >= v_position.first or job.copied_at is not null)
+                  and (job."offset" <= p_after) is not true
             );
     elsif p_after is null
         and p_limit > (
             select count(*)
             from (
-                select queen.job_state_v1(j, p_now) as state
-                from queen.log_jobs j
-                where j.group_id = p_group.id and j.partition_id = p_partition_id
-                order by j."offset"
+                select queen.job_state_v1(job, p_now) as state
+                from queen.log_jobs job
+                where job.group_id = p_group.id and job.partition_id = p_partition_id
+                order by job."offset"
                 limit 2 * p_limit
-            ) as f
-            where f.state = p_state
+            ) as first_rows
+            where first_rows.state = p_state
               and exists (
                   select
-                  from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as j
-                  where c_ready or j.leased_at is null
+                  from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as job
+                  where c_ready or job.leased_at is null
                   offset p_limit
               )
         )
     then
+        -- 3d. A first page of ready or retrying rows, by the index of due times: they fit into one
+        -- page, or fewer than half of the first rows by offset match.
         v_found := v_found
             || array(
-                select j."offset"
-                from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as j
-                where ((c_ready or j.leased_at is null)
-                       and (j."offset" >= v_at.first or j.copied_at is not null)
-                       and (j."offset" <= p_after) is not true) is true
-                order by j."offset" + 0
+                select job."offset"
+                from queen.jobs_open_v1(p_group.id, p_partition_id, c_since, c_until) as job
+                where ((c_ready or job.leased_at is null)
+                       and (job."offset" >= v_position.first or job.copied_at is not null)
+                       and (job."offset" <= p_after) is not true) is true
+                order by job."offset" + 0
                 limit p_limit
             );
     else
+        -- 3e. Any other page of ready or retrying rows, by the primary key.
         v_found := v_found
             || array(
-                select j."offset"
-                from queen.log_jobs j
-                where j.group_id = p_group.id
-                  and j.partition_id = p_partition_id
-                  and j."offset" > coalesce(p_after, -1)
-                  and queen.job_state_v1(j, p_now) = p_state
-                  and (j."offset" >= v_at.first or j.blob is not null) is true
-                order by j."offset"
+                select job."offset"
+                from queen.log_jobs job
+                where job.group_id = p_group.id
+                  and job.partition_id = p_partition_id
+                  and job."offset" > coalesce(p_after, -1)
+                  and queen.job_state_v1(job, p_now) = p_state
+                  and (job."offset" >= v_position.first or job.blob is not null) is true
+                order by job."offset"
                 limit p_limit
             );
     end if;
+
+    -- 4. Sort the offsets, and keep one page.
     return array(
-        select o
-        from unnest(v_found) as o
-        order by case when c_back then -o else o end
+        select job_offset
+        from unnest(v_found) as job_offset
+        order by case when c_back then -job_offset else job_offset end
         limit p_limit
     );
 end

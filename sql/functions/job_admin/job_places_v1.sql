@@ -44,25 +44,27 @@ declare
     v_rows int;
 begin
     p_state := coalesce(nullif(p_state, 'waiting'), 'scheduled');
+
+    -- 1. Return the places outside the log: timers, dead letters or cancelled timers.
     if p_state in ('scheduled', 'held') and p_source is distinct from 'log' then
         return query
-        select 'timer', t.id, queen.job_number_v1(t.due)
+        select 'timer', timer.id, queen.job_number_v1(timer.due)
         from queen.job_timer_places_v1(
-            p_group.queue_id, c_asked, p_id, p_number, p_limit, p_partition) as t;
+            p_group.queue_id, c_asked, p_id, p_number, p_limit, p_partition) as timer;
         get diagnostics v_rows = row_count;
     elsif p_state = 'dead' then
         return query
-        select 'letter', l.*
-        from queen.job_letters_page_v1(p_group, p_id, p_number, p_limit, c_only) as l;
+        select 'letter', letter.*
+        from queen.job_letters_page_v1(p_group, p_id, p_number, p_limit, c_only) as letter;
         return;
     elsif p_state = 'cancelled' and p_source is distinct from 'log' then
         return query
-        select 'cancelled', t.message_id, 0::bigint
-        from queen.cancelled_timers t
-        where t.queue_id = p_group.queue_id
-          and t.message_id > coalesce(p_id, c_nil)
-          and p_partition in ('', t.partition)
-        order by t.message_id
+        select 'cancelled', timer.message_id, 0::bigint
+        from queen.cancelled_timers timer
+        where timer.queue_id = p_group.queue_id
+          and timer.message_id > coalesce(p_id, c_nil)
+          and p_partition in ('', timer.partition)
+        order by timer.message_id
         limit p_limit;
         get diagnostics v_rows = row_count;
     end if;
@@ -70,53 +72,57 @@ begin
         p_limit := p_limit - v_rows;
         p_id := null;
     end if;
+
+    -- 2. Stop if the log can have no job in this state. Group 0 stands for a queue without a group.
     if p_state = 'held'
         or (p_group.id = 0 and p_state not in ('scheduled', 'ready', 'cancelled'))
         or (p_state = 'scheduled'
             and (
-                select q.delayed_processing = 0
-                from queen.queues q
-                where q.id = p_group.queue_id
+                select queue.delayed_processing = 0
+                from queen.queues queue
+                where queue.id = p_group.queue_id
             ))
     then
         return;
     end if;
 
+    -- 3. Fill the page from the log. Start with the partition in which the page before ended, or
+    -- else with the job partition. The others follow by id.
     v_after := coalesce(nullif(p_id, c_jobs), c_nil);
     for v_partition in
-        select k.id
-        from queen.log_catalog_v1(coalesce(p_id, c_jobs)) as k
-        where k.queue_id = p_group.queue_id and (k.id = any (c_only)) is not false
+        select catalog.id
+        from queen.log_catalog_v1(coalesce(p_id, c_jobs)) as catalog
+        where catalog.queue_id = p_group.queue_id and (catalog.id = any (c_only)) is not false
         union all
-        select u.id
-        from unnest(c_only) as u (id)
-        where u.id > v_after and u.id is distinct from c_jobs
+        select named.id
+        from unnest(c_only) as named (id)
+        where named.id > v_after and named.id is distinct from c_jobs
         union all
-        select o.id
+        select other.id
         from (
             (
-                select distinct w.partition_id
-                from queen.log_listed_v1(p_group.queue_id, p_group.id) as w
-                where c_listed and w.partition_id > v_after
+                select distinct listed.partition_id
+                from queen.log_listed_v1(p_group.queue_id, p_group.id) as listed
+                where c_listed and listed.partition_id > v_after
                 order by 1
             )
             union all
             (
-                select k.id
-                from queen.log_catalog k
+                select catalog.id
+                from queen.log_catalog catalog
                 where not c_listed
                   and p_state <> 'cancelled'
-                  and k.queue_id = p_group.queue_id
-                  and k.id > v_after
-                  and k.id <> '00000000-0000-0000-0000-000000000000'
-                order by k.id
+                  and catalog.queue_id = p_group.queue_id
+                  and catalog.id > v_after
+                  and catalog.id <> '00000000-0000-0000-0000-000000000000'
+                order by catalog.id
             )
             union all
-            select r.id
-            from queen.job_group_partitions_v1(p_group) as r (id)
-            where p_state = 'cancelled' and r.id > v_after
-        ) as o (id)
-        where c_only is null and o.id is distinct from c_jobs
+            select with_rows.id
+            from queen.job_group_partitions_v1(p_group) as with_rows (id)
+            where p_state = 'cancelled' and with_rows.id > v_after
+        ) as other (id)
+        where c_only is null and other.id is distinct from c_jobs
     loop
         exit when p_limit = 0;
         v_offsets := queen.job_offsets_v1(

@@ -32,64 +32,75 @@ create or replace function queen.job_status_v1(
 language plpgsql stable
 as $$
 declare
-    v_at record;
+    v_position record;
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
     v_record queen.job_attempts;
 begin
     can_cancel := false;
+
+    -- 1. Answer for a place outside the log: a timer, a cancelled timer or a dead letter.
     if p_source in ('timer', 'cancelled') then
         select case
-                   when queen.timer_is_held_v1(t.visible_at, t.deliver_at, p_now) then 'held'
+                   when queen.timer_is_held_v1(timer.visible_at, timer.deliver_at, p_now)
+                       then 'held'
                    else 'scheduled'
                end,
-               0, t.last_error,
+               0, timer.last_error,
                case
-                   when isfinite(t.visible_at) then t.visible_at
-                   when t.deliver_at > p_now then t.deliver_at
+                   when isfinite(timer.visible_at) then timer.visible_at
+                   when timer.deliver_at > p_now then timer.deliver_at
                end,
-               t.partition
+               timer.partition
         into state, attempts, last_error, run_at, partition
-        from queen.job_timer_v1(p_group.queue_id, p_id, p_number) as t;
+        from queen.job_timer_v1(p_group.queue_id, p_id, p_number) as timer;
         can_cancel := found;
         if not found then
-            select 'cancelled', 0, t.cancelled_at, t.partition
+            select 'cancelled', 0, timer.cancelled_at, timer.partition
             into state, attempts, cancelled_at, partition
-            from queen.cancelled_timers t
-            where t.queue_id = p_group.queue_id and t.message_id = p_id;
+            from queen.cancelled_timers timer
+            where timer.queue_id = p_group.queue_id and timer.message_id = p_id;
         end if;
         return;
     elsif p_source = 'letter' then
-        select 'dead', coalesce(d.attempts, d.retry_count + 1), d.error, d.failed_at, d.id,
-               queen.partition_label_v1(k.name), d.partition_id, d."offset"
+        select 'dead',
+               coalesce(letter.attempts, letter.retry_count + 1),
+               letter.error, letter.failed_at, letter.id, queen.partition_label_v1(catalog.name),
+               letter.partition_id, letter."offset"
         into state, attempts, last_error, failed_at, letter_id, partition, partition_id, "offset"
-        from queen.log_dlq d, queen.log_catalog_v1(d.partition_id) as k
-        where d.id = p_id;
+        from queen.log_dlq letter, queen.log_catalog_v1(letter.partition_id) as catalog
+        where letter.id = p_id;
         return;
     end if;
 
-    v_at := queen.job_position_v1(p_group, p_id, p_now);
-    v_cursor := v_at.cursor;
-    select v_at.partition, p_id, p_number into partition, partition_id, "offset";
+    -- 2. Read the group's position, the job's row and any dead letter that decides its state.
+    v_position := queen.job_position_v1(p_group, p_id, p_now);
+    v_cursor := v_position.cursor;
+    select v_position.partition, p_id, p_number into partition, partition_id, "offset";
     select *
     into v_job
-    from queen.job_row_v1(p_group.id, p_id, p_number) as j
-    where j."offset" >= v_at.first or j.blob is not null;
+    from queen.job_row_v1(p_group.id, p_id, p_number) as job
+    where job."offset" >= v_position.first or job.blob is not null;
     if queen.job_is_filed_v1(v_job, p_group.consumer_group)
-        or (v_job.due_at is null and p_number <= v_at.committed)
+        or (v_job.due_at is null and p_number <= v_position.committed)
     then
         letter_id := (
-            select l.id
-            from queen.job_letters_at_v1(p_group.consumer_group, p_id, p_number, p_number) as l
-            order by l.failed_at desc
+            select letter.id
+            from queen.job_letters_at_v1(p_group.consumer_group, p_id, p_number, p_number) as letter
+            order by letter.failed_at desc
             limit 1
         );
     end if;
+
+    -- 3. Take the state from the first of these that applies.
     if letter_id is not null then
-        select s.state, s.attempts, s.last_error, s.failed_at
+        -- 3a. The dead letter.
+        select of_letter.state, of_letter.attempts, of_letter.last_error, of_letter.failed_at
         into state, attempts, last_error, failed_at
-        from queen.job_status_v1(p_group, 'letter', letter_id, null, p_now) as s;
+        from queen.job_status_v1(
+            p_group, 'letter', letter_id, p_number => null, p_now => p_now) as of_letter;
     elsif v_job.due_at is not null then
+        -- 3b. The row.
         state := queen.job_state_v1(v_job, p_now);
         attempts := v_job.attempts;
         last_error := v_job.last_error;
@@ -102,10 +113,11 @@ begin
         elsif state <> 'completed' then
             select v_job.due_at, v_job.ended_at into run_at, failed_at;
         end if;
-    elsif p_number > v_at.committed then
+    elsif p_number > v_position.committed then
+        -- 3c. The cursor, for a message ahead of it.
         state := case
-            when p_number <= v_at.leased then 'running'
-            when p_number <= v_at.last then 'ready'
+            when p_number <= v_position.leased then 'running'
+            when p_number <= v_position.last then 'ready'
         end;
         attempts :=
             case
@@ -118,30 +130,34 @@ begin
             into started_at, lease_expires_at;
         end if;
         if state = 'ready' and p_number > queen.job_due_upto_v1(p_group.queue_id, p_id, p_now) then
-            select 'scheduled', h.created_at + make_interval(secs => q.delayed_processing)
+            select 'scheduled', head.created_at + make_interval(secs => queue.delayed_processing)
             into state, run_at
-            from queen.queues q
-            left join queen.log_head_v1(p_id, p_number) as h on true
-            where q.id = p_group.queue_id;
+            from queen.queues queue
+            left join queen.log_head_v1(p_id, p_number) as head on true
+            where queue.id = p_group.queue_id;
         end if;
         if (v_cursor.last_error)."offset" = p_number then
             select (v_cursor.last_error).error, (v_cursor.last_error).at into last_error, failed_at;
         end if;
-    elsif p_number >= v_at.first then
+    elsif p_number >= v_position.first then
+        -- 3d. A stored message behind the cursor is completed. The reason tells if it was skipped.
         state := 'completed';
         reason := nullif(
             queen.search_group_state_v1(
-                p_number, v_at.committed, v_cursor, p_now, false,
-                (
-                    select h.created_at < queen.group_start_time_v1(p_group.id)
-                    from queen.log_head_v1(p_id, p_number) as h
+                p_number, v_position.committed, v_cursor, p_now,
+                p_removed => false,
+                p_too_early => (
+                    select head.created_at < queen.group_start_time_v1(p_group.id)
+                    from queen.log_head_v1(p_id, p_number) as head
                 )),
             'completed');
     else
-        select r.*
+        -- 3e. The history, once the message is gone.
+        select last_entry.*
         into v_record
-        from queen.queues q, queen.job_record_v1(q, p_group.id, p_id, p_number, p_now) as r
-        where q.id = p_group.queue_id;
+        from queen.queues queue,
+             queen.job_record_v1(queue, p_group.id, p_id, p_number, p_now) as last_entry
+        where queue.id = p_group.queue_id;
         if 'completed' in (v_record.outcome, v_record.reason) then
             state := 'completed';
         elsif found then
@@ -150,6 +166,8 @@ begin
             into state, attempts, last_error, cancelled_at, reason;
         end if;
     end if;
+
+    -- 4. Decide whether a cancel would apply to the job.
     can_cancel :=
         (state in ('ready', 'retrying') and v_job.due_at is not null)
         or (state in ('scheduled', 'ready', 'running')

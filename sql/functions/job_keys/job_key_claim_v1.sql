@@ -34,22 +34,26 @@ declare
     v_state text;
     v_awaited_since timestamptz;
 begin
+    -- 1. Lock the key's row, or insert it if there is none.
     loop
         v_old := queen.job_key_lock_v1(c_digest);
         exit when v_old.digest is not null;
-        insert into queen.job_keys as k (
+        insert into queen.job_keys as job_key (
             digest, queue, hash, txn, message_id, claimed_at, due_at, check_at)
         values (c_digest, p_queue, p_hash, p_txn, p_message_id, clock_timestamp(), p_due_at,
                 now() + interval '1 minute')
         on conflict
         do nothing
-        returning k.generation
+        returning job_key.generation
         into v_generation;
         continue when not found;
         -- A row that was made and claimed again since the look-up causes no conflict.
         exit when queen.job_key_row_v1(c_digest, p_below => v_generation) is null;
-        delete from queen.job_keys k where k.digest = c_digest and k.generation = v_generation;
+        delete from queen.job_keys job_key
+        where job_key.digest = c_digest and job_key.generation = v_generation;
     end loop;
+
+    -- 2. Return the key's job if it can stand for this one.
     -- A claim that began later may have got the lock first.
     v_due_at := p_due_at + (clock_timestamp() - now());
     if v_old.digest is not null then
@@ -58,36 +62,44 @@ begin
             return v_old;
         end if;
     end if;
+
+    -- 3. Otherwise return a kept job that can. Delete the kept rows that can stand for no push.
     for v_kept in
         select *
-        from queen.job_keys k
-        where k.kept_for = c_digest and k.kept_due_at <= v_due_at
-        order by k.kept_due_at desc
+        from queen.job_keys job_key
+        where job_key.kept_for = c_digest and job_key.kept_due_at <= v_due_at
+        order by job_key.kept_due_at desc
         limit c_most_kept
     loop
         case queen.job_key_state_v1(v_kept, v_due_at)
         when 'waiting' then
-            update queen.job_keys k
+            update queen.job_keys job_key
             set hash = v_kept.hash,
                 txn = v_kept.txn,
                 message_id = v_kept.message_id,
                 claimed_at = v_kept.claimed_at,
                 due_at = v_kept.due_at
             -- the new row must not point to a job that will not come
-            where k.digest = c_digest and k.generation = v_generation and v_old.digest is null;
+            where job_key.digest = c_digest
+              and job_key.generation = v_generation
+              and v_old.digest is null;
             return v_kept;
         when 'passed' then
-            delete from queen.job_keys k
-            where k.ctid = (
-                      select x.ctid
-                      from queen.job_keys x
-                      where x.digest = v_kept.digest
+            delete from queen.job_keys job_key
+            where job_key.ctid = (
+                      select kept.ctid
+                      from queen.job_keys kept
+                      where kept.digest = v_kept.digest
                       for update skip locked
                   );
         else
             null;
         end case;
     end loop;
+
+    -- 4. Decide about the key's job, if there is one. Keep it in a row of its own if it can stand
+    -- for pushes with another time. If it may be on its way, a patient claim waits or leaves it the
+    -- key.
     if v_old.digest is null then
         return null;
     elsif v_state = 'apart' or (v_state = 'missing' and v_old.due_at > v_due_at) then
@@ -115,7 +127,9 @@ begin
             return null;
         end if;
     end if;
-    update queen.job_keys k
+
+    -- 5. Point the key to the new job.
+    update queen.job_keys job_key
     set hash = p_hash,
         txn = p_txn,
         message_id = p_message_id,
@@ -123,7 +137,7 @@ begin
         due_at = p_due_at,
         awaited_since = v_awaited_since,
         generation = queen.generation_now_v1()
-    where k.digest = c_digest and k.generation = v_old.generation;
+    where job_key.digest = c_digest and job_key.generation = v_old.generation;
     return null;
 end
 $$;

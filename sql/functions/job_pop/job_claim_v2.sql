@@ -57,16 +57,20 @@ declare
     v_take_turns boolean := true; -- due rows and new jobs do
     v_full_ms int; -- until minPopWaitTime ends
 begin
+    -- 1. Lock the cursor. Give up if its epoch has changed since the caller read it.
     select *
     into v_cursor
-    from queen.log_consumers c
-    where c.partition_id = p_seen.partition_id and c.consumer_group = p_seen.consumer_group
-    order by c.generation desc
+    from queen.log_consumers consumer
+    where consumer.partition_id = p_seen.partition_id
+      and consumer.consumer_group = p_seen.consumer_group
+    order by consumer.generation desc
     limit 1
     for update;
     if v_cursor.epoch is distinct from p_seen.epoch then
         return;
     end if;
+
+    -- 2. Ask how many jobs the group's limits allow.
     if c_limited then
         v_admitted := queen.group_admit_v1(p_queue, v_cursor.consumer_group);
         v_room := least(v_admitted.places, v_admitted.messages);
@@ -77,6 +81,8 @@ begin
     v_now := clock_timestamp();
     p_start := greatest(p_start, v_cursor.committed + 1);
 
+    -- 3. Decide how many claims are kept for new jobs. They get some only if it is their turn,
+    -- minPopWaitTime has passed, and no unstarted job goes first.
     if p_queue.min_pop_wait_time > 0 and p_oldest > v_now - interval '1 hour' then
         v_full_ms := p_queue.min_pop_wait_time - 1000 * extract(epoch from v_now - p_oldest);
     end if;
@@ -90,6 +96,8 @@ begin
     then
         v_owed := least(greatest(p_last - p_start + 1, 0), cardinality(p_claims), v_room);
     end if;
+
+    -- 4. Give due rows to the other claims.
     if not p_due then
         v_cursor.passed_over := null;
     elsif v_owed < cardinality(p_claims) then
@@ -118,6 +126,7 @@ begin
         end loop;
     end if;
 
+    -- 5. Choose the width of each open claim. Hold a claim that minPopWaitTime lets wait for more.
     width := null;
     if p_oldest is null then
         v_open := '{}';
@@ -147,6 +156,7 @@ begin
         end if;
     end loop;
 
+    -- 6. Deal new jobs to the open claims. This also writes the cursor.
     p_pops.budgets := v_widths;
     attempt := 1;
     last_error := null;
@@ -163,12 +173,13 @@ begin
         if c_limited then
             v_ids := v_ids
                 || array(
-                    select queen.job_id_v1(v_cursor.partition_id, o)
-                    from generate_series("offset", "offset" + take - 1) as o
+                    select queen.job_id_v1(v_cursor.partition_id, job_offset)
+                    from generate_series("offset", "offset" + take - 1) as job_offset
                 );
         end if;
     end loop;
 
+    -- 7. If claims were kept for new jobs, give due rows to those that are still open.
     if p_due and v_owed > 0 and v_open <> '{}' then
         width := 1;
         for claim, "offset", lease_seconds, attempt, base_offset, take, created_at, blob,
@@ -184,6 +195,7 @@ begin
         end loop;
     end if;
 
+    -- 8. Charge the jobs to the group's limits.
     if c_limited then
         perform queen.group_charge_v1(p_queue, v_admitted.usage, v_ids, cardinality(v_ids));
     end if;

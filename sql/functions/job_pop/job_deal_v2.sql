@@ -40,7 +40,7 @@ set enable_sort = off
 as $$
 #variable_conflict use_column
 declare
-    c_id constant uuid := p_cursor.partition_id;
+    c_partition_id constant uuid := p_cursor.partition_id;
     c_bytes constant bigint := least(
         p_pops.most_bytes, p_pops.cut_bytes,
         (256 << 20) / greatest(cardinality(p_pops.budgets), 4));
@@ -60,45 +60,51 @@ declare
     v_run_takes int[];
     v_run_times timestamptz[];
 begin
+    -- 1. Add up how many jobs the claims take.
     foreach claim in array p_claims loop
         v_want := v_want + p_pops.budgets[claim];
     end loop;
     v_want := least(v_want, p_room);
 
+    -- 2. Deal the jobs.
     <<dealing>>
     while v_want > 0 loop
         v_held := null;
+        -- 2a. Read the segments of the wanted offsets, and the first such offset that has a row.
         for v_segment in
-            select s.base_offset, s.end_offset, s.created_at, s.blob,
-                   queen.log_segment_size_v1(s.blob) as size,
+            select segment.base_offset, segment.end_offset, segment.created_at, segment.blob,
+                   queen.log_segment_size_v1(segment.blob) as size,
                    (
-                       select j."offset"
-                       from queen.log_jobs j
-                       where j.group_id = p_group_id
-                         and j.partition_id = c_id
-                         and j."offset" between w.low and w.high
-                       order by j."offset"
+                       select job."offset"
+                       from queen.log_jobs job
+                       where job.group_id = p_group_id
+                         and job.partition_id = c_partition_id
+                         and job."offset" between wanted.low and wanted.high
+                       order by job."offset"
                        limit 1
                    ) as held,
-                   w.high
-            from (select v_next as low, v_next + v_want - 1 as high) as w, queen.log_segments s
-            where s.partition_id = c_id
-              and s.base_offset <= w.high
-              and s.end_offset >= w.low
-              and s.created_at <= p_due_upto
-              and s.base_offset >= coalesce(
+                   wanted.high
+            from (select v_next as low, v_next + v_want - 1 as high) as wanted,
+                 queen.log_segments segment
+            where segment.partition_id = c_partition_id
+              and segment.base_offset <= wanted.high
+              and segment.end_offset >= wanted.low
+              and segment.created_at <= p_due_upto
+              and segment.base_offset >= coalesce(
                   (
-                      select h.base_offset
-                      from queen.log_segments h
-                      where h.partition_id = c_id and h.base_offset <= w.low
-                      order by h.base_offset desc
+                      select head.base_offset
+                      from queen.log_segments head
+                      where head.partition_id = c_partition_id and head.base_offset <= wanted.low
+                      order by head.base_offset desc
                       limit 1
                   ),
-                  w.low)
-            order by s.base_offset
+                  wanted.low)
+            order by segment.base_offset
         loop
             v_held := v_segment.held;
             v_next := greatest(v_next, v_segment.base_offset);
+            -- 2b. Cut the segment into runs, up to that offset. A claim ends when its budget or its
+            -- bytes are used up.
             while v_next <= least(v_segment.end_offset, v_segment.high, v_held - 1) loop
                 claim := p_claims[v_turn];
                 exit dealing when claim is null;
@@ -129,6 +135,7 @@ begin
                         v_run_times := v_run_times || created_at;
                     end if;
                     if p_sized[claim] and v_dealt[claim] = 0 then
+                        -- the lease's leased_at, head, jobs and done
                         p_cursor.job_leases :=
                             p_cursor.job_leases || row(p_now, v_next, take, false)::queen.job_lease;
                     elsif p_sized[claim] then
@@ -150,51 +157,59 @@ begin
             exit when v_next >= v_held;
         end loop;
         exit when (v_next >= v_held) is not true;
-        v_next := greatest(v_next, queen.job_rows_end_v1(p_group_id, c_id, v_held));
+        -- 2c. Pass the jobs that have a row.
+        v_next := greatest(v_next, queen.job_rows_end_v1(p_group_id, c_partition_id, v_held));
     end loop;
 
+    -- 3. Insert a leased row for each job without autoAck, and move the cursor past all dealt jobs.
     with leased as (
         insert into queen.log_jobs (
             group_id, partition_id, "offset", due_at, leased_at, attempts, renews, alone, worker_id,
             hash, created_at)
-        select p_group_id, c_id, r.first + n, l.due_at, p_now, 1, l.renews,
-               v_dealt[r.claim] = 1,
-               l.worker, substr(l.hashes, 16 * n + 1, 16), r.created_at
-        from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes, v_run_times) as r (
+        select p_group_id, c_partition_id, run.first + in_run, lease.due_at, p_now, 1, lease.renews,
+               v_dealt[run.claim] = 1,
+               lease.worker,
+               substr(lease.hashes, 16 * in_run + 1, 16),
+               run.created_at
+        from unnest(v_run_claims, v_run_bases, v_run_offsets, v_run_takes, v_run_times) as run (
             claim, base, first, take, created_at)
         cross join lateral (
-            select queen.job_lease_end_at_v1(p_now, s.seconds, p_sized[r.claim]) as due_at,
-                   case when p_sized[r.claim] and v_dealt[r.claim] > 1 then s.seconds end as renews,
-                   p_pops.workers[r.claim] as worker,
+            select queen.job_lease_end_at_v1(p_now, duration.seconds, p_sized[run.claim]) as due_at,
+                   case
+                       when p_sized[run.claim] and v_dealt[run.claim] > 1 then duration.seconds
+                   end as renews,
+                   p_pops.workers[run.claim] as worker,
                    (
-                       select substr(t.hashes, 16 * (r.first - r.base)::int + 1, 16 * r.take)
-                       from queen.log_txns t
-                       where t.partition_id = c_id and t.base_offset = r.base
+                       select substr(
+                           txns.hashes, 16 * (run.first - run.base)::int + 1, 16 * run.take)
+                       from queen.log_txns txns
+                       where txns.partition_id = c_partition_id and txns.base_offset = run.base
                    ) as hashes
             from (
-                select queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[r.claim]) as seconds
-            ) as s
+                select queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[run.claim]) as seconds
+            ) as duration
             offset 0
-        ) as l
-        cross join lateral generate_series(0, r.take - 1) as n
+        ) as lease
+        cross join lateral generate_series(0, run.take - 1) as in_run
     )
-    update queen.log_consumers c
+    update queen.log_consumers consumer
     set committed = v_next - 1,
-        total_consumed = c.total_consumed + v_total,
+        total_consumed = consumer.total_consumed + v_total,
         released_at = case when v_total > 0 then p_now else p_cursor.released_at end,
         passed_over = p_cursor.passed_over,
         job_leases = queen.job_leases_kept_v1(p_cursor.job_leases),
         jobs_floor = coalesce(
             (
-                select j.due_at
-                from queen.jobs_open_v1(p_group_id, c_id, p_cursor.jobs_floor, p_now) as j
+                select job.due_at
+                from queen.jobs_open_v1(
+                    p_group_id, c_partition_id, p_cursor.jobs_floor, p_now) as job
                 limit 1
             ),
             p_now),
         last_change = c_change,
-        generation = queen.cursor_generation_v1(row(c.*), c_change)
-    where c.partition_id = c_id
-      and c.consumer_group = p_cursor.consumer_group
-      and c.generation = p_cursor.generation;
+        generation = queen.cursor_generation_v1(row(consumer.*), c_change)
+    where consumer.partition_id = c_partition_id
+      and consumer.consumer_group = p_cursor.consumer_group
+      and consumer.generation = p_cursor.generation;
 end
 $$;

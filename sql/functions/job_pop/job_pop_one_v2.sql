@@ -2,9 +2,9 @@
 -- for one claim.
 --
 -- Parameters: p_pops  without autoAck. Only a call's single claim may take more than one job, or
---                 leave its size to autopilot.
---                     It is served if nothing is to be chosen: it has its own size and no row is
---             due, or at most one job is new and no row is due that it would take in a batch.
+--                 leave its size to autopilot. It is served if nothing is to be chosen: it has its
+--                 own size and no row is due, or at most one job is new and no row is due that it
+--                 would take in a batch.
 -- Returns:    as log_pop_multi_v1, the rows of the first claims. The caller serves the others. It
 --             reports no sizes.
 --             Neighbours mostly share a segment, so blob is NULL if it is that of the row before.
@@ -46,48 +46,54 @@ declare
     v_ids uuid[]; -- of the jobs that count for a limit; NULL = there is none
     v_take_turns boolean := true; -- as in job_claim_v2
 begin
-    select q, g.id as group_id, p.last_offset, d.due, k as cursor
+    -- 1. Lock the cursor, if it has something to claim and the call qualifies for this shortcut.
+    select queue, log_group.id as group_id, job_partition.last_offset, due_row.due, locked as cursor
     into v_seen
-    from queen.queues q
-    cross join lateral queen.group_metadata_v1(q.id, p_group) as m
-    cross join lateral queen.log_group_v1(q.id, p_group) as g
-    cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as n
-    cross join lateral queen.log_partition_v1(n.id) as p
-    cross join lateral queen.log_cursor_v1(n.id, p_group) as c
+    from queen.queues queue
+    cross join lateral queen.group_metadata_v1(queue.id, p_group) as subscription
+    cross join lateral queen.log_group_v1(queue.id, p_group) as log_group
+    cross join lateral queen.log_catalog_named_v1(
+        queue.id, queen.job_partition_name_v1()) as catalog
+    cross join lateral queen.log_partition_v1(catalog.id) as job_partition
+    cross join lateral queen.log_cursor_v1(catalog.id, p_group) as consumer
     left join lateral (
         select true as due
-        from queen.jobs_open_v1(g.id, n.id, c.jobs_floor, v_now)
+        from queen.jobs_open_v1(log_group.id, catalog.id, consumer.jobs_floor, v_now)
         limit 1
-    ) as d on true
+    ) as due_row on true
     cross join lateral (
-        select x.*
-        from queen.log_consumers x
-        where x.partition_id = n.id
-          and x.consumer_group = p_group
-          and (c.committed < p.last_offset or d.due)
-          and c.epoch >= g.id
-          and queen.job_partition_is_v1(n.id)
-          and queen.claim_is_undelayed_v1(row(q.*), row(m.*))
-          and not g.seeding
-          and not queen.job_group_is_ordered_v1(p_group, g.keeps_state)
-          and (p.last_offset <= c.committed + 1
-               or not c_sized and (d.due and c_width > 1) is not true)
-          and (d.due and p_pops.retry_widths[1] > 1) is not true
+        select candidate.*
+        from queen.log_consumers candidate
+        where candidate.partition_id = catalog.id
+          and candidate.consumer_group = p_group
+          and (consumer.committed < job_partition.last_offset or due_row.due)
+          and consumer.epoch >= log_group.id
+          and queen.job_partition_is_v1(catalog.id)
+          and queen.claim_is_undelayed_v1(row(queue.*), row(subscription.*))
+          and not log_group.seeding
+          and not queen.job_group_is_ordered_v1(p_group, log_group.keeps_state)
+          and (job_partition.last_offset <= consumer.committed + 1
+               or not c_sized and (due_row.due and c_width > 1) is not true)
+          and (due_row.due and p_pops.retry_widths[1] > 1) is not true
           and not exists (
               select
-              from queen.log_listed_v1(q.id, g.id) as l
-              where l.partition_id <> n.id
+              from queen.log_listed_v1(queue.id, log_group.id) as listed
+              where listed.partition_id <> catalog.id
           )
-        order by x.generation desc
+        order by candidate.generation desc
         limit 1
         for update
-    ) as k
-    where q.name = p_queue and k.epoch = c.epoch and k.committed + 1 >= p.log_start;
+    ) as locked
+    where queue.name = p_queue
+      and locked.epoch = consumer.epoch
+      and locked.committed + 1 >= job_partition.log_start;
     if not found then
         return;
     end if;
-    v_queue := v_seen.q;
+    v_queue := v_seen.queue;
     v_cursor := v_seen.cursor;
+
+    -- 2. Serve nothing unless the group's limits have room for all claims.
     if queen.claim_is_restricted_v1(v_queue, p_group) then
         v_admitted := queen.group_admit_v1(v_queue, p_group);
         if least(v_admitted.places, v_admitted.messages)
@@ -101,6 +107,7 @@ begin
     end if;
     v_now := clock_timestamp();
 
+    -- 3. Serve due rows first, unless it is the turn of new jobs.
     if v_seen.due and v_cursor.committed < v_seen.last_offset then
         v_take_turns := queen.jobs_unstarted_at_v1(v_cursor, v_seen.group_id, v_now) is null;
     end if;
@@ -116,11 +123,14 @@ begin
         p_pops.retry_widths := null;
         v_out.queue := p_queue;
         v_out.partition := 'Default';
-        select false, false, false,
-               case when v_cursor.committed < v_seen.last_offset then 0 else w.ms end
+        select false as conflation,
+               false as held,
+               false as blocked,
+               case when v_cursor.committed < v_seen.last_offset then 0 else next_due.ms end
         into v_out.conflation, v_out.held, v_out.blocked, v_out.retry_after_ms
         from queen.job_wait_ms_v1(
-            v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 1) as w;
+            v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now,
+            p_skip => 1) as next_due;
         for v_out.claim, v_out.batch_end, v_out.lease_seconds, v_out.attempt, v_out.base_offset,
             v_out.take, v_out.created_at, v_out.blob, v_out.last_error in
             select *
@@ -148,126 +158,156 @@ begin
         end loop;
     end if;
 
+    -- 4. Deal new jobs to the remaining claims.
     v_first := v_cursor.committed + 1;
     v_last := least(
         v_cursor.committed + c_width * (cardinality(p_pops.workers) - v_served),
         v_seen.last_offset);
     return query
+    -- 4a. Read their segments and hashes.
     with stored as materialized (
-        select s.base_offset, s.created_at, s.blob, r.first, r.last,
+        select segment.base_offset, segment.created_at, segment.blob, span.first, span.last,
                queen.log_answer_size_v1(
-                   queen.log_segment_size_v1(s.blob),
-                   least(c_width, r.last - r.first + 1)) as bytes,
+                   queen.log_segment_size_v1(segment.blob),
+                   least(c_width, span.last - span.first + 1)) as bytes,
                (
                    select substr(
-                       t.hashes, 16 * (r.first - s.base_offset)::int + 1,
-                       16 * (r.last - r.first + 1)::int)
-                   from queen.log_txns t
-                   where t.partition_id = s.partition_id and t.base_offset = s.base_offset
+                       txns.hashes,
+                       16 * (span.first - segment.base_offset)::int + 1,
+                       16 * (span.last - span.first + 1)::int)
+                   from queen.log_txns txns
+                   where txns.partition_id = segment.partition_id
+                     and txns.base_offset = segment.base_offset
                ) as hashes
-        from queen.log_segments s,
+        from queen.log_segments segment,
              lateral (
-                 select greatest(s.base_offset, v_first) as first,
-                        least(s.end_offset, v_last) as last
-             ) as r
-        where s.partition_id = v_cursor.partition_id
+                 select greatest(segment.base_offset, v_first) as first,
+                        least(segment.end_offset, v_last) as last
+             ) as span
+        where segment.partition_id = v_cursor.partition_id
           and v_first <= v_last
-          and s.end_offset >= v_first
-          and s.base_offset <= v_last
-          and s.base_offset >= (
-              select h.base_offset
-              from queen.log_segments h
-              where h.partition_id = v_cursor.partition_id and h.base_offset <= v_first
-              order by h.base_offset desc
+          and segment.end_offset >= v_first
+          and segment.base_offset <= v_last
+          and segment.base_offset >= (
+              select head.base_offset
+              from queen.log_segments head
+              where head.partition_id = v_cursor.partition_id and head.base_offset <= v_first
+              order by head.base_offset desc
               limit 1
           )
-    ), moved as (
-        update queen.log_consumers c
-        set committed = c.committed + w.jobs,
-            total_consumed = c.total_consumed + w.jobs,
-            released_at = case when w.jobs > 0 then v_now else v_cursor.released_at end,
+    ),
+    -- 4b. Write the cursor. It passes the new jobs only if all are stored, fit and have no row.
+    moved as (
+        update queen.log_consumers consumer
+        set committed = consumer.committed + advance.jobs,
+            total_consumed = consumer.total_consumed + advance.jobs,
+            released_at = case when advance.jobs > 0 then v_now else v_cursor.released_at end,
             passed_over = case when v_seen.due then v_cursor.passed_over end,
             jobs_floor = coalesce(
                 (
-                    select j.due_at
+                    select job.due_at
                     from queen.jobs_open_v1(
-                        v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as j
+                        v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now) as job
                     limit 1
                 ),
                 v_now),
             job_leases = case
-                when c_sized and w.jobs > 0
+                when c_sized and advance.jobs > 0
                     then queen.job_leases_add_v1(v_cursor, v_seen.group_id, v_now)
-                else c.job_leases
+                else consumer.job_leases
             end,
-            last_change = w.change,
-            generation = queen.cursor_generation_v1(row(c.*), w.change)
+            last_change = advance.change,
+            generation = queen.cursor_generation_v1(row(consumer.*), advance.change)
         from (
             select case
-                       when sum((s.last - s.first + 1)::int) = v_last - v_first + 1
-                           and case when c_width = 1 then max(s.bytes) else sum(s.bytes) end
-                               <= p_pops.most_bytes
+                       when sum((stored.last - stored.first + 1)::int) = v_last - v_first + 1
+                           and case
+                               when c_width = 1 then max(stored.bytes)
+                               else sum(stored.bytes)
+                           end <= p_pops.most_bytes
                            and not exists (
                                select
-                               from queen.log_jobs j
-                               where j.group_id = v_seen.group_id
-                                 and j.partition_id = v_cursor.partition_id
-                                 and j."offset" between v_first and v_last
+                               from queen.log_jobs job
+                               where job.group_id = v_seen.group_id
+                                 and job.partition_id = v_cursor.partition_id
+                                 and job."offset" between v_first and v_last
                            )
                            then v_last - v_first + 1
                        else 0
                    end as jobs,
                    nextval('queen.log_cursor_changes') as change
-            from stored s
-        ) as w
-        where c.partition_id = v_cursor.partition_id
-          and c.consumer_group = p_group
-          and c.generation = v_cursor.generation
-        returning w.jobs
-    ), dealt as materialized (
-        select n.claim, o, s.base_offset, s.created_at,
-               case when o = s.first then s.blob end as blob,
-               case when c_width = 1 then o when o = s.first then s.last end as run_end,
-               substr(s.hashes, 16 * (o - s.first)::int + 1, 16) as hash,
-               queen.lease_seconds_v1(v_queue, p_pops.lease_seconds[n.claim]) as seconds
-        from stored s,
-             generate_series(s.first, s.last) as o,
-             lateral (select v_served + (o - v_first)::int / c_width + 1 as claim) as n
-        where (select m.jobs > 0 from moved m)
-    ), leased as (
+            from stored
+        ) as advance
+        where consumer.partition_id = v_cursor.partition_id
+          and consumer.consumer_group = p_group
+          and consumer.generation = v_cursor.generation
+        returning advance.jobs
+    ),
+    -- 4c. If it has passed them, assign each job to a claim.
+    dealt as materialized (
+        select taker.claim, job_offset, stored.base_offset, stored.created_at,
+               case when job_offset = stored.first then stored.blob end as blob,
+               case
+                   when c_width = 1 then job_offset
+                   when job_offset = stored.first then stored.last
+               end as run_end,
+               substr(stored.hashes, 16 * (job_offset - stored.first)::int + 1, 16) as hash,
+               queen.lease_seconds_v1(v_queue, p_pops.lease_seconds[taker.claim]) as seconds
+        from stored,
+             generate_series(stored.first, stored.last) as job_offset,
+             lateral (select v_served + (job_offset - v_first)::int / c_width + 1 as claim) as taker
+        where (select moved.jobs > 0 from moved)
+    ),
+    -- 4d. Insert a leased row for each job.
+    leased as (
         insert into queen.log_jobs (
             group_id, partition_id, "offset", due_at, leased_at, attempts, alone, worker_id, hash,
             created_at)
-        select v_seen.group_id, v_cursor.partition_id, d.o,
-               queen.job_lease_end_at_v1(v_now, d.seconds, c_sized),
+        select v_seen.group_id, v_cursor.partition_id, dealt.job_offset,
+               queen.job_lease_end_at_v1(v_now, dealt.seconds, c_sized),
                v_now, 1,
                c_width = 1 or v_first = v_last,
-               p_pops.workers[d.claim], d.hash, d.created_at
-        from dealt d
+               p_pops.workers[dealt.claim], dealt.hash, dealt.created_at
+        from dealt
     )
-    select d.claim, p_queue,
-           queen.job_id_v1(v_cursor.partition_id, d.o),
-           'Default', d.run_end, d.seconds, 1, d.base_offset, (d.o - d.base_offset)::int,
-           (d.run_end - d.o + 1)::int, d.created_at, d.blob,
+    -- 4e. Return a row for each run of consecutive jobs.
+    select dealt.claim, p_queue,
+           queen.job_id_v1(v_cursor.partition_id, dealt.job_offset),
+           'Default' as partition,
+           dealt.run_end, dealt.seconds,
+           1 as attempt,
+           dealt.base_offset,
+           (dealt.job_offset - dealt.base_offset)::int as start_idx,
+           (dealt.run_end - dealt.job_offset + 1)::int as take,
+           dealt.created_at, dealt.blob,
            (
-               select case when v_last < v_seen.last_offset then 0 else w.ms end
+               select case when v_last < v_seen.last_offset then 0 else next_due.ms end
                from queen.job_wait_ms_v1(
-                   v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now, 0) as w
-           ),
-           false, null::int, false, null::int, null::int, false, null::text
-    from dealt d
-    where d.run_end is not null;
+                   v_seen.group_id, v_cursor.partition_id, v_cursor.jobs_floor, v_now,
+                   p_skip => 0) as next_due
+           ) as retry_after_ms,
+           false as conflation,
+           null::int as conflated,
+           false as held,
+           null::int as auto_partitions,
+           null::int as auto_batch,
+           false as blocked,
+           null::text as last_error
+    from dealt
+    where dealt.run_end is not null;
+
+    -- 5. Charge the jobs to the group's limits.
     if v_ids is not null then
         if found then
-            for n in 0 .. v_last - v_first loop
-                v_ids := v_ids || queen.job_id_v1(v_cursor.partition_id, v_first + n);
+            for i in 0 .. v_last - v_first loop
+                v_ids := v_ids || queen.job_id_v1(v_cursor.partition_id, v_first + i);
             end loop;
         end if;
         perform queen.group_charge_v1(v_queue, v_admitted.usage, v_ids, cardinality(v_ids));
     end if;
 exception when lock_not_available then
-    if v_served > 0
-    then -- their rows are returned already
+    if v_served > 0 then
+        -- their rows are returned already
         raise;
     end if;
 end

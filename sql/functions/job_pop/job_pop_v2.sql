@@ -36,69 +36,75 @@ declare
     v_run record;
     v_out queen.pop_result;
     v_open int[] := p_claims; -- those without a row so far
-    v_at timestamptz;
+    v_claimable_at timestamptz;
     v_again_ms int;
 begin
-    select q,
-           g.id as group_id,
-           p.last_offset,
-           row(c.*)::queen.log_consumers as cursor,
-           w.start,
-           case when hold.delayed_until is null then h.created_at end as oldest,
+    -- 1. Read the partition and the cursor without a lock. Stop if it is not this partition's turn.
+    select queue,
+           log_group.id as group_id,
+           job_partition.last_offset,
+           row(consumer.*)::queen.log_consumers as cursor,
+           stored.start,
+           case when hold.delayed_until is null then head.created_at end as oldest,
            hold.due_upto,
-           queen.jobs_are_due_v1(g.id, p.id, c.jobs_floor, v_now) is true as due,
-           queen.claim_is_restricted_v1(row(q.*), p_group) as restricted,
+           queen.jobs_are_due_v1(
+               log_group.id, job_partition.id, consumer.jobs_floor, v_now) is true as due,
+           queen.claim_is_restricted_v1(row(queue.*), p_group) as restricted,
            p_has_turn
-           or g.seeding
+           or log_group.seeding
            or (
                select true
-               from queen.log_listed_v1(q.id, g.id) as l
-               where l.partition_id <> p.id
+               from queen.log_listed_v1(queue.id, log_group.id) as listed
+               where listed.partition_id <> job_partition.id
                limit 1
            ) is true as contested
     into v_seen
-    from queen.log_partition_v1(p_partition_id) as p
-    join queen.queues q on q.id = p.queue_id
-    cross join lateral queen.log_group_v1(q.id, p_group) as g
-    join queen.log_cursor_v1(p_partition_id, p_group) as c
-        on c.epoch >= g.id and g.keeps_state is null
+    from queen.log_partition_v1(p_partition_id) as job_partition
+    join queen.queues queue on queue.id = job_partition.queue_id
+    cross join lateral queen.log_group_v1(queue.id, p_group) as log_group
+    join queen.log_cursor_v1(p_partition_id, p_group) as consumer
+        on consumer.epoch >= log_group.id and log_group.keeps_state is null
     cross join lateral (
         select greatest(
-            p.log_start,
+            job_partition.log_start,
             case
-                when q.cleared_before is not null then queen.log_cleared_upto_v1(p.id) + 1
+                when queue.cleared_before is not null
+                    then queen.log_cleared_upto_v1(job_partition.id) + 1
             end) as start
-    ) as w
+    ) as stored
     left join lateral (
-        select x.created_at
-        from queen.log_segments x
-        where greatest(c.committed + 1, w.start) <= p.last_offset
-          and x.partition_id = p.id
-          and x.base_offset <= greatest(c.committed + 1, w.start)
-        order by x.base_offset desc
+        select segment.created_at
+        from queen.log_segments segment
+        where greatest(consumer.committed + 1, stored.start) <= job_partition.last_offset
+          and segment.partition_id = job_partition.id
+          and segment.base_offset <= greatest(consumer.committed + 1, stored.start)
+        order by segment.base_offset desc
         limit 1
-    ) as h on true
+    ) as head on true
     cross join lateral queen.claim_hold_v1(
-        row(c.*), v_now, row(q.*), p.last_offset - c.committed, h.created_at) as hold;
+        row(consumer.*), v_now, row(queue.*),
+        job_partition.last_offset - consumer.committed,
+        head.created_at) as hold;
     if not found then
         return;
     elsif (v_seen.contested or v_seen.restricted) and not p_has_turn and not p_named then
-        if queen.job_turn_v1(array[(v_seen.q).id], p_partition, p_group) is null then
+        if queen.job_turn_v1(array[(v_seen.queue).id], p_partition, p_group) is null then
             return;
         end if;
     end if;
-    v_out.queue := (v_seen.q).name;
+    v_out.queue := (v_seen.queue).name;
     v_out.partition := 'Default';
     v_out.conflation := false;
     v_out.held := false;
     v_out.blocked := false;
 
+    -- 2. If a job is new or due, lock the cursor and serve the claims.
     if v_seen.oldest is not null or v_seen.due then
         begin
             for v_run in
                 select *
                 from queen.job_claim_v2(
-                    v_seen.q, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
+                    v_seen.queue, v_seen.cursor, v_seen.group_id, v_seen.start, v_seen.last_offset,
                     v_seen.oldest, v_seen.due_upto, v_seen.due, p_claims, p_pops)
             loop
                 v_out.claim := v_run.claim;
@@ -109,15 +115,16 @@ begin
                 v_out.take := case when not v_out.held then v_run.take end;
                 v_out.batch_end := v_run."offset" + greatest(v_out.take, 1) - 1;
                 v_out.retry_after_ms := coalesce(v_run.hold_ms, 0);
+                -- With no new job left to hand out, say when the next one can be claimed.
                 if v_out.take > 0
                     and (p_named or not v_seen.contested)
                     and (v_out.batch_end >= v_seen.last_offset or v_seen.oldest is null)
                 then
                     v_now := clock_timestamp();
-                    v_at := coalesce(
-                        v_at, queen.job_claimable_at_v1(p_partition_id, p_group, v_now));
+                    v_claimable_at := coalesce(
+                        v_claimable_at, queen.job_claimable_at_v1(p_partition_id, p_group, v_now));
                     v_out.retry_after_ms := greatest(
-                        ceil(1000 * extract(epoch from v_at - v_now)), 0);
+                        ceil(1000 * extract(epoch from v_claimable_at - v_now)), 0);
                 end if;
                 v_out.lease_seconds := v_run.lease_seconds;
                 v_out.attempt := v_run.attempt;
@@ -141,13 +148,15 @@ begin
         return;
     end if;
 
+    -- 3. Tell the claims that got nothing when to come again.
     if v_again_ms is null then
         v_now := clock_timestamp();
-        v_at := queen.job_claimable_at_v1(p_partition_id, p_group, v_now);
+        v_claimable_at := queen.job_claimable_at_v1(p_partition_id, p_group, v_now);
         v_again_ms := case
-            when v_at is not null
+            when v_claimable_at is not null
                 then least(
-                    greatest(ceil(1000 * extract(epoch from v_at - v_now)), c_soon), 2147483647)
+                    greatest(ceil(1000 * extract(epoch from v_claimable_at - v_now)), c_soon),
+                    2147483647)
         end;
     end if;
     v_out.partition_id := null;

@@ -4,10 +4,9 @@
 --                 number
 -- Returns:    as log_pop_serve_v1. last_error is '' if there is none.
 -- Algorithm:  a row that still carries a lease has expired, which counts for maxDeliveries only if
---             the lease held nothing else.
---             So a row with an expiry shares no lease. Each row brings a whole segment, which the
---             worker unpacks again, so a batch also ends at 4 MiB of those. A row whose message is
---             gone is deleted, and takes no claim.
+--             the lease held nothing else. So a row with an expiry shares no lease.
+--             Each row brings a whole segment, which the worker unpacks again, so a batch also ends
+--             at 4 MiB of those. A row whose message is gone is deleted, and takes no claim.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1
 -- Locks:      log_jobs FOR UPDATE SKIP LOCKED; the caller holds the cursor
@@ -36,13 +35,14 @@ set enable_sort = off
 as $$
 #variable_conflict use_column
 declare
-    c_id constant uuid := p_cursor.partition_id;
-    c_max constant int := nullif(
+    c_partition_id constant uuid := p_cursor.partition_id;
+    c_max_deliveries constant int := nullif(
         coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
     c_cleared constant bigint := case
-        when p_queue.cleared_before is not null then queen.log_cleared_upto_v1(c_id)
+        when p_queue.cleared_before is not null then queen.log_cleared_upto_v1(c_partition_id)
     end;
     c_bytes constant int := least(p_pops.most_bytes, 4 << 20);
+    c_exhausted constant int := 0; -- as take: the row is leased only to become a dead letter
     v_want int := 0;
     v_turn int := 0; -- place in p_claims
     v_left int := 0; -- rows that this claim still takes
@@ -53,40 +53,48 @@ declare
     v_claims int[];
     v_gone tid[];
 begin
+    -- 1. Add up how many rows the claims take.
     foreach claim in array p_claims loop
         v_want := v_want + coalesce(p_pops.retry_widths[claim], 1);
     end loop;
+
+    -- 2. Lock the oldest due rows, read their segments, and deal them to the claims.
     for v_row in
-        select d.place, d."offset", d.attempts, d.expiries, d.suspect, d.expired, d.last_error,
-               coalesce(s.base_offset, d."offset") as base_offset,
-               coalesce(d.created_at, s.created_at) as created_at,
-               coalesce(d.blob, s.blob) as blob,
+        select due.place, due."offset", due.attempts, due.expiries, due.suspect, due.expired,
+               due.last_error,
+               coalesce(segment.base_offset, due."offset") as base_offset,
+               coalesce(due.created_at, segment.created_at) as created_at,
+               coalesce(due.blob, segment.blob) as blob,
                queen.log_answer_size_v1(
-                   queen.log_segment_size_v1(coalesce(d.blob, s.blob)), 1) as answer
+                   queen.log_segment_size_v1(coalesce(due.blob, segment.blob)), 1) as answer
         from (
-            select x.ctid as place,
-                   x."offset", x.attempts, x.last_error, x.created_at, x.blob,
-                   case when x.leased_at is not null then x end as expired,
-                   queen.job_expiries_v1(row(x.*), p_now) as expiries,
-                   x.leased_at is not null or x.expiries > 0 as suspect
-            from queen.log_jobs x
-            where x.group_id = p_group_id
-              and x.partition_id = c_id
-              and x.due_at >= p_cursor.jobs_floor
-              and x.due_at < p_now
-            order by x.due_at, x."offset"
+            select job.ctid as place,
+                   job."offset", job.attempts, job.last_error, job.created_at, job.blob,
+                   case when job.leased_at is not null then job end as expired,
+                   queen.job_expiries_v1(row(job.*), p_now) as expiries,
+                   job.leased_at is not null or job.expiries > 0 as suspect
+            from queen.log_jobs job
+            where job.group_id = p_group_id
+              and job.partition_id = c_partition_id
+              and job.due_at >= p_cursor.jobs_floor
+              and job.due_at < p_now
+            order by job.due_at, job."offset"
             limit least(v_want, p_room)
             for update skip locked
-        ) as d
+        ) as due
         left join lateral (
-            select x.base_offset, x.created_at, x.blob
-            from queen.log_segments x
-            where d.blob is null and x.partition_id = c_id and x.base_offset <= d."offset"
-            order by x.base_offset desc
+            select stored.base_offset, stored.created_at, stored.blob
+            from queen.log_segments stored
+            where due.blob is null
+              and stored.partition_id = c_partition_id
+              and stored.base_offset <= due."offset"
+            order by stored.base_offset desc
             limit 1
-        ) as s
-            on (d."offset" <= c_cleared) is not true
+        ) as segment
+            on (due."offset" <= c_cleared) is not true
     loop
+        -- 2a. Skip a row whose message is gone. Go on to the next claim if this one is full, or if
+        -- the row must have a lease of its own.
         if v_row.answer is null then
             v_gone := v_gone || v_row.place;
             continue;
@@ -104,9 +112,11 @@ begin
         v_left := v_left - 1;
         v_bytes := v_bytes + v_row.answer;
         v_dealt[claim] := v_dealt[claim] + 1;
+        -- 2b. Decide what becomes of the row. A negative take is the size of an answer that is too
+        -- large, and leaves the row as it is.
         take := case
             when v_row.answer > p_pops.most_bytes then -v_row.answer
-            when v_row.expiries >= c_max and not p_pops.auto_ack[claim] then 0
+            when v_row.expiries >= c_max_deliveries and not p_pops.auto_ack[claim] then c_exhausted
             else 1
         end;
         if take >= 0 and (v_row.expired).leased_at is not null then
@@ -118,6 +128,7 @@ begin
         elsif take > 0 and queen.log_auto_ack_check_v1(v_row.blob) then
             v_gone := v_gone || v_row.place;
         end if;
+        -- 2c. Return it.
         "offset" := v_row."offset";
         lease_seconds := queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[claim]);
         attempt := v_row.attempts + 1;
@@ -128,20 +139,24 @@ begin
         return next;
     end loop;
 
+    -- 3. Delete the rows that autoAck has completed, or whose message is gone.
     if v_gone is not null then
-        delete from queen.log_jobs j where j.ctid = any (v_gone);
+        delete from queen.log_jobs job where job.ctid = any (v_gone);
     end if;
-    update queen.log_jobs j
+
+    -- 4. Lease the other rows that were dealt.
+    update queen.log_jobs job
     set due_at = p_now
-            + make_interval(secs => queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[u.claim])),
+            + make_interval(
+                secs => queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[dealt.claim])),
         leased_at = p_now,
-        worker_id = p_pops.workers[u.claim],
-        attempts = j.attempts + 1,
-        expiries = queen.job_expiries_v1(row(j.*), p_now),
+        worker_id = p_pops.workers[dealt.claim],
+        attempts = job.attempts + 1,
+        expiries = queen.job_expiries_v1(row(job.*), p_now),
         renews = null,
-        alone = v_dealt[u.claim] = 1,
+        alone = v_dealt[dealt.claim] = 1,
         progress = null
-    from unnest(v_places, v_claims) as u (place, claim)
-    where j.ctid = u.place;
+    from unnest(v_places, v_claims) as dealt (place, claim)
+    where job.ctid = dealt.place;
 end
 $$;
