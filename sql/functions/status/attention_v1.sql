@@ -23,202 +23,240 @@ declare
     c_sampled_rows constant int := 100; -- of a group's failing jobs
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
     c_urgency constant text[] :=
-        '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer,
-                                   expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting}';
+        '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, '
+        'flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, '
+        'schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, '
+        'dead_letters, retries_waiting}';
 begin
     return (
-        with mine as materialized (
-            select q.* from queen.queues q where queen.scope_has_v1(q.name)
-        ), cursors as (
-            select q.name, c.consumer_group, c.oldest, c.retrying,
+        -- 1. Take the queues that the caller may see.
+        with own_queues as materialized (
+            select queues.* from queen.queues where queen.scope_has_v1(queues.name)
+        ),
+        -- 2. Judge each cursor with pending messages, unless its queue is paused.
+        cursors as (
+            select queue.name, consumer.consumer_group, consumer.oldest, consumer.retrying,
                    case
-                       when c.room = 'group_paused' or x.crashing then c.pending
-                       else coalesce(nullif(c.crashing_rows, 0), nullif(c.slow_rows, 0), c.pending)
+                       when consumer.room = 'group_paused' or expiring.crashing
+                           then consumer.pending
+                       else coalesce(
+                           nullif(consumer.crashing_rows, 0), nullif(consumer.slow_rows, 0),
+                           consumer.pending)
                    end as pending,
                    case
-                       when c.consumer_group = any (q.paused_groups) then 'group_paused'
-                       when x.crashing
-                           and queen.why_duplicate_step_v1(c.batch_end, c.expiries, c.last_error)
+                       when consumer.consumer_group = any (queue.paused_groups) then 'group_paused'
+                       when expiring.crashing
+                           and queen.why_duplicate_step_v1(
+                               consumer.batch_end, consumer.expiries, consumer.last_error)
                            then 'duplicate_step'
-                       when c.crashing_rows > 0
+                       when consumer.crashing_rows > 0
                            and (
                                select bool_and(
                                    queen.why_duplicate_step_v1(
-                                       r.batch_end, r.expiries, r.last_error))
+                                       job.batch_end, job.expiries, job.last_error))
                                from queen.why_rows_v1(
-                                   c.group_id, c.partition_id, c.jobs_floor, c_now, null,
-                                   c_sampled_rows) as r
-                               where r.batch_end is not null and r.expiries > 1
+                                   consumer.group_id, consumer.partition_id, consumer.jobs_floor,
+                                   c_now, p_offset => null, p_limit => c_sampled_rows) as job
+                               where job.batch_end is not null and job.expiries > 1
                            )
                            then 'duplicate_step'
-                       when x.crashing or c.crashing_rows > 0 then 'crash_loop'
-                       when x.slow or c.slow_rows > 0 then 'slow_consumer'
-                       when c.rows_ready_at < t.late
-                           or c.head_at < t.late
+                       when expiring.crashing or consumer.crashing_rows > 0 then 'crash_loop'
+                       when expiring.slow or consumer.slow_rows > 0 then 'slow_consumer'
+                       when consumer.rows_ready_at < patience.late
+                           or consumer.head_at < patience.late
                            and (
-                               select h.delayed_until is null
-                               from queen.claim_hold_v1(null, t.late, q, c.unread, c.head_at) as h
+                               select hold.delayed_until is null
+                               from queen.claim_hold_v1(
+                                   p_cursor => null, p_now => patience.late, p_queue => queue,
+                                   p_pending => consumer.unread,
+                                   p_oldest => consumer.head_at) as hold
                            )
                            then 'lagging'
                    end as state
-            from mine q
-            cross join lateral (select c_now - queen.queue_patience_v1(q) as late offset 0) as t
+            from own_queues as queue
+            cross join lateral (
+                select c_now - queen.queue_patience_v1(queue) as late offset 0
+            ) as patience
             cross join lateral (
                 select *
-                from queen.why_cursors_v2(q.id, c_now)
-                where q.paused is not true and exists (select from queen.log_listed_v1(q.id, 0))
+                from queen.why_cursors_v2(queue.id, c_now)
+                where queue.paused is not true
+                  and exists (select from queen.log_listed_v1(queue.id, 0))
                 offset 0
-            ) as c
+            ) as consumer
             cross join lateral queen.why_crash_loop_v1(
-                c.batch_end, c.expiries, c.expiries_since_late_ack, c.isolating) as x
-            where c.pending > 0
-        ), blocked as materialized (
-            select q.name, b.*
-            from mine q, queen.flows_blocked_v1(q.name) as b
+                consumer.batch_end, consumer.expiries, consumer.expiries_since_late_ack,
+                consumer.isolating) as expiring
+            where consumer.pending > 0
+        ),
+        -- 3. Find the blocked flows. The queues are searched only if some flow job has failed.
+        blocked as materialized (
+            select queue.name, flows.*
+            from own_queues as queue, queen.flows_blocked_v1(queue.name) as flows
             where exists (
-                      select
-                      from queen.flow_jobs f
-                      where f.state = 'failed' and f.ended_at is not null
-                  )
-        ), findings (state, queue, consumer_group, count, since) as materialized (
-            select v.state, null, null, null::numeric, null::timestamptz
-            from queen.maintenance_get_v1() as m,
+                select
+                from queen.flow_jobs
+                where flow_jobs.state = 'failed' and flow_jobs.ended_at is not null
+            )
+        ),
+        -- 4. Collect the findings.
+        findings (state, queue, consumer_group, count, since) as materialized (
+            -- 4a. Those of the whole broker.
+            select switch.state, null as queue, null as consumer_group, null::numeric as count,
+                   null::timestamptz as since
+            from queen.maintenance_get_v1() as maintenance,
                  lateral (
-                     values ('pop_maintenance', m.pop), ('push_maintenance', m.push)
-                 ) as v (state, is_on)
-            where v.is_on
+                     values ('pop_maintenance', maintenance.pop),
+                            ('push_maintenance', maintenance.push)
+                 ) as switch (state, is_on)
+            where switch.is_on
             union all
-            select 'defaults_differ', null, null, count(*), null
-            from queen.host_defaults_differing_v1(null)
+            select 'defaults_differ', null as queue, null as consumer_group, count(*), null as since
+            from queen.host_defaults_differing_v1(p_own => null)
             having count(*) > 0
             union all
+            -- 4b. Each group's most urgent cursor state, its waiting retries and its failing jobs.
             (
-                select distinct on (c.name, c.consumer_group) c.state, c.name, c.consumer_group,
-                                sum(c.pending), min(c.oldest)
-                from cursors c
-                where c.state is not null
-                group by c.name, c.consumer_group, c.state
-                order by c.name, c.consumer_group, array_position(c_urgency, c.state)
+                select distinct on (cursors.name, cursors.consumer_group)
+                       cursors.state, cursors.name, cursors.consumer_group,
+                       sum(cursors.pending), min(cursors.oldest)
+                from cursors
+                where cursors.state is not null
+                group by cursors.name, cursors.consumer_group, cursors.state
+                order by cursors.name, cursors.consumer_group,
+                         array_position(c_urgency, cursors.state)
             )
             union all
-            select 'retries_waiting', c.name, c.consumer_group, sum(c.retrying), null
-            from cursors c
-            where c.retrying > 0
-            group by c.name, c.consumer_group
+            select 'retries_waiting', cursors.name, cursors.consumer_group, sum(cursors.retrying),
+                   null as since
+            from cursors
+            where cursors.retrying > 0
+            group by cursors.name, cursors.consumer_group
             union all
-            select 'jobs_failing', q.name, g.consumer_group, o.failed, null
-            from mine q
-            cross join lateral queen.log_catalog_named_v1(q.id, queen.job_partition_name_v1()) as k
+            select 'jobs_failing', queue.name, job_group.consumer_group, outcomes.failed,
+                   null as since
+            from own_queues as queue
+            cross join lateral queen.log_catalog_named_v1(
+                queue.id, queen.job_partition_name_v1()) as job_partition
             cross join lateral (
-                select x as member, x.consumer_group
-                from queen.job_groups_v1(k.queue_id) as x
+                select group_row as member, group_row.consumer_group
+                from queen.job_groups_v1(job_partition.queue_id) as group_row
                 offset 0
-            ) as g
-            cross join lateral queen.job_outcomes_v1(g.member, k.id) as o
-            where o.failed >= c_least_failed and o.failed > o.completed
+            ) as job_group
+            cross join lateral queen.job_outcomes_v1(job_group.member, job_partition.id) as outcomes
+            where outcomes.failed >= c_least_failed and outcomes.failed > outcomes.completed
             union all
-            select v.state, q.name, null, l.pending, null
+            -- 4c. Queues that are paused with a backlog, or full.
+            select verdict.state, queue.name, null as consumer_group, load.pending, null as since
             from queen.queue_load_v1(
                 array(
-                    select m.id
-                    from mine m
-                    where m.paused or queen.queue_is_limited_v1(m.max_size, m.enforce)
-                )) as l
-            join mine q on q.id = l.queue_id
+                    select own_queues.id
+                    from own_queues
+                    where own_queues.paused
+                       or queen.queue_is_limited_v1(own_queues.max_size, own_queues.enforce)
+                )) as load
+            join own_queues as queue on queue.id = load.queue_id
             cross join lateral (
-                values ('paused', q.paused and l.pending > 0),
+                values ('paused', queue.paused and load.pending > 0),
                        ('full',
-                        queen.queue_is_limited_v1(q.max_size, q.enforce)
-                        and l.pending >= q.max_size)
-            ) as v (state, applies)
-            where v.applies
+                        queen.queue_is_limited_v1(queue.max_size, queue.enforce)
+                        and load.pending >= queue.max_size)
+            ) as verdict (state, applies)
+            where verdict.applies
             union all
-            select 'no_worker', q.name, n.consumer_group, n.ready, n.since
-            from mine q, queen.why_no_worker_v1(q) as n
+            -- 4d. Messages that nobody takes, or that an age limit has deleted unread.
+            select 'no_worker', queue.name, unserved.consumer_group, unserved.ready, unserved.since
+            from own_queues as queue, queen.why_no_worker_v1(queue) as unserved
             union all
-            select 'no_consumer', q.name, null, u.pending, u.oldest
-            from mine q, queen.queue_unread_v1(q) as u
-            where u.is_late
+            select 'no_consumer', queue.name, null as consumer_group, unread.pending, unread.oldest
+            from own_queues as queue, queen.queue_unread_v1(queue) as unread
+            where unread.is_late
             union all
-            select 'expired_unread', q.name, loss.consumer_group, loss.messages, null
-            from mine q, queen.group_losses_v1(q.id) as loss
+            select 'expired_unread', queue.name, loss.consumer_group, loss.messages, null as since
+            from own_queues as queue, queen.group_losses_v1(queue.id) as loss
             where queen.loss_is_recent_v1(loss.lost_at)
             union all
-            select 'dead_letters', q.name, null,
-                   (select d.letters from queen.queue_dead_v1(q.id) as d),
-                   null
-            from mine q
+            -- 4e. Queues with a dead letter from the last hour. The count includes older ones.
+            select 'dead_letters', queue.name, null as consumer_group,
+                   (select dead.letters from queen.queue_dead_v1(queue.id) as dead),
+                   null as since
+            from own_queues as queue
             cross join lateral (
-                select d.failed_at
-                from queen.log_dlq d
-                where d.queue_id = any (array[q.id])
-                order by d.queue_id, d.failed_at desc
+                select log_dlq.failed_at
+                from queen.log_dlq
+                where log_dlq.queue_id = any (array[queue.id])
+                order by log_dlq.queue_id, log_dlq.failed_at desc
                 limit 1
             ) as newest
             where newest.failed_at > c_now - interval '1 hour'
             union all
-            select 'flow_blocked', b.name, null, b.keys, b.since
-            from blocked b
+            -- 4f. Blocked flows and schedules.
+            select 'flow_blocked', blocked.name, null as consumer_group, blocked.keys, blocked.since
+            from blocked
             union all
-            select 'schedules_blocked', b.queue, b.consumer_group, b.count, b.since
-            from queen.schedules_blocked_v1(null, true) as b
+            select 'schedules_blocked', skipping.queue, skipping.consumer_group, skipping.count,
+                   skipping.since
+            from queen.schedules_blocked_v1(p_queue => null, p_scoped => true) as skipping
             union all
-            select t.state, t.queue collate "default", null, count(*), min(t.due_at)
+            -- 4g. Overdue timers and schedules.
+            select due.state, due.queue collate "default", null as consumer_group, count(*),
+                   min(due.due_at)
             from (
                 (
                     select 'timers_overdue' as state,
-                           x.queue,
-                           greatest(x.deliver_at, x.updated_at) as due_at
-                    from queen.log_timers x
-                    where x.visible_at <= c_now + interval '1 minute'
-                      and queen.scope_has_v1(x.queue)
-                    order by x.visible_at
+                           log_timers.queue,
+                           greatest(log_timers.deliver_at, log_timers.updated_at) as due_at
+                    from queen.log_timers
+                    where log_timers.visible_at <= c_now + interval '1 minute'
+                      and queen.scope_has_v1(log_timers.queue)
+                    order by log_timers.visible_at
                     limit c_due
                 )
                 union all
                 (
-                    select 'schedules_overdue', x.queue, x.next_at
-                    from queen.schedules x
-                    where x.visible_at <= c_now + interval '1 minute'
-                      and queen.scope_has_v1(x.queue)
-                    order by x.visible_at
+                    select 'schedules_overdue', schedules.queue, schedules.next_at
+                    from queen.schedules
+                    where schedules.visible_at <= c_now + interval '1 minute'
+                      and queen.scope_has_v1(schedules.queue)
+                    order by schedules.visible_at
                     limit c_due
                 )
-            ) as t
-            where queen.schedule_is_overdue_v1(t.due_at)
-            group by t.state, t.queue
+            ) as due
+            where queen.schedule_is_overdue_v1(due.due_at)
+            group by due.state, due.queue
         )
+        -- 5. Render one page, ordered by urgency and then by count.
         select json_build_object(
             'findings', coalesce(
                 json_agg(
                     queen.json_extend_v1(
                         json_build_object(
-                            'state', p.state,
-                            'queue', queen.name_plain_v1(p.queue),
-                            'consumerGroup', p.consumer_group,
-                            'count', p.count,
+                            'state', page.state,
+                            'queue', queen.name_plain_v1(page.queue),
+                            'consumerGroup', page.consumer_group,
+                            'count', page.count,
                             'oldestSeconds', case
-                                when p.since is not null then queen.seconds_since_v1(p.since)
+                                when page.since is not null then queen.seconds_since_v1(page.since)
                             end),
                         (
-                            select json_build_object('flowKey', b.flow_key)
-                            from blocked b
-                            where p.state = 'flow_blocked' and b.name = p.queue
+                            select json_build_object('flowKey', blocked.flow_key)
+                            from blocked
+                            where page.state = 'flow_blocked' and blocked.name = page.queue
                         ))
-                    order by p.place),
+                    order by page.place),
                 '[]'),
             'total', (select count(*) from findings))::text
         from (
-            select f.*,
+            select findings.*,
                    row_number()
                        over (
-                           order by array_position(c_urgency, f.state), f.count desc, f.queue,
-                                    f.consumer_group) as place
-            from findings f
+                           order by array_position(c_urgency, findings.state), findings.count desc,
+                                    findings.queue, findings.consumer_group) as place
+            from findings
             order by place
             limit p_limit
             offset p_offset
-        ) as p
+        ) as page
     );
 end
 $$;

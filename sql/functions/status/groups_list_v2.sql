@@ -25,116 +25,129 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     v_queues constant uuid[] := array(
-        select q.id
-        from queen.queues q
-        where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
+        select queues.id
+        from queen.queues
+        where (p_queue = '' or queues.name = p_queue) and queen.scope_has_v1(queues.name)
     );
     v_groups json;
     v_total bigint;
 begin
+    -- 1. Add up each group's cursors in each queue, and keep the groups that the search finds.
     with matching as materialized (
-        select s.*,
-               queen.name_plain_v1(q.name) as queue,
-               case when p_sort = 'pending' then s.lag end as weight,
+        select totals.*,
+               queen.name_plain_v1(queue.name) as queue,
+               case when p_sort = 'pending' then totals.lag end as weight,
                jsonb_strip_nulls(
                    jsonb_build_object(
-                       'paused', nullif(s.consumer_group = any (q.paused_groups), false),
-                       'queuePaused', nullif(q.paused, false))) as pauses
+                       'paused', nullif(totals.consumer_group = any (queue.paused_groups), false),
+                       'queuePaused', nullif(queue.paused, false))) as pauses
         from (
-            select c.consumer_group,
-                   u.id as queue_id,
-                   sum(c.cursors) as cursors,
-                   sum(c.lagging) as lagging,
-                   sum(c.lag) as lag,
-                   bool_or(c.has_consumed) as has_consumed,
-                   bool_or(c.rests and c.lag > 0) as lags_at_rest
-            from unnest(v_queues) as u (id)
+            select part.consumer_group,
+                   chosen.id as queue_id,
+                   sum(part.cursors) as cursors,
+                   sum(part.lagging) as lagging,
+                   sum(part.lag) as lag,
+                   bool_or(part.has_consumed) as has_consumed,
+                   bool_or(part.rests and part.lag > 0) as lags_at_rest
+            from unnest(v_queues) as chosen (id)
             cross join lateral (
-                select i.consumer_group, i.cursors,
-                       i.partitions_pending as lagging,
-                       i.pending as lag,
-                       i.has_consumed,
+                -- 1a. The resting partitions, in one row for each group.
+                select resting.consumer_group, resting.cursors,
+                       resting.partitions_pending as lagging,
+                       resting.pending as lag,
+                       resting.has_consumed,
                        true as rests
-                from queen.groups_idle_v1(u.id) as i
-                where p_group in ('', i.consumer_group)
+                from queen.groups_idle_v1(chosen.id) as resting
+                where p_group in ('', resting.consumer_group)
                 union all
-                select l.consumer_group, 1, least(l.lag, 1), l.lag, (l.cursor).total_consumed > 0,
-                       false
-                from queen.log_active_v1(u.id) as a,
-                     queen.cursor_lag_v1(a.id, nullif(p_group, '')) as l
+                -- 1b. Each cursor of an active partition.
+                select consumer.consumer_group, 1 as cursors, least(consumer.lag, 1) as lagging,
+                       consumer.lag, (consumer.cursor).total_consumed > 0 as has_consumed,
+                       false as rests
+                from queen.log_active_v1(chosen.id) as active,
+                     queen.cursor_lag_v1(active.id, nullif(p_group, '')) as consumer
                 union all
-                select g.name, 0, 0, 0, false, false
-                from queen.queues x, unnest(x.paused_groups) as g (name)
-                where x.id = u.id and p_group in ('', g.name)
-            ) as c
-            group by c.consumer_group, u.id
-        ) as s
-        cross join lateral (select * from queen.queues x where x.id = s.queue_id limit 1) as q
-        where (s.cursors > 0 or s.consumer_group = any (q.paused_groups))
-          and (queen.listing_finds_v1(s.consumer_group, p_search)
-               or queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search))
-    ), page as materialized (
+                -- 1c. The paused groups, which may have no cursor.
+                select paused_group.name, 0 as cursors, 0 as lagging, 0 as lag,
+                       false as has_consumed, false as rests
+                from queen.queues, unnest(queues.paused_groups) as paused_group (name)
+                where queues.id = chosen.id and p_group in ('', paused_group.name)
+            ) as part
+            group by part.consumer_group, chosen.id
+        ) as totals
+        cross join lateral (
+            select * from queen.queues where queues.id = totals.queue_id limit 1
+        ) as queue
+        where (totals.cursors > 0 or totals.consumer_group = any (queue.paused_groups))
+          and (queen.listing_finds_v1(totals.consumer_group, p_search)
+               or queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search))
+    ),
+    -- 2. Choose the page.
+    page as materialized (
         select *
-        from matching f
-        order by f.weight desc, f.consumer_group, f.queue
+        from matching
+        order by matching.weight desc, matching.consumer_group, matching.queue
         limit p_limit
         offset p_offset
     )
+    -- 3. Render its groups, each with its subscription and the age of its oldest pending message.
     select coalesce(
                json_agg(
                    queen.json_extend_v1(
                        queen.json_extend_v1(
                            case
-                               when t.pauses = '{}' then entry
-                               else (entry::jsonb || t.pauses)::json
+                               when page.pauses = '{}' then entry
+                               else (entry::jsonb || page.pauses)::json
                            end,
                            (
                                select json_build_object('noWorker', true)
-                               from queen.queues q, queen.why_no_worker_v1(q, t.consumer_group)
+                               from queen.queues,
+                                    queen.why_no_worker_v1(queues, page.consumer_group)
                                where p_count
-                                 and q.id = t.queue_id
-                                 and (t.lag > 0
-                                      or exists (select from queen.missed_jobs_v2(t.queue_id)))
+                                 and queues.id = page.queue_id
+                                 and (page.lag > 0
+                                      or exists (select from queen.missed_jobs_v2(page.queue_id)))
                            )),
-                       queen.group_losses_json_v1(t.queue_id, t.consumer_group))
-                   order by t.weight desc,
-                   t.consumer_group, t.queue),
+                       queen.group_losses_json_v1(page.queue_id, page.consumer_group))
+                   order by page.weight desc, page.consumer_group, page.queue),
                '[]'),
            (select count(*) from matching)
     into v_groups, v_total
-    from page t
+    from page
     cross join lateral (
         select queen.seconds_since_v1(
             least(
-                min(l.oldest),
-                case when t.lags_at_rest then queen.queue_idle_oldest_v1(t.queue_id) end)) as age
-        from queen.log_active_v1(t.queue_id) as x, queen.cursor_lag_v1(x.id, t.consumer_group) as l
-        where t.lag > 0
-    ) as a
-    left join lateral queen.group_metadata_v1(t.queue_id, t.consumer_group) as m
-        on m.sought_from is null -- else no pop has chosen the start
+                min(consumer.oldest),
+                case when page.lags_at_rest then queen.queue_idle_oldest_v1(page.queue_id) end)
+        ) as age
+        from queen.log_active_v1(page.queue_id) as active,
+             queen.cursor_lag_v1(active.id, page.consumer_group) as consumer
+        where page.lag > 0
+    ) as backlog
+    left join lateral queen.group_metadata_v1(page.queue_id, page.consumer_group) as metadata
+        on metadata.sought_from is null -- else no pop has chosen the start
     cross join lateral json_build_object(
-        'name', t.consumer_group,
-        'topics', json_build_array(t.queue),
-        'queueName', t.queue,
-        'members', t.cursors,
-        'partitionCursors', t.cursors,
-        'partitionsWithLag', t.lagging,
-        'totalLag', t.lag,
-        'maxTimeLag', a.age,
+        'name', page.consumer_group,
+        'topics', json_build_array(page.queue),
+        'queueName', page.queue,
+        'members', page.cursors,
+        'partitionCursors', page.cursors,
+        'partitionsWithLag', page.lagging,
+        'totalLag', page.lag,
+        'maxTimeLag', backlog.age,
         'state', case
-            when a.age > 300 then 'Lagging'
-            when t.has_consumed then 'Stable'
+            when backlog.age > 300 then 'Lagging'
+            when page.has_consumed then 'Stable'
             else 'Dead'
         end,
         'storage', 'segments',
-        'subscriptionMode', m.subscription_mode,
-        'subscriptionTimestamp', queen.time_text_v1(m.subscription_timestamp)::json,
-        'subscriptionCreatedAt', queen.time_text_v1(m.created_at)::json,
-        'conflation', queen.group_conflates_v1(m)) as entry;
+        'subscriptionMode', metadata.subscription_mode,
+        'subscriptionTimestamp', queen.time_text_v1(metadata.subscription_timestamp)::json,
+        'subscriptionCreatedAt', queen.time_text_v1(metadata.created_at)::json,
+        'conflation', queen.group_conflates_v1(metadata)) as entry;
     return case
-            when p_count then json_build_object('groups', v_groups, 'total', v_total)
-            else v_groups
-        end::text;
+        when p_count then json_build_object('groups', v_groups, 'total', v_total)
+        else v_groups
+    end::text;
 end
 $$;

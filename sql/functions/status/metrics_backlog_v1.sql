@@ -20,88 +20,118 @@ returns jsonb
 language sql stable
 set work_mem = '32MB' set enable_seqscan = off set enable_bitmapscan = off
 as $$
+    -- 1. Count what is pending for each cursor of an active partition. A partition without a
+    --    cursor gets one row without a group.
     with cursors as (
-        select p.queue_id, p.id, c.consumer_group, p.last_created_at, p.last_offset,
-               coalesce(j.head, w.wanted) as wanted,
-               greatest(p.last_offset - w.wanted + 1, 0) + coalesce(j.pending, 0) as pending,
-               j.oldest,
-               j.open + j.ahead > 0 as has_rows
-        from queen.queues q
-        cross join lateral queen.log_active_v1(q.id) as a
-        cross join lateral queen.log_partition_v1(a.id) as p
-        left join lateral queen.log_cursors_v1(row(p.*)) as c on true
-        cross join lateral (select greatest(c.committed + 1, p.log_start) as wanted) as w
+        select partition.queue_id, partition.id, consumer.consumer_group,
+               partition.last_created_at, partition.last_offset,
+               coalesce(jobs.head, unread.wanted) as wanted,
+               greatest(partition.last_offset - unread.wanted + 1, 0)
+                   + coalesce(jobs.pending, 0) as pending,
+               jobs.oldest,
+               jobs.open + jobs.ahead > 0 as has_rows
+        from queen.queues
+        cross join lateral queen.log_active_v1(queues.id) as active
+        cross join lateral queen.log_partition_v1(active.id) as partition
+        left join lateral queen.log_cursors_v1(row(partition.*)) as consumer on true
+        cross join lateral (
+            select greatest(consumer.committed + 1, partition.log_start) as wanted
+        ) as unread
         left join lateral (
             select *
             from queen.job_figures_v1(
-                p.id, array[coalesce(c.group_id, 0)], array[w.wanted],
-                array[coalesce((c.cursor).jobs_floor, 'infinity')])
-            where (c.cursor).jobs_floor is not null
-              or (c.group_id is null and queen.job_partition_is_v1(p.id))
+                partition.id, array[coalesce(consumer.group_id, 0)], array[unread.wanted],
+                array[coalesce((consumer.cursor).jobs_floor, 'infinity')])
+            where (consumer.cursor).jobs_floor is not null
+               or (consumer.group_id is null and queen.job_partition_is_v1(partition.id))
             offset 0
-        ) as j on true
-    ), dated as materialized (
-        select c.queue_id, c.id, c.consumer_group, c.pending, c.has_rows,
+        ) as jobs on true
+    ),
+    -- 2. Date each cursor's oldest pending message, and add the resting partitions.
+    dated as materialized (
+        select by_lag.queue_id, by_lag.id, by_lag.consumer_group, by_lag.pending, by_lag.has_rows,
                least(
-                   c.oldest,
+                   by_lag.oldest,
                    case
-                       when c.wanted > c.last_offset then null
-                       when c.place > p_probes then nullif(c.last_created_at, '-infinity')
-                       else (select h.created_at from queen.log_head_v1(c.id, c.wanted) as h)
+                       when by_lag.wanted > by_lag.last_offset then null
+                       when by_lag.place > p_probes then nullif(by_lag.last_created_at, '-infinity')
+                       else (
+                           select head.created_at
+                           from queen.log_head_v1(by_lag.id, by_lag.wanted) as head
+                       )
                    end) as oldest
-        from (select x.*, row_number() over (order by x.pending desc) as place from cursors x) as c
-        union all -- the resting partitions of a queue count as one
-        select q.id, null, i.consumer_group, i.pending, false,
-               case when i.pending > 0 then queen.queue_idle_oldest_v1(q.id) end
-        from queen.queues q
-        cross join lateral (
-            select null as consumer_group, x.partitions, x.pending
-            from queen.queue_idle_v1(q.id) as x
-            union all
-            select x.consumer_group, x.cursors, x.pending
-            from queen.groups_idle_v1(q.id) as x
-        ) as i
-        where i.partitions > 0
-    ), series (queue_id, consumer_group, pending, oldest) as (
-        select d.queue_id, d.consumer_group, sum(d.pending), min(d.oldest)
-        from dated d
-        where d.consumer_group is not null
-        group by d.queue_id, d.consumer_group
-        union all
-        select p.queue_id, null, sum(p.pending), min(p.oldest)
         from (
-            select d.queue_id,
-                   min(d.oldest) as oldest,
+            select cursors.*, row_number() over (order by cursors.pending desc) as place
+            from cursors
+        ) as by_lag
+        union all -- the resting partitions of a queue count as one
+        select queues.id, null as id, resting.consumer_group, resting.pending, false as has_rows,
+               case when resting.pending > 0 then queen.queue_idle_oldest_v1(queues.id) end
+        from queen.queues
+        cross join lateral (
+            select null as consumer_group, of_queue.partitions, of_queue.pending
+            from queen.queue_idle_v1(queues.id) as of_queue
+            union all
+            select of_group.consumer_group, of_group.cursors, of_group.pending
+            from queen.groups_idle_v1(queues.id) as of_group
+        ) as resting
+        where resting.partitions > 0
+    ),
+    -- 3. Add up one series for each group, and one for each queue.
+    series (queue_id, consumer_group, pending, oldest) as (
+        select dated.queue_id, dated.consumer_group, sum(dated.pending), min(dated.oldest)
+        from dated
+        where dated.consumer_group is not null
+        group by dated.queue_id, dated.consumer_group
+        union all
+        select by_partition.queue_id, null as consumer_group, sum(by_partition.pending),
+               min(by_partition.oldest)
+        from (
+            select dated.queue_id,
+                   min(dated.oldest) as oldest,
                    case
-                       when bool_or(d.has_rows) and count(*) > 1
-                           then (select l.pending from queen.partition_load_v2(d.id) as l)
-                       else max(d.pending)
+                       when bool_or(dated.has_rows) and count(*) > 1
+                           then (select load.pending from queen.partition_load_v2(dated.id) as load)
+                       else max(dated.pending)
                    end as pending
-            from dated d
-            group by d.queue_id, d.id
-        ) as p
-        group by p.queue_id
-    ), ranked as (
-        select s.*,
+            from dated
+            group by dated.queue_id, dated.id
+        ) as by_partition
+        group by by_partition.queue_id
+    ),
+    -- 4. Rank queues and groups separately. A series gets the better of its ranks by count and age.
+    ranked as (
+        select series.*,
                least(
-                   row_number() over (kind order by s.pending desc, s.queue_id, s.consumer_group),
-                   row_number() over (kind order by s.oldest, s.queue_id, s.consumer_group)) as rank
-        from series s
-        window kind as (partition by s.consumer_group is null)
-    ), chosen as (
-        select r.*,
-               row_number() over (partition by r.consumer_group is null order by r.rank, r.oldest)
+                   row_number()
+                       over (
+                           kind
+                           order by series.pending desc, series.queue_id, series.consumer_group),
+                   row_number()
+                       over (kind order by series.oldest, series.queue_id, series.consumer_group)
+               ) as rank
+        from series
+        window kind as (partition by series.consumer_group is null)
+    ),
+    -- 5. Keep the first p_series of each kind.
+    chosen as (
+        select ranked.*,
+               row_number()
+                   over (
+                       partition by ranked.consumer_group is null
+                       order by ranked.rank, ranked.oldest)
                    <= p_series as kept
-        from ranked r
+        from ranked
     )
     select jsonb_build_object(
-        'total', coalesce(sum(c.pending) filter (where c.consumer_group is null), 0),
-        'omitted', count(*) filter (where c.pending > 0 and not c.kept),
+        'total', coalesce(sum(chosen.pending) filter (where chosen.consumer_group is null), 0),
+        'omitted', count(*) filter (where chosen.pending > 0 and not chosen.kept),
         'series', coalesce(
             jsonb_agg(
                 jsonb_build_array(
-                    c.queue_id, c.consumer_group, c.pending, queen.seconds_since_v1(c.oldest)))
-                filter (where c.kept),
+                    chosen.queue_id, chosen.consumer_group, chosen.pending,
+                    queen.seconds_since_v1(chosen.oldest)))
+                filter (where chosen.kept),
             '[]'))
-    from chosen c;
+    from chosen;
 $$;

@@ -19,23 +19,26 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 declare
+    -- 1. Find the caller's queues that match the search.
     v_found constant uuid[] := array(
-        select q.id
-        from queen.queues q
-        where queen.scope_has_v1(q.name)
-          and queen.listing_finds_v1(queen.name_plain_v1(q.name), p_search)
-        order by q.name
+        select queues.id
+        from queen.queues
+        where queen.scope_has_v1(queues.name)
+          and queen.listing_finds_v1(queen.name_plain_v1(queues.name), p_search)
+        order by queues.name
     );
+    -- 2. Choose the page.
     v_page constant uuid[] := array(
-        select f.id
-        from unnest(v_found) with ordinality as f (id, place)
-        left join queen.queue_load_v1(case when p_sort = 'pending' then v_found end) as l
-            on l.queue_id = f.id
-        order by coalesce(l.pending, 0) desc, f.place
+        select matching.id
+        from unnest(v_found) with ordinality as matching (id, place)
+        left join queen.queue_load_v1(case when p_sort = 'pending' then v_found end) as load
+            on load.queue_id = matching.id
+        order by coalesce(load.pending, 0) desc, matching.place
         limit p_limit
         offset p_offset
     );
 begin
+    -- 3. Count and render the queues of the page.
     return (
         select queen.json_extend_v1(
             json_build_object(
@@ -44,49 +47,50 @@ begin
                         queen.json_extend_v1(
                             queen.json_extend_v1(
                                 json_build_object(
-                                    'id', q.id,
-                                    'name', queen.name_plain_v1(q.name),
-                                    'namespace', q.namespace,
-                                    'task', q.task,
-                                    'createdAt', queen.time_text_v1(q.created_at)::json,
-                                    'partitions', coalesce(l.partitions, 0),
-                                    'retainedBytes', coalesce(u.bytes, 0),
+                                    'id', queues.id,
+                                    'name', queen.name_plain_v1(queues.name),
+                                    'namespace', queues.namespace,
+                                    'task', queues.task,
+                                    'createdAt', queen.time_text_v1(queues.created_at)::json,
+                                    'partitions', coalesce(load.partitions, 0),
+                                    'retainedBytes', coalesce(queue_usage.bytes, 0),
                                     'segments', json_build_object(
-                                        'segments', coalesce(u.segments, 0),
-                                        'messages', coalesce(l.total, 0)),
+                                        'segments', coalesce(queue_usage.segments, 0),
+                                        'messages', coalesce(load.total, 0)),
                                     'messages', queen.json_extend_v1(
                                         json_build_object(
-                                            'total', coalesce(l.total, 0),
-                                            'pending', coalesce(l.pending, 0),
-                                            'processing', coalesce(l.processing, 0)),
+                                            'total', coalesce(load.total, 0),
+                                            'pending', coalesce(load.pending, 0),
+                                            'processing', coalesce(load.processing, 0)),
                                         case
                                             when p_count
                                                 then json_build_object(
-                                                    'deadLetter', coalesce(l.dead, 0))
+                                                    'deadLetter', coalesce(load.dead, 0))
                                         end)),
                                 case
                                     when p_count
                                         then json_build_object(
-                                            'oldestSeconds', queen.seconds_since_v1(o.oldest),
-                                            'pushed', coalesce(l.pushed, 0),
-                                            'consumed', coalesce(l.consumed, 0),
-                                            'waitingPolls', coalesce(w.polls, 0),
-                                            'leases', e.leases,
-                                            'oldestLeaseSeconds', queen.seconds_since_v1(e.oldest))
+                                            'oldestSeconds', queen.seconds_since_v1(backlog.oldest),
+                                            'pushed', coalesce(load.pushed, 0),
+                                            'consumed', coalesce(load.consumed, 0),
+                                            'waitingPolls', coalesce(parked.polls, 0),
+                                            'leases', leased.leases,
+                                            'oldestLeaseSeconds',
+                                                queen.seconds_since_v1(leased.oldest))
                                 end),
                             case
-                                when q.paused
-                                    or q.max_concurrency > 0
-                                    or q.rate_limit is not null
-                                    or o.no_worker
+                                when queues.paused
+                                    or queues.max_concurrency > 0
+                                    or queues.rate_limit is not null
+                                    or backlog.no_worker
                                     then json_strip_nulls(
                                         json_build_object(
-                                            'noWorker', nullif(o.no_worker, false),
-                                            'paused', nullif(q.paused, false),
-                                            'maxConcurrency', nullif(q.max_concurrency, 0),
-                                            'rateLimit', q.rate_limit))
+                                            'noWorker', nullif(backlog.no_worker, false),
+                                            'paused', nullif(queues.paused, false),
+                                            'maxConcurrency', nullif(queues.max_concurrency, 0),
+                                            'rateLimit', queues.rate_limit))
                             end)
-                        order by g.place),
+                        order by page.place),
                     '[]')),
             case
                 when p_count
@@ -94,31 +98,35 @@ begin
                         'total', cardinality(v_found),
                         'timestamp', queen.time_text_v1(now())::json)
             end)::text
-        from unnest(v_page) with ordinality as g (id, place)
-        join queen.queues q on q.id = g.id
-        left join queen.queue_usage u on u.queue_id = q.id
-        left join queen.queue_load_v1(v_page) as l on l.queue_id = q.id
-        left join queen.parked_now_v1() as w on w.queue_id = q.id
+        from unnest(v_page) with ordinality as page (id, place)
+        join queen.queues on queues.id = page.id
+        left join queen.queue_usage on queue_usage.queue_id = queues.id
+        left join queen.queue_load_v1(v_page) as load on load.queue_id = queues.id
+        left join queen.parked_now_v1() as parked on parked.queue_id = queues.id
+        -- 3a. With p_count, read the leases of a queue that has messages in processing.
         cross join lateral (
-            select count(*) as leases, min(x.acquired_at) as oldest
-            from queen.queue_leases_v1(q.id) as x
-            where p_count and l.processing > 0
-        ) as e
+            select count(*) as leases, min(lease.acquired_at) as oldest
+            from queen.queue_leases_v1(queues.id) as lease
+            where p_count and load.processing > 0
+        ) as leased
+        -- 3b. With p_count, date the backlog and check whether a group has no worker.
         left join lateral (
             select least(
                        (
-                           select min(x.oldest)
-                           from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id) as x
+                           select min(partition_load.oldest)
+                           from queen.log_active_v1(queues.id) as active,
+                                queen.partition_load_v2(active.id) as partition_load
                        ),
                        (
-                           select queen.queue_idle_oldest_v1(q.id)
-                           from queen.queue_idle_v1(q.id) as i
-                           where i.pending > 0
+                           select queen.queue_idle_oldest_v1(queues.id)
+                           from queen.queue_idle_v1(queues.id) as resting
+                           where resting.pending > 0
                        )) as oldest,
-                   exists (select from queen.why_no_worker_v1(q)) as no_worker
-            where p_count and (l.pending > 0 or exists (select from queen.missed_jobs_v2(q.id)))
+                   exists (select from queen.why_no_worker_v1(queues)) as no_worker
+            where p_count
+              and (load.pending > 0 or exists (select from queen.missed_jobs_v2(queues.id)))
             offset 0
-        ) as o on true
+        ) as backlog on true
     );
 end
 $$;
