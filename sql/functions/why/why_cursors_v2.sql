@@ -58,62 +58,91 @@ returns table (
 )
 language sql stable
 as $$
+    -- 1. Find the groups that a pause or a limit holds.
     with rooms as materialized (
-        select g.consumer_group, r.reason, r.limited_until
-        from queen.queues q
-        join queen.log_groups g on g.queue_id = q.id
-        cross join lateral queen.group_room_v1(q, g.consumer_group, p_now) as r
-        where q.id = p_queue_id and r.reason is not null
+        select log_groups.consumer_group, group_room.reason, group_room.limited_until
+        from queen.queues
+        join queen.log_groups on log_groups.queue_id = queues.id
+        cross join lateral queen.group_room_v1(
+            queues, log_groups.consumer_group, p_now) as group_room
+        where queues.id = p_queue_id and group_room.reason is not null
     )
-    select l.partition_id, l.partition, l.consumer_group, l.head, l.lag, l.oldest,
-           greatest(queen.cursor_active_at_v1(l.cursor, p_now), l.active_at),
+    -- 2. Describe each cursor of an active partition.
+    select backlog.partition_id, backlog.partition, backlog.consumer_group, backlog.head,
+           backlog.lag as pending,
+           backlog.oldest,
+           greatest(
+               queen.cursor_active_at_v1(backlog.cursor, p_now), backlog.active_at) as active_at,
            case
-               when c.attempt_offset = l.head then c.attempt_count
-               when c.attempt_offset < l.head and greatest(c.batch_end, c.released_end) >= l.head
-                   then least(c.attempt_count, 1)
+               when consumer.attempt_offset = backlog.head then consumer.attempt_count
+               when consumer.attempt_offset < backlog.head
+                   and greatest(consumer.batch_end, consumer.released_end) >= backlog.head
+                   then least(consumer.attempt_count, 1)
                else 0
-           end,
-           coalesce(c.batch_retry_count, 0), x.expired_end is not null,
+           end as attempts,
+           coalesce(consumer.batch_retry_count, 0) as retries_used,
+           expired.batch_end is not null as lease_expired,
            case
-               when c.lease_conflated and c.batch_end is not null
+               when consumer.lease_conflated and consumer.batch_end is not null
                    then greatest(
-                       c.attempt_count - c.batch_retry_count - (x.expired_end is null)::int, 0)
-               else coalesce((e.expiries).total, 0)
-           end,
-           (e.expiries).single_upto is not null, c.expiries_since_late_ack, c.lease_conflated,
-           c.worker_id, b.batch_end,
-           queen.delivery_size_v1(l.cursor, l.head),
-           c.lease_expires_at,
-           queen.nack_error_v1(c.last_error, l.head - 1),
+                       consumer.attempt_count - consumer.batch_retry_count
+                           - (expired.batch_end is null)::int,
+                       0)
+               else coalesce((next_claim.expiries).total, 0)
+           end as expiries,
+           (next_claim.expiries).single_upto is not null as isolating,
+           consumer.expiries_since_late_ack,
+           consumer.lease_conflated as conflated,
+           consumer.worker_id as lease_id,
+           lease.batch_end,
+           queen.delivery_size_v1(backlog.cursor, backlog.head) as batch_size,
+           consumer.lease_expires_at,
+           queen.nack_error_v1(consumer.last_error, backlog.head - 1) as last_error,
            least(
                case
-                   when l.unread > 0 and coalesce(hold.reason, r.reason) is null then hold.ends_at
+                   when backlog.unread > 0 and coalesce(hold.reason, rooms.reason) is null
+                       then hold.ends_at
                end,
-               case when r.reason is null and hold.leased_until is null then l.ready_at end),
-           coalesce(hold.reason, r.reason), hold.leased_until, hold.paused_until,
-           hold.delayed_until, r.limited_until, l.group_id, l.unread, l.head_at, l.open, l.retrying,
-           l.crashing, l.ready_at, l.next_at,
-           greatest(l.running, (hold.leased_until is not null)::int),
-           c.jobs_floor, queen.lease_is_retry_v1(l.cursor), r.reason, l.slow
-    from queen.queues q
-    cross join lateral queen.log_active_v1(q.id) as a
-    cross join lateral queen.cursor_lag_v1(a.id) as l
-    cross join lateral (select (l.cursor).*) as c
-    cross join lateral queen.claim_hold_v1(l.cursor, p_now, q, l.unread, l.head_at) as hold
-    cross join lateral (
-        select case when not queen.lease_is_retry_v1(l.cursor) then c.batch_end end as batch_end
-    ) as b
-    cross join lateral (
-        select case when hold.leased_until is null then b.batch_end end as expired_end
-    ) as x
+               case
+                   when rooms.reason is null and hold.leased_until is null then backlog.ready_at
+               end) as ready_at,
+           coalesce(hold.reason, rooms.reason) as reason,
+           hold.leased_until, hold.paused_until, hold.delayed_until, rooms.limited_until,
+           backlog.group_id, backlog.unread, backlog.head_at, backlog.open, backlog.retrying,
+           backlog.crashing as crashing_rows,
+           backlog.ready_at as rows_ready_at,
+           backlog.next_at,
+           greatest(backlog.running, (hold.leased_until is not null)::int) as leases,
+           consumer.jobs_floor,
+           queen.lease_is_retry_v1(backlog.cursor) as behind_retry,
+           rooms.reason as room,
+           backlog.slow as slow_rows
+    from queen.queues
+    cross join lateral queen.log_active_v1(queues.id) as active
+    cross join lateral queen.cursor_lag_v1(active.id) as backlog
+    cross join lateral (select (backlog.cursor).*) as consumer
+    cross join lateral queen.claim_hold_v1(
+        backlog.cursor, p_now, queues, backlog.unread, backlog.head_at) as hold
+    -- 2a. Where the leased batch ends. The lease of a retry does not count.
     cross join lateral (
         select case
-            when coalesce(x.expired_end, (c.expiries).head) is not null
+            when not queen.lease_is_retry_v1(backlog.cursor) then consumer.batch_end
+        end as batch_end
+    ) as lease
+    -- 2b. The same, but only if that lease has expired.
+    cross join lateral (
+        select case when hold.leased_until is null then lease.batch_end end as batch_end
+    ) as expired
+    -- 2c. The record of expiries, as the next claim will write it.
+    cross join lateral (
+        select case
+            when coalesce(expired.batch_end, (consumer.expiries).head) is not null
                 then queen.lease_expiries_v1(
-                    c.expiries, q.max_deliveries, l.head, c.attempt_offset, x.expired_end, null)
+                    consumer.expiries, queues.max_deliveries, backlog.head, consumer.attempt_offset,
+                    expired.batch_end, p_budget => null)
         end
         offset 0
-    ) as e (expiries)
-    left join rooms r on r.consumer_group = l.consumer_group
-    where q.id = p_queue_id;
+    ) as next_claim (expiries)
+    left join rooms on rooms.consumer_group = backlog.consumer_group
+    where queues.id = p_queue_id;
 $$;

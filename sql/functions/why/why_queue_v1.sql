@@ -43,7 +43,8 @@ declare
     v_maintenance record;
     v_load record;
 begin
-    select * into v_queue from queen.queues q where q.name = p_queue;
+    -- 1. Read the queue, its load and the maintenance switches.
+    select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         return;
     end if;
@@ -52,144 +53,182 @@ begin
     v_delivering_since := case
         when v_maintenance.pop then v_now
         else (
-                select s.updated_at
-                from queen.system_state s
-                where s.key = 'pop_maintenance_mode'
-            )
+            select system_state.updated_at
+            from queen.system_state
+            where system_state.key = 'pop_maintenance_mode'
+        )
     end;
+
     return query
+    -- 2. Read the cursors of the active partitions. Where none has a jobs_floor, the slowest holds
+    --    back its distance to the next.
     with cursors as materialized (
-        select c.*,
+        select consumer.*,
                case
-                   when row_number() over w = 1
-                       and count(c.jobs_floor) over (partition by c.partition_id) = 0
-                       then c.pending - lead(c.pending) over w
+                   when row_number() over slowest_first = 1
+                       and count(consumer.jobs_floor) over (partition by consumer.partition_id) = 0
+                       then consumer.pending - lead(consumer.pending) over slowest_first
                end as holds_back
-        from queen.why_cursors_v2(v_queue.id, v_now) as c
-        window w as (partition by c.partition_id order by c.pending desc)
-    ), summary as materialized (
+        from queen.why_cursors_v2(v_queue.id, v_now) as consumer
+        window slowest_first as (partition by consumer.partition_id order by consumer.pending desc)
+    ),
+    -- 3. Read the limits and findings of the whole queue.
+    summary as materialized (
         select *
-        from queen.why_summary_v1(v_queue, exists (select from cursors c where c.retrying > 0))
-    ), counted as (
-        select c.consumer_group,
+        from queen.why_summary_v1(v_queue, exists (select from cursors where cursors.retrying > 0))
+    ),
+    -- 4. Collect the figures of the groups.
+    counted as (
+        -- 4a. Each cursor of an active partition.
+        select cursors.consumer_group,
                1 as cursors,
-               c.pending,
-               least(c.pending, 1) as partitions_pending,
-               c.leases, c.oldest, c.active_at, c.holds_back, c.lease_expires_at, c.ready_at,
-               c.retrying, c.next_at
-        from cursors c
+               cursors.pending,
+               least(cursors.pending, 1) as partitions_pending,
+               cursors.leases, cursors.oldest, cursors.active_at, cursors.holds_back,
+               cursors.lease_expires_at, cursors.ready_at, cursors.retrying, cursors.next_at
+        from cursors
         union all
-        select i.consumer_group, i.cursors, i.pending, i.partitions_pending, null,
-               case when i.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end,
-               i.active_at, null, null, null, null, null
-        from queen.groups_idle_v1(v_queue.id) as i
+        -- 4b. The resting partitions, in one row for each group.
+        select resting.consumer_group, resting.cursors, resting.pending, resting.partitions_pending,
+               null as leases,
+               case when resting.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end,
+               resting.active_at, null as holds_back, null as lease_expires_at, null as ready_at,
+               null as retrying, null as next_at
+        from queen.groups_idle_v1(v_queue.id) as resting
         union all
-        select g.consumer_group, 0, 0, 0, null, null, null, h.messages, null, null, null, null
+        -- 4c. What a group holds back in the partitions that step 2 left out.
+        select log_groups.consumer_group, 0 as cursors, 0 as pending, 0 as partitions_pending,
+               null as leases, null as oldest, null as active_at, held.messages as holds_back,
+               null as lease_expires_at, null as ready_at, null as retrying, null as next_at
         from (
-            select c.partition_id
-            from cursors c
-            group by c.partition_id
-            having count(*) > 1 and count(c.jobs_floor) > 0
-        ) as k
-        cross join lateral queen.why_holds_back_v1(k.partition_id) as h
-        join queen.log_groups g on g.id = h.group_id
-        union all -- a paused group is shown even if it has no cursor
-        select p.name, 1, 0, 0, null, null, null, null, null, null, null, null
-        from unnest(v_queue.paused_groups) as p (name)
-    ), by_group as materialized (
-        select c.consumer_group,
-               sum(c.pending) as pending,
-               sum(c.partitions_pending) as partitions_pending,
-               coalesce(sum(c.leases), 0) as leases,
-               min(c.oldest) as oldest,
-               max(c.active_at) as active_at,
-               coalesce(sum(c.holds_back), 0) as holds_back,
-               sum(c.retrying) as retrying,
-               min(c.next_at) as next_at,
-               min(c.ready_at) is not null
+            select cursors.partition_id
+            from cursors
+            group by cursors.partition_id
+            having count(*) > 1 and count(cursors.jobs_floor) > 0
+        ) as with_rows
+        cross join lateral queen.why_holds_back_v1(with_rows.partition_id) as held
+        join queen.log_groups on log_groups.id = held.group_id
+        union all
+        -- 4d. A paused group is shown even if it has no cursor.
+        select paused_group.name, 1 as cursors, 0 as pending, 0 as partitions_pending,
+               null as leases, null as oldest, null as active_at, null as holds_back,
+               null as lease_expires_at, null as ready_at, null as retrying, null as next_at
+        from unnest(v_queue.paused_groups) as paused_group (name)
+    ),
+    -- 5. Add them up for each group, and decide whether it is idle.
+    by_group as materialized (
+        select counted.consumer_group,
+               sum(counted.pending) as pending,
+               sum(counted.partitions_pending) as partitions_pending,
+               coalesce(sum(counted.leases), 0) as leases,
+               min(counted.oldest) as oldest,
+               max(counted.active_at) as active_at,
+               coalesce(sum(counted.holds_back), 0) as holds_back,
+               sum(counted.retrying) as retrying,
+               min(counted.next_at) as next_at,
+               min(counted.ready_at) is not null
                and c_quiet_since > greatest(
-                   min(c.ready_at), max(c.active_at), max(c.lease_expires_at), v_delivering_since,
-                   v_queue.reopened_at,
-                   max(c.active_at) + queen.rate_window_v1(v_queue),
+                   min(counted.ready_at), max(counted.active_at), max(counted.lease_expires_at),
+                   v_delivering_since, v_queue.reopened_at,
+                   max(counted.active_at) + queen.rate_window_v1(v_queue),
                    (
-                       select m.created_at
-                       from queen.consumer_groups_metadata m
-                       where m.queue_id = v_queue.id and m.consumer_group = c.consumer_group
+                       select metadata.created_at
+                       from queen.consumer_groups_metadata as metadata
+                       where metadata.queue_id = v_queue.id
+                         and metadata.consumer_group = counted.consumer_group
                    ))
-               and not queen.why_outranked_v1(v_queue, c.consumer_group, c_quiet_since) as idle
-        from counted c
-        group by c.consumer_group
-        having sum(c.cursors) > 0
-    ), chosen as not materialized (
-        select c.*,
+               and not queen.why_outranked_v1(
+                   v_queue, counted.consumer_group, c_quiet_since) as idle
+        from counted
+        group by counted.consumer_group
+        having sum(counted.cursors) > 0
+    ),
+    -- 6. Keep the cursors with pending messages that p_group and p_partition select.
+    chosen as not materialized (
+        select cursors.*,
                case
-                   when p_partition <> c.partition then queen.job_offset_v1(c_job)
+                   when p_partition <> cursors.partition then queen.job_offset_v1(c_job)
                end as only_offset
-        from cursors c
-        where c.pending > 0
-          and p_group in ('', c.consumer_group)
-          and (p_partition in ('', c.partition) or c.partition_id = queen.job_partition_v1(c_job))
-    ), behind as materialized (
-        select c.partition_id, c.partition, c.consumer_group, e.*, x.slow, x.crashing
-        from chosen c
+        from cursors
+        where cursors.pending > 0
+          and p_group in ('', cursors.consumer_group)
+          and (p_partition in ('', cursors.partition)
+               or cursors.partition_id = queen.job_partition_v1(c_job))
+    ),
+    -- 7. List their entries.
+    behind as materialized (
+        select chosen.partition_id, chosen.partition, chosen.consumer_group, item.*,
+               expiring.slow, expiring.crashing
+        from chosen
         cross join lateral (
+            -- 7a. One for the cursor's unread messages.
             select false as is_row,
-                   c.head,
-                   c.unread as pending,
-                   c.head_at as oldest,
-                   c.attempts > (c.open = 0)::int
-                   or c.retries_used > 0
-                   or c.lease_expired
-                   or c.expiries > 0 as failing,
-                   c.attempts, c.retries_used, c.lease_expired, c.expiries, c.isolating,
-                   c.expiries_since_late_ack, c.conflated, c.behind_retry, c.lease_id, c.batch_end,
-                   c.batch_size, c.last_error, c.reason, c.leased_until, c.paused_until,
-                   c.delayed_until, c.limited_until,
+                   chosen.head,
+                   chosen.unread as pending,
+                   chosen.head_at as oldest,
+                   chosen.attempts > (chosen.open = 0)::int
+                   or chosen.retries_used > 0
+                   or chosen.lease_expired
+                   or chosen.expiries > 0 as failing,
+                   chosen.attempts, chosen.retries_used, chosen.lease_expired, chosen.expiries,
+                   chosen.isolating, chosen.expiries_since_late_ack, chosen.conflated,
+                   chosen.behind_retry, chosen.lease_id, chosen.batch_end, chosen.batch_size,
+                   chosen.last_error, chosen.reason, chosen.leased_until, chosen.paused_until,
+                   chosen.delayed_until, chosen.limited_until,
                    null::bytea as blob
-            where c.unread > 0 and (c.head = c.only_offset) is not false
+            where chosen.unread > 0 and (chosen.head = chosen.only_offset) is not false
             union all
-            select true, r.head, 1, r.oldest, r.failing, r.attempts, r.retries_used,
-                   r.lease_expired, r.expiries, false, r.expiries_since_late_ack, false, false,
-                   null, r.batch_end, 1, r.last_error,
+            -- 7b. One for each open job or retry that could reach the page.
+            select true as is_row, job.head, 1 as pending, job.oldest, job.failing, job.attempts,
+                   job.retries_used, job.lease_expired, job.expiries, false as isolating,
+                   job.expiries_since_late_ack, false as conflated, false as behind_retry,
+                   null as lease_id, job.batch_end, 1 as batch_size, job.last_error,
                    coalesce(
-                       nullif(r.reason, 'retry_pause'),
-                       queen.claim_pause_v1(v_queue, c.consumer_group),
-                       r.reason, c.room),
-                   r.leased_until, r.paused_until, null, c.limited_until, r.blob
+                       nullif(job.reason, 'retry_pause'),
+                       queen.claim_pause_v1(v_queue, chosen.consumer_group),
+                       job.reason, chosen.room) as reason,
+                   job.leased_until, job.paused_until, null as delayed_until, chosen.limited_until,
+                   job.blob
             from queen.why_rows_v1(
-                c.group_id, c.partition_id, c.jobs_floor, v_now, c.only_offset,
-                p_limit::bigint + p_offset) as r
-            where c.open > 0
-        ) as e
+                chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, chosen.only_offset,
+                p_limit::bigint + p_offset) as job
+            where chosen.open > 0
+        ) as item
         cross join lateral queen.why_crash_loop_v1(
-            e.batch_end, e.expiries, e.expiries_since_late_ack, e.isolating) as x
-    ), page as (
-        select b.*,
+            item.batch_end, item.expiries, item.expiries_since_late_ack, item.isolating) as expiring
+    ),
+    -- 8. Choose the page, and give each of its entries a state.
+    page as (
+        select shown.*,
                row_number()
                    over (
-                       order by b.failing desc, b.is_row, b.oldest, b.partition, b.consumer_group,
-                                b.head) as place,
-               queen.job_cursor_is_v1(b.partition_id, b.consumer_group) as is_job,
+                       order by shown.failing desc, shown.is_row, shown.oldest, shown.partition,
+                                shown.consumer_group, shown.head) as place,
+               queen.job_cursor_is_v1(shown.partition_id, shown.consumer_group) as is_job,
                case
                    when v_maintenance.pop then 'maintenance'
-                   when b.reason in ('paused', 'group_paused') then b.reason
-                   when queen.why_duplicate_step_v1(b.batch_end, b.expiries, b.last_error)
+                   when shown.reason in ('paused', 'group_paused') then shown.reason
+                   when queen.why_duplicate_step_v1(
+                           shown.batch_end, shown.expiries, shown.last_error)
                        then 'duplicate_step'
-                   when b.crashing then 'crash_loop'
-                   when b.reason is not null then b.reason
-                   when b.lease_expired then 'lease_expired'
-                   when b.attempts > 0 then 'retrying'
+                   when shown.crashing then 'crash_loop'
+                   when shown.reason is not null then shown.reason
+                   when shown.lease_expired then 'lease_expired'
+                   when shown.attempts > 0 then 'retrying'
                    else 'waiting'
                end as state
         from (
             select *
-            from behind x
-            order by x.failing desc, x.is_row, x.oldest, x.partition, x.consumer_group, x.head
+            from behind
+            order by behind.failing desc, behind.is_row, behind.oldest, behind.partition,
+                     behind.consumer_group, behind.head
             limit p_limit
             offset p_offset
-        ) as b
-    ), entries (place, entry, head, created_at, base_offset, blob) as (
-        select 0,
+        ) as shown
+    ),
+    entries (place, entry, head, created_at, base_offset, blob) as (
+        -- 9. Render the summary.
+        select 0 as place,
                json_build_object(
                    'queue', queen.name_plain_v1(v_queue.name),
                    'pending', coalesce(v_load.pending, 0),
@@ -200,16 +239,16 @@ begin
                    'paused', v_queue.paused is true,
                    'maxConcurrency', nullif(v_queue.max_concurrency, 0),
                    'rateLimit', v_queue.rate_limit,
-                   'maxDeliveries', y.max_deliveries,
-                   'maxSize', y.max_size,
-                   'full', y.is_full,
-                   'schedules', y.schedules,
-                   'findings', y.findings,
+                   'maxDeliveries', summary.max_deliveries,
+                   'maxSize', summary.max_size,
+                   'full', summary.is_full,
+                   'schedules', summary.schedules,
+                   'findings', summary.findings,
                    'heldBackBy', (
-                       select g.consumer_group
-                       from by_group g
-                       where g.pending > 0
-                       order by g.pending desc, g.consumer_group
+                       select by_group.consumer_group
+                       from by_group
+                       where by_group.pending > 0
+                       order by by_group.pending desc, by_group.consumer_group
                        limit 1
                    ),
                    'groups', (
@@ -218,130 +257,139 @@ begin
                                queen.json_extend_v1(
                                    queen.json_extend_v1(
                                        json_build_object(
-                                           'name', g.consumer_group,
-                                           'queueMode', g.consumer_group = '__QUEUE_MODE__',
-                                           'pending', g.pending,
-                                           'partitionsPending', g.partitions_pending,
-                                           'leases', g.leases,
-                                           'oldestSeconds', queen.seconds_since_v1(g.oldest),
-                                           'lastActiveAt', queen.time_text_v1(g.active_at)::json,
-                                           'holdsBack', g.holds_back,
-                                           'holdsRetention', (v_queue.retention_enabled
-                                                              and v_queue.completed_retention_seconds
-                                                                  > 0
-                                                              and g.oldest
-                                                                  < v_now
-                                                                      - make_interval(
-                                                                          secs => v_queue.completed_retention_seconds)) is true,
-                                           'paused',
-                                               (g.consumer_group
-                                                    = any (v_queue.paused_groups)) is true,
-                                           'idle', g.idle,
-                                           'redeliveredIfRemoved', coalesce(r.redelivered, 0),
-                                           'skippedIfRemoved', coalesce(r.skipped, 0),
-                                           'removalExact', r.exact is not false),
+                                           'name', by_group.consumer_group,
+                                           'queueMode', by_group.consumer_group = '__QUEUE_MODE__',
+                                           'pending', by_group.pending,
+                                           'partitionsPending', by_group.partitions_pending,
+                                           'leases', by_group.leases,
+                                           'oldestSeconds', queen.seconds_since_v1(by_group.oldest),
+                                           'lastActiveAt',
+                                               queen.time_text_v1(by_group.active_at)::json,
+                                           'holdsBack', by_group.holds_back,
+                                           'holdsRetention', (
+                                               v_queue.retention_enabled
+                                               and v_queue.completed_retention_seconds > 0
+                                               and by_group.oldest < v_now - make_interval(
+                                                   secs => v_queue.completed_retention_seconds)
+                                           ) is true,
+                                           'paused', (
+                                               by_group.consumer_group = any (v_queue.paused_groups)
+                                           ) is true,
+                                           'idle', by_group.idle,
+                                           'redeliveredIfRemoved', coalesce(removal.redelivered, 0),
+                                           'skippedIfRemoved', coalesce(removal.skipped, 0),
+                                           'removalExact', removal.exact is not false),
                                        case
-                                           when g.retrying > 0
+                                           when by_group.retrying > 0
                                                then json_build_object(
-                                                   'waitingRetries', g.retrying,
+                                                   'waitingRetries', by_group.retrying,
                                                    'nextRetryAt',
-                                                       queen.time_text_v1(g.next_at)::json)
+                                                       queen.time_text_v1(by_group.next_at)::json)
                                        end),
-                                   queen.group_losses_json_v1(v_queue.id, g.consumer_group))
-                               order by g.pending desc,
-                               g.consumer_group),
+                                   queen.group_losses_json_v1(v_queue.id, by_group.consumer_group))
+                               order by by_group.pending desc, by_group.consumer_group),
                            '[]')
-                       from by_group g
-                       left join queen.why_removals_v1(v_queue.id, p_metadata) as r
-                       using (consumer_group)
+                       from by_group
+                       left join queen.why_removals_v1(v_queue.id, p_metadata) as removal
+                           using (consumer_group)
                    ),
                    'total', case
-                       when exists (select from chosen c where c.only_offset is not null)
+                       when exists (select from chosen where chosen.only_offset is not null)
                            then (select count(*) from behind)
-                       else (select coalesce(sum(least(c.unread, 1) + c.open), 0) from chosen c)
+                       else (
+                           select coalesce(sum(least(chosen.unread, 1) + chosen.open), 0)
+                           from chosen
+                       )
                    end),
-               null, null, null, null
-        from summary y
+               null as head, null as created_at, null as base_offset, null as blob
+        from summary
         union all
-        select g.place,
+        -- 10. Render the entries of the page.
+        select page.place,
                queen.json_extend_v1(
                    queen.json_extend_v1(
                        json_build_object(
-                           'partition', g.partition,
-                           'consumerGroup', g.consumer_group,
+                           'partition', page.partition,
+                           'consumerGroup', page.consumer_group,
                            'partitionId', case
-                               when g.is_job then queen.job_id_v1(g.partition_id, g.head)
-                               else g.partition_id
+                               when page.is_job then queen.job_id_v1(page.partition_id, page.head)
+                               else page.partition_id
                            end,
-                           'state', g.state,
-                           'explanation', a.explanation,
-                           'remedy', a.remedy,
-                           'pending', g.pending,
-                           'oldestSeconds', queen.seconds_since_v1(g.oldest),
-                           'leasedUntil', queen.time_text_v1(g.leased_until)::json,
-                           'pausedUntil', queen.time_text_v1(g.paused_until)::json,
-                           'delayedUntil', queen.time_text_v1(g.delayed_until)::json,
-                           'limitedUntil', queen.time_text_v1(g.limited_until)::json,
-                           'attempts', g.attempts,
-                           'retriesUsed', g.retries_used,
+                           'state', page.state,
+                           'explanation', advice.explanation,
+                           'remedy', advice.remedy,
+                           'pending', page.pending,
+                           'oldestSeconds', queen.seconds_since_v1(page.oldest),
+                           'leasedUntil', queen.time_text_v1(page.leased_until)::json,
+                           'pausedUntil', queen.time_text_v1(page.paused_until)::json,
+                           'delayedUntil', queen.time_text_v1(page.delayed_until)::json,
+                           'limitedUntil', queen.time_text_v1(page.limited_until)::json,
+                           'attempts', page.attempts,
+                           'retriesUsed', page.retries_used,
                            'retryLimit', v_queue.retry_limit,
-                           'expiries', g.expiries,
-                           'batchSize', g.batch_size,
-                           'lastError', queen.nack_error_json_v1(g.last_error),
+                           'expiries', page.expiries,
+                           'batchSize', page.batch_size,
+                           'lastError', queen.nack_error_json_v1(page.last_error),
                            'suspects', case
-                               when g.state = 'crash_loop'
+                               when page.state = 'crash_loop'
                                    then json_build_object(
-                                       'from', g.batch_end - g.batch_size + 1,
-                                       'to', g.batch_end,
-                                       'otherPartitions', l.others,
-                                       'headOnly', l.head_only)
+                                       'from', page.batch_end - page.batch_size + 1,
+                                       'to', page.batch_end,
+                                       'otherPartitions', lease.others,
+                                       'headOnly', lease.head_only)
                            end),
-                       case when g.slow then json_build_object('slowConsumer', true) end),
+                       case when page.slow then json_build_object('slowConsumer', true) end),
                    case
-                       when g.is_job or g.is_row
+                       when page.is_job or page.is_row
                            then json_build_object(
-                               'kind', case when g.is_job then 'job' else 'retry' end)
+                               'kind', case when page.is_job then 'job' else 'retry' end)
                    end),
-               g.head, g.oldest, s.base_offset,
+               page.head, page.oldest, segment.base_offset,
                case
-                   when sum(length(s.blob)) over (order by g.place) - length(s.blob) < c_blob_bytes
-                       then s.blob
+                   when sum(length(segment.blob)) over (order by page.place) - length(segment.blob)
+                           < c_blob_bytes
+                       then segment.blob
                end
-        from page g
+        from page
+        -- 10a. In a crash loop, count the other partitions of the same lease.
         cross join lateral (
-            select count(*) as others, count(*) = 0 and g.batch_end = g.head as head_only
-            from cursors o
-            where g.state = 'crash_loop'
-              and o.lease_id = g.lease_id
-              and o.partition_id <> g.partition_id
-        ) as l
-        left join queen.why_advice_v1() as a
-            on a.state = g.state
+            select count(*) as others, count(*) = 0 and page.batch_end = page.head as head_only
+            from cursors as other
+            where page.state = 'crash_loop'
+              and other.lease_id = page.lease_id
+              and other.partition_id <> page.partition_id
+        ) as lease
+        -- 10b. Look up the advice for the state. A suffix selects a variant.
+        left join queen.why_advice_v1() as advice
+            on advice.state = page.state
                 || case
-                    when g.state = 'waiting'
+                    when page.state = 'waiting'
                         and (
-                            select y.idle from by_group y where y.consumer_group = g.consumer_group
+                            select by_group.idle
+                            from by_group
+                            where by_group.consumer_group = page.consumer_group
                         )
                         then '/idle'
-                    when g.behind_retry and g.state = 'leased' then '/retry'
-                    when g.slow and g.state in ('leased', 'lease_expired') then '/slow'
-                    when g.state <> 'crash_loop' then ''
-                    when g.conflated then '/conflated'
-                    when (select y.max_deliveries from summary y) is not null then '/limited'
-                    when l.head_only then '/head'
+                    when page.behind_retry and page.state = 'leased' then '/retry'
+                    when page.slow and page.state in ('leased', 'lease_expired') then '/slow'
+                    when page.state <> 'crash_loop' then ''
+                    when page.conflated then '/conflated'
+                    when (select summary.max_deliveries from summary) is not null then '/limited'
+                    when lease.head_only then '/head'
                     else '/batch'
                 end
+        -- 10c. Find the segment of the head message: the row's own, or else the one in the log.
         left join lateral (
-            select g.head as base_offset, g.blob
-            where g.blob is not null
+            select page.head as base_offset, page.blob
+            where page.blob is not null
             union all
-            select x.base_offset, x.blob
-            from queen.log_segments_at_v1(array[g.partition_id], array[g.head]) as x
-            where g.blob is null
-        ) as s on true
+            select stored.base_offset, stored.blob
+            from queen.log_segments_at_v1(array[page.partition_id], array[page.head]) as stored
+            where page.blob is null
+        ) as segment on true
     )
-    select e.entry::text, e.head, e.created_at, e.base_offset, e.blob
-    from entries e
-    order by e.place;
+    select entries.entry::text, entries.head, entries.created_at, entries.base_offset, entries.blob
+    from entries
+    order by entries.place;
 end
 $$;

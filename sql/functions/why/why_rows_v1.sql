@@ -42,6 +42,7 @@ declare
     c_many constant bigint := p_limit + 500;
     v_upto bigint := p_offset; -- no later row is shown
 begin
+    -- 1. With many open rows, find the offset at which the oldest nacked ones fill the page.
     if p_offset is null
         and exists (
             select
@@ -49,66 +50,79 @@ begin
             offset c_many
         )
     then
-        select j."offset"
+        select earliest."offset"
         into v_upto
         from (
-            select x."offset", x.due_at, x.ended_at
-            from queen.log_jobs x
-            where x.group_id = p_group_id and x.partition_id = p_partition_id
-            order by x."offset"
+            select log_jobs."offset", log_jobs.due_at, log_jobs.ended_at
+            from queen.log_jobs
+            where log_jobs.group_id = p_group_id and log_jobs.partition_id = p_partition_id
+            order by log_jobs."offset"
             limit c_many
-        ) as j
-        where j.due_at < 'infinity' and j.ended_at is not null and p_limit is not null
+        ) as earliest
+        where earliest.due_at < 'infinity' and earliest.ended_at is not null and p_limit is not null
         offset greatest(p_limit - 1, 0)
         limit 1;
     end if;
+
+    -- 2. Describe the rows of the page.
     return query
-    select r."offset",
+    select job."offset" as head,
            coalesce(
-               r.copied_at,
-               (select h.created_at from queen.log_head_v1(p_partition_id, r."offset") as h)),
-           r.failing, r.attempts, r.failures,
-           r.state = 'ready' and r.leased_at is not null,
-           r.expiries_now,
-           case when r.leased_at is not null then r."offset" end,
-           r.error,
-           case r.state when 'running' then 'leased' when 'retrying' then 'retry_pause' end,
-           case when r.state = 'running' then r.due_at end,
-           case when r.state = 'retrying' then r.due_at end,
-           r.blob, r.expiries_now - r.late_ack_expiries
+               job.copied_at,
+               (
+                   select segment.created_at
+                   from queen.log_head_v1(p_partition_id, job."offset") as segment
+               )) as oldest,
+           job.failing, job.attempts,
+           job.failures as retries_used,
+           job.state = 'ready' and job.leased_at is not null as lease_expired,
+           job.expiries_now as expiries,
+           case when job.leased_at is not null then job."offset" end as batch_end,
+           job.error as last_error,
+           case job.state
+               when 'running' then 'leased'
+               when 'retrying' then 'retry_pause'
+           end as reason,
+           case when job.state = 'running' then job.due_at end as leased_until,
+           case when job.state = 'retrying' then job.due_at end as paused_until,
+           job.blob,
+           job.expiries_now - job.late_ack_expiries as expiries_since_late_ack
     from (
-        select j."offset",
-               j.ended_at is not null
-               or j.leased_at is not null
-               and (j.due_at < p_now
+        -- 2a. Choose the page from all open rows, or from those up to v_upto.
+        select candidate."offset",
+               candidate.ended_at is not null
+               or candidate.leased_at is not null
+               and (candidate.due_at < p_now
                     or (
-                        select x.attempts > 1
-                        from queen.job_row_v1(p_group_id, p_partition_id, j."offset") as x
+                        select job_row.attempts > 1
+                        from queen.job_row_v1(
+                            p_group_id, p_partition_id, candidate."offset") as job_row
                     )) as failing
         from (
-            select o."offset", o.due_at, o.leased_at, o.ended_at
-            from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as o
+            select open_job."offset", open_job.due_at, open_job.leased_at, open_job.ended_at
+            from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as open_job
             where v_upto is null
             union all
             (
-                select o."offset", o.due_at, o.leased_at, o.ended_at
-                from queen.log_jobs o
-                where o.group_id = p_group_id
-                  and o.partition_id = p_partition_id
-                  and o."offset" between coalesce(p_offset, 0) and v_upto
-                  and (o.due_at < 'infinity') is true
-                order by o."offset"
+                select log_jobs."offset", log_jobs.due_at, log_jobs.leased_at, log_jobs.ended_at
+                from queen.log_jobs
+                where log_jobs.group_id = p_group_id
+                  and log_jobs.partition_id = p_partition_id
+                  and log_jobs."offset" between coalesce(p_offset, 0) and v_upto
+                  and (log_jobs.due_at < 'infinity') is true
+                order by log_jobs."offset"
             )
-        ) as j
-        order by failing desc, j."offset"
+        ) as candidate
+        order by failing desc, candidate."offset"
         limit p_limit
-    ) as k
+    ) as page
+    -- 2b. Read each chosen row in full.
     cross join lateral (
-        select j.*, k.failing,
-               queen.job_state_v1(j, p_now) as state,
-               queen.job_error_v1(j) as error,
-               queen.job_expiries_v1(j, p_now) as expiries_now
-        from queen.job_row_v1(p_group_id, p_partition_id, k."offset") as j
-    ) as r;
+        select job_row.*, page.failing,
+               queen.job_state_v1(job_row, p_now) as state,
+               queen.job_error_v1(job_row) as error,
+               queen.job_expiries_v1(job_row, p_now) as expiries_now
+        from queen.job_row_v1(p_group_id, p_partition_id, page."offset") as job_row
+    ) as job;
 end
 $$;
