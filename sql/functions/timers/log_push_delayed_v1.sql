@@ -70,15 +70,22 @@ declare
     v_logged uuid[];
     v_postponed uuid[];
 begin
-    select array_agg(t.status order by t.ordinal), array_agg(t.txn order by t.ordinal)
+    -- 1. Store the timers.
+    select array_agg(timer.status order by timer.ordinal),
+           array_agg(timer.txn order by timer.ordinal)
     into v_statuses, v_txns
     from queen.log_timers_apply_v1(
         p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
-        p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, true, p_timer_flows,
-        queen.job_partition_name_v1() = all (p_partitions)) as t;
+        p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs,
+        p_now => null, p_retries => true, p_flows => p_timer_flows,
+        p_creates_jobs => queen.job_partition_name_v1() = all (p_partitions)) as timer;
+
+    -- 2. Create the queues, and make later pushes to them look for waiting timers.
     perform queen.queues_take_delays_v1(p_queues, p_partitions);
+
+    -- 3. New ids cannot repeat a message, so create the partitions and answer at once.
     if p_new_ids then
-        perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, false);
+        perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, p_unlimited => false);
         postpones := false;
         for i in 1 .. cardinality(v_statuses) loop
             timer_status := v_statuses[i];
@@ -87,29 +94,43 @@ begin
         end loop;
         return;
     end if;
+
+    -- 4. Look for the ids in the log. Return each probe's row, and collect those with duplicates.
     for v_row in
         select *
         from queen.log_push_multi_v1(
-            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, false,
-            p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
-            p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
+            p_retry => false, p_verified_from => p_verified_from, p_verified_ids => p_verified_ids,
+            p_verified_at => p_verified_at, p_unverified_at => p_unverified_at,
+            p_suspect_segments => p_suspect_segments, p_suspect_items => p_suspect_items,
+            p_suspect_counts => p_suspect_counts, p_suspect_offsets => p_suspect_offsets,
+            p_tell => p_tell)
     loop
         if v_row.dup_index is not null then
             v_probes := v_probes || v_row;
         end if;
-        return query select v_row.*, null::text, null::bytea, null::boolean;
+        return query
+        select v_row.*, null::text as timer_status, null::bytea as txn, null::boolean as postpones;
     end loop;
+
+    -- 5. Delete each timer that repeats a message of the log, unless it postpones that message.
     if v_probes is not null then
-        select array_agg(r.message_id) filter (where r.postponers = '{}'),
-               array_agg(r.message_id) filter (where r.postponers <> '{}')
+        select array_agg(repeated.message_id) filter (where repeated.postponers = '{}'),
+               array_agg(repeated.message_id) filter (where repeated.postponers <> '{}')
         into v_logged, v_postponed
-        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, v_probes) as r;
+        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, v_probes) as repeated;
     end if;
+
+    -- 6. Return a row for each timer.
     return query
     select (null::queen.push_result).*,
-           case when u.id in (select unnest(v_logged)) then 'logged' else u.status end,
-           u.txn, u.id in (select unnest(v_postponed))
-    from unnest(p_timer_ids, v_statuses, v_txns) with ordinality as u (id, status, txn, ord)
-    order by u.ord;
+           case
+               when timer.id in (select unnest(v_logged)) then 'logged'
+               else timer.status
+           end as timer_status,
+           timer.txn,
+           timer.id in (select unnest(v_postponed)) as postpones
+    from unnest(p_timer_ids, v_statuses, v_txns) with ordinality as timer (id, status, txn, ord)
+    order by timer.ord;
 end
 $$;

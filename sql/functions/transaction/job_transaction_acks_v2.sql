@@ -25,101 +25,114 @@ declare
     v_found record;
 begin
     for v_lease in
+        -- 1. Lock the jobs' rows in key order, and choose the lease of each ack.
         with jobs as materialized (
-            select u.*,
+            select named.*,
                    case
-                       when u.worker <> '' or p_leases = '{}' then u.worker
-                       when j.holder = any (p_leases) then j.holder
+                       when named.worker <> '' or p_leases = '{}' then named.worker
+                       when locked.holder = any (p_leases) then locked.holder
                        else coalesce(nullif(p_leases[1], ''), 'none')
                    end as lease
             from (
-                select x.ord,
-                       queen.job_partition_v1(x.id) as id,
-                       x.name, x.worker, x.hashes, x.statuses, x.errors,
-                       g.id as group_id,
-                       queen.job_offset_v1(x.id) as off
-                from unnest(p_acks) as x (ord, id, name)
-                left join lateral queen.log_catalog_v1(queen.job_partition_v1(x.id)) as k on true
-                left join queen.log_groups g
-                    on g.queue_id = k.queue_id and g.consumer_group = x.name
-                where queen.job_offset_v1(x.id) is not null
-                order by g.id, k.id, off
-            ) as u
+                select ack.ord,
+                       queen.job_partition_v1(ack.id) as id,
+                       ack.name, ack.worker, ack.hashes, ack.statuses, ack.errors,
+                       log_groups.id as group_id,
+                       queen.job_offset_v1(ack.id) as off
+                from unnest(p_acks) as ack (ord, id, name)
+                left join lateral queen.log_catalog_v1(queen.job_partition_v1(ack.id)) as catalog
+                    on true
+                left join queen.log_groups
+                    on log_groups.queue_id = catalog.queue_id
+                        and log_groups.consumer_group = ack.name
+                where queen.job_offset_v1(ack.id) is not null
+                order by log_groups.id, catalog.id, off
+            ) as named
             left join lateral (
-                select x.worker_id collate "default" as holder
-                from queen.log_jobs x
-                where x.group_id = u.group_id and x.partition_id = u.id and x."offset" = u.off
+                select log_jobs.worker_id collate "default" as holder
+                from queen.log_jobs
+                where log_jobs.group_id = named.group_id
+                  and log_jobs.partition_id = named.id
+                  and log_jobs."offset" = named.off
                 limit 1
                 for update
-            ) as j on true
+            ) as locked on true
         )
-        select j.id, j.name, j.lease,
-               array_agg(j.ord) as places,
-               array_agg(j.off) as offsets,
-               array_agg(a.hash) as hashes,
-               array_agg(a.status) as statuses,
-               array_agg(j.errors ->> encode(a.hash, 'hex')) as errors,
+        -- 2. Gather the acks of each cursor and lease in aligned arrays.
+        select jobs.id, jobs.name, jobs.lease,
+               array_agg(jobs.ord) as places,
+               array_agg(jobs.off) as offsets,
+               array_agg(item.hash) as hashes,
+               array_agg(item.status) as statuses,
+               array_agg(jobs.errors ->> encode(item.hash, 'hex')) as errors,
                array_agg(
                    round(
-                       1000
-                           * (j.errors -> 'delays' -> encode(a.hash,
-                              'hex'))::numeric)::bigint) as delays,
+                       1000 * (jobs.errors -> 'delays' -> encode(item.hash, 'hex'))::numeric
+                   )::bigint) as delays,
                array_agg(
-                   decode(j.errors -> 'results' ->> encode(a.hash, 'hex'), 'base64')) as results,
+                   decode(
+                       jobs.errors -> 'results' ->> encode(item.hash, 'hex'), 'base64')) as results,
                array_agg(
                    queen.ack_is_unstarted_v1(
-                       j.errors, encode(a.hash, 'hex'), a.status)) as unstarted
-        from jobs j
+                       jobs.errors, encode(item.hash, 'hex'), item.status)) as unstarted
+        from jobs
         cross join lateral (
-            select substr(j.hashes, 16 * n - 15, 16) as hash,
-                   queen.ack_status_word_v1(substr(j.statuses, n, 1)) as status
-            from generate_series(1, length(j.statuses)) as n
-        ) as a
-        group by j.id, j.name, j.lease
+            select substr(jobs.hashes, 16 * item_number - 15, 16) as hash,
+                   queen.ack_status_word_v1(substr(jobs.statuses, item_number, 1)) as status
+            from generate_series(1, length(jobs.statuses)) as item_number
+        ) as item
+        group by jobs.id, jobs.name, jobs.lease
     loop
+        -- 3. Ack the jobs of this lease.
         v_outcomes := array(
-            select a.outcome
+            select acked.outcome
             from queen.job_ack_v1(
                 v_lease.id, v_lease.name, v_lease.lease, v_lease.offsets, v_lease.hashes,
                 v_lease.statuses, v_lease.errors, v_lease.delays, v_lease.results,
-                v_lease.unstarted) as a
-            order by a.ordinal
+                v_lease.unstarted) as acked
+            order by acked.ordinal
         );
+
+        -- 4. Raise QT002 if an ack was refused. Otherwise file the dead letters.
         missing := null;
         if 'completed' <> any (v_outcomes) then
-            select min(array[u.place::text, u.outcome, encode(u.hash, 'hex')])
+            select min(array[item.place::text, item.outcome, encode(item.hash, 'hex')])
                        filter (
-                           where u.outcome in ('unknown', 'invalid', 'unresolved')
-                             or (v_lease.lease <> ''
-                                 and (u.outcome = 'stale'
-                                      or (u.outcome in ('noop', 'repeat', 'dead')
-                                          and not p_only_acks)))) as refused,
+                           where item.outcome in ('unknown', 'invalid', 'unresolved')
+                              or (v_lease.lease <> ''
+                                  and (item.outcome = 'stale'
+                                       or (item.outcome in ('noop', 'repeat', 'dead')
+                                           and not p_only_acks)))) as refused,
                    jsonb_agg(
                        distinct jsonb_build_object(
-                           'place', u.place,
-                           'off', u.off,
-                           'hash', encode(u.hash, 'hex')))
-                       filter (where u.outcome = 'dying') as letters
+                           'place', item.place,
+                           'off', item.off,
+                           'hash', encode(item.hash, 'hex')))
+                       filter (where item.outcome = 'dying') as letters
             into v_found
-            from unnest(v_lease.places, v_lease.offsets, v_lease.hashes, v_outcomes) as u (
-                place, off, hash, outcome);
+            from unnest(v_lease.places, v_lease.offsets, v_lease.hashes, v_outcomes)
+                as item (place, off, hash, outcome);
             if v_found.refused is not null then
                 perform queen.transaction_ack_refuse_v1(
                     v_found.refused[1]::int, v_found.refused[2], to_jsonb(v_found.refused[3]));
             elsif v_found.letters is not null then
                 missing := queen.transaction_letters_v2(
-                    null, v_lease.id, v_lease.name, v_lease.lease, v_found.letters, p_snapshots);
+                    p_place => null, p_partition_id => v_lease.id, p_group => v_lease.name,
+                    p_worker => v_lease.lease, p_letters => v_found.letters,
+                    p_snapshots => p_snapshots);
             end if;
         end if;
+
+        -- 5. Return a row for each job. Only the first carries the missing snapshots.
         for place, released, dead in
-            select u.place,
-                   bool_or(u.outcome not in ('ignored', 'stale')),
+            select item.place,
+                   bool_or(item.outcome not in ('ignored', 'stale')),
                    coalesce(
-                       jsonb_agg(encode(u.hash, 'hex'))
-                           filter (where u.outcome in ('dying', 'dead')),
+                       jsonb_agg(encode(item.hash, 'hex'))
+                           filter (where item.outcome in ('dying', 'dead')),
                        '[]')
-            from unnest(v_lease.places, v_lease.hashes, v_outcomes) as u (place, hash, outcome)
-            group by u.place
+            from unnest(v_lease.places, v_lease.hashes, v_outcomes) as item (place, hash, outcome)
+            group by item.place
         loop
             return next;
             missing := null;

@@ -7,17 +7,16 @@
 --                 ack
 -- Returns:    per cursor, in order:
 --             {"queue","released":bool,"dlq":[hex][,"redelivered":[hex]][,"warning"]}
--- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: an ack that the
---             contract refuses; QT003 with [{"ack","off","hash"}] as DETAIL: dead letters whose
---             snapshot was not given; QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
+-- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: a refused ack;
+--             QT003 with [{"ack","off","hash"}] as DETAIL: dead letters without a snapshot;
+--             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
 -- Algorithm:  it locks all cursors; then resolves the lease of each.
 --             Under a lease, every message must still be open or in log_passed, so that a step
 --             commits once.
---             A request that names leases may ack a cursor that none
---             of them holds only for settled messages (of an autoAck pop), and only if it has lost
---             no lease.
---             Recognised batches go through log_ack_multi_v1 at once, the rest
---             through log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
+--             A request that names leases may ack a cursor that none of them holds only for settled
+--             messages (of an autoAck pop), and only if it has lost no lease.
+--             Recognised batches go through log_ack_multi_v1 at once, the rest through
+--             log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
 --             Jobs go through job_transaction_acks_v2.
 -- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed,
 --             log_passed_ranges, queues, log_partitions, log_txns, log_segments (read)
@@ -53,10 +52,12 @@ declare
     v_job record;
     v_result jsonb;
 begin
+    -- 1. Note which acks name a job.
     for i in 1 .. v_count loop
         v_jobs[i] := queen.job_offset_v1(p_acks[i].partition_id) is not null;
     end loop;
 
+    -- 2. Lock the cursors.
     select *
     into v_cursors, v_named, v_repeats
     from queen.transaction_cursors_v2(p_leases, p_acks, v_jobs, p_only_acks);
@@ -64,6 +65,7 @@ begin
     v_released := array_fill(false, array[v_count]);
     v_dead := array_fill('[]'::jsonb, array[v_count]);
 
+    -- 3. Ack the jobs.
     for v_job in
         select *
         from queen.job_transaction_acks_v2(p_leases, p_acks, p_snapshots, p_only_acks)
@@ -76,32 +78,37 @@ begin
         end if;
     end loop;
 
+    -- 4. Settle the acks of messages that an earlier ack of their lease has passed.
     if false = any (v_jobs) then
         p_acks := queen.transaction_passed_v2(p_leases, p_restores, p_acks);
     end if;
 
+    -- 5. Resolve each cursor's lease, and ack the whole batches in one call.
     select *
     into v_workers, v_whole
     from queen.transaction_leases_v2(
         p_leases, p_acks, v_jobs, v_cursors, v_named, v_repeats, v_now);
     if v_whole <> '{}' then
-        perform queen.transaction_ack_refuse_v1(v_whole[m.ordinal], 'invalid')
+        perform queen.transaction_ack_refuse_v1(v_whole[acked.ordinal], 'invalid')
         from (
-                 select array_agg(p_acks[i].partition_id) as ids,
-                        array_agg(p_acks[i].consumer_group) as groups,
-                        array_agg(p_acks[i].batch_end) as ends,
-                        array_agg(v_workers[i]) as workers,
-                        array_agg(p_acks[i].batch_count) as counts
-                 from unnest(v_whole) as i
-             ) as w,
-             queen.log_ack_multi_v1(w.ids, w.groups, w.ends, w.workers, w.counts) as m
-        where not m.ok
-        order by m.ordinal;
+                 select array_agg(p_acks[place].partition_id) as ids,
+                        array_agg(p_acks[place].consumer_group) as groups,
+                        array_agg(p_acks[place].batch_end) as ends,
+                        array_agg(v_workers[place]) as workers,
+                        array_agg(p_acks[place].batch_count) as counts
+                 from unnest(v_whole) as place
+             ) as batches,
+             queen.log_ack_multi_v1(
+                 batches.ids, batches.groups, batches.ends, batches.workers,
+                 batches.counts) as acked
+        where not acked.ok
+        order by acked.ordinal;
         for i in 1 .. cardinality(v_whole) loop
             v_released[v_whole[i]] := true;
         end loop;
     end if;
 
+    -- 6. Ack the remaining cursors by hash, one at a time, and file their dead letters.
     for i in 1 .. v_count loop
         continue when v_released[i] or v_workers[i] is null;
         v_ack := p_acks[i];
@@ -130,6 +137,8 @@ begin
             v_missing := v_missing || queen.transaction_head_v2(v_ack, v_answer, p_snapshots);
         end if;
     end loop;
+
+    -- 7. Ask the caller for all purged hashes at once, or else for all missing snapshots.
     if v_gaps is not null then
         raise exception 'purged hashes' using errcode = 'QT006', detail = to_jsonb(v_gaps)::text;
     end if;
@@ -137,22 +146,27 @@ begin
         raise exception 'dead letters without a snapshot'
             using errcode = 'QT003', detail = v_missing::text;
     end if;
-    if v_passes
-    then -- now, because retention may delete the messages before their steps arrive
+
+    -- 8. Record the hashes of passed messages now, because retention may delete the messages before
+    --    their steps arrive.
+    if v_passes then
         perform queen.log_passed_collect_v1(
-            v_workers, array_agg(a.partition_id), array_agg(a.consumer_group), false)
-        from unnest(p_acks) as a;
+            v_workers, array_agg(ack.partition_id), array_agg(ack.consumer_group),
+            p_restores => false)
+        from unnest(p_acks) as ack;
     end if;
 
+    -- 9. Build the result of each cursor.
     select jsonb_agg(
         jsonb_build_object(
-            'queue', coalesce(q.name, ''),
-            'released', v_released[u.ord],
-            'dlq', v_dead[u.ord]) || coalesce(v_notes[u.ord], '{}')
-        order by u.ord)
+            'queue', coalesce(queue.name, ''),
+            'released', v_released[ack.place],
+            'dlq', v_dead[ack.place]) || coalesce(v_notes[ack.place], '{}')
+        order by ack.place)
     into v_result
-    from unnest(p_acks) as u (ord, pid)
-    left join lateral queen.log_queue_of_v1(queen.job_partition_v1(u.pid)) as q on true;
+    from unnest(p_acks) as ack (place, partition_id)
+    left join lateral queen.log_queue_of_v1(queen.job_partition_v1(ack.partition_id)) as queue
+        on true;
     return v_result;
 end
 $$;

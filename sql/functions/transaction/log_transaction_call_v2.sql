@@ -1,6 +1,6 @@
 -- log_transaction_call_v2: a client's transaction: key/value, timers, pushes and acks, all or
 -- nothing.
--- What the contract rolls back for is an answer, not an error, so that keys and values do not reach
+-- A refusal is returned as an answer, not raised as an error, so that keys and values do not reach
 -- the server's log.
 --
 -- Parameters: p_request_id  the request; p_retry  an earlier try under this id may have committed,
@@ -102,6 +102,8 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
+    c_duplicate constant int := 2; -- this and the next: statuses of log_push_multi_v1
+    c_needs_size_check constant int := 3;
     v_outcome jsonb;
     v_kv text[];
     v_timers jsonb;
@@ -124,49 +126,59 @@ begin
     then
         raise exception 'QTXN misaligned arrays' using errcode = 'QT000';
     end if;
+
+    -- 1. Wait for any other try of this request. A retry returns the recorded outcome, if any.
     perform pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
     if p_retry then
-        select o.outcome
+        select request_outcomes.outcome
         into v_outcome
-        from queen.request_outcomes o
-        where o.request_id = p_request_id;
+        from queen.request_outcomes
+        where request_outcomes.request_id = p_request_id;
         if found then
             perform queen.await_standby_v1();
             return query
-            select case when r.state is null then v_outcome::text end, r.state, r.error, r.detail
-            from jsonb_to_record(v_outcome) as r (state text, error text, detail text);
+            select case when refusal.state is null then v_outcome::text end as outcome,
+                   refusal.state, refusal.error, refusal.detail
+            from jsonb_to_record(v_outcome) as refusal (state text, error text, detail text);
             return;
         end if;
     end if;
+
+    -- A refusal rolls back this whole block.
     begin
+        -- 2. Run the key/value operations.
         if p_kv_ops is not null then
-            v_kv := queen.kv_apply_v1(p_kv_ops, p_kv_values, null, true);
+            v_kv := queen.kv_apply_v1(
+                p_kv_ops, p_kv_values, p_now => null, p_in_transaction => true);
         end if;
 
+        -- 3. Set and cancel the timers. Refuse a delayed push whose id is in use.
         if cardinality(p_timer_ops) > 0 then
             select jsonb_agg(
                        jsonb_build_object(
-                           'status', t.status,
-                           'txn', encode(t.txn, 'hex'),
-                           'deliverUs', (extract(epoch from t.deliver_at) * 1000000)::bigint)
-                       order by t.ordinal),
+                           'status', timer.status,
+                           'txn', encode(timer.txn, 'hex'),
+                           'deliverUs', (extract(epoch from timer.deliver_at) * 1000000)::bigint)
+                       order by timer.ordinal),
                    jsonb_agg(
                        jsonb_build_object(
-                           'timer', t.ordinal - 1,
-                           'status', t.status,
+                           'timer', timer.ordinal - 1,
+                           'status', timer.status,
                            'all', '[]'::jsonb)
-                       order by t.ordinal) filter (where t.status in ('duplicate', 'taken')) -> 0
+                       order by timer.ordinal)
+                       filter (where timer.status in ('duplicate', 'taken')) -> 0
             into v_timers, v_again
             from queen.log_timers_apply_v1(
                 p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
-                p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs, null, false,
-                p_timer_flows) as t;
+                p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs,
+                p_now => null, p_retries => false, p_flows => p_timer_flows) as timer;
             if v_again is not null then
                 raise exception 'a delayed transactionId is in use'
                     using errcode = 'QT001', detail = v_again::text;
             end if;
         end if;
 
+        -- 4. Check maxSize.
         if cardinality(p_limit_queues) > 0 then
             if not queen.queue_room_take_v1(
                     p_limit_queues, p_limit_counts, p_limit_requests, p_ack_pids, p_limit_acked_by)
@@ -175,71 +187,84 @@ begin
             end if;
         end if;
 
+        -- 5. Create what delayed pushes, positions and acks without a lease need. The lock order
+        --    puts this before the locks on partitions and cursors.
         if 'push' = any (p_timer_ops) then
             perform queen.queues_take_delays_v1(
                 array(
-                    select u.queue
-                    from unnest(p_timer_ops, p_timer_queues) as u (op, queue)
-                    where u.op = 'push'
+                    select timer.queue
+                    from unnest(p_timer_ops, p_timer_queues) as timer (op, queue)
+                    where timer.op = 'push'
                 ));
         end if;
-
         if p_positions is not null then
             perform queen.positions_prepare_v1(p_positions, p_queues, p_partitions);
         end if;
-
         if cardinality(p_leases) = 0 and '' = any (p_ack_workers) then
             perform queen.log_cursors_ensure_v1(
                 array(select queen.scope_partition_v1(unnest(p_ack_pids))), p_ack_groups);
         end if;
 
+        -- 6. Store the pushes.
         if cardinality(p_queues) > 0 then
             select jsonb_agg(
                        jsonb_build_object(
-                           'id', m.partition_id,
-                           'base', m.base_offset,
-                           'accepted', m.accepted,
-                           'behind', m.behind,
-                           'atUs', (extract(epoch from m.created_at) * 1000000)::bigint,
-                           'unknownUs', (extract(epoch from m.unknown_at) * 1000000)::bigint)
-                       order by m.ordinal),
-                   array_agg(m) filter (where m.status = 2),
-                   bool_or(m.status = 3)
+                           'id', pushed.partition_id,
+                           'base', pushed.base_offset,
+                           'accepted', pushed.accepted,
+                           'behind', pushed.behind,
+                           'atUs', (extract(epoch from pushed.created_at) * 1000000)::bigint,
+                           'unknownUs', (extract(epoch from pushed.unknown_at) * 1000000)::bigint)
+                       order by pushed.ordinal),
+                   array_agg(pushed) filter (where pushed.status = c_duplicate),
+                   bool_or(pushed.status = c_needs_size_check)
             into v_pushes, v_found, v_limited
             from queen.log_push_multi_v1(
                 p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-                false, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
-                p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets, 0,
-                cardinality(p_limit_queues) = 0) as m;
+                p_retry => false, p_verified_from => p_verified_from,
+                p_verified_ids => p_verified_ids, p_verified_at => p_verified_at,
+                p_unverified_at => p_unverified_at, p_suspect_segments => p_suspect_segments,
+                p_suspect_items => p_suspect_items, p_suspect_counts => p_suspect_counts,
+                p_suspect_offsets => p_suspect_offsets, p_tell => 0,
+                p_unlimited => cardinality(p_limit_queues) = 0) as pushed;
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';
             end if;
+            -- 6a. Refuse duplicates, except for delayed items that postpone their original.
             if v_found is not null then
                 with kept as (
-                    select r.*
+                    select repeated.*
                     from queen.push_repeats_settle_v1(
                         p_queues, p_partitions, p_hashes,
                         array(
-                            select m from unnest(v_found) as m where p_counts[m.ordinal] = 0
-                        )) as r
-                    where r.postponers <> '{}'
+                            select probe
+                            from unnest(v_found) as probe
+                            where p_counts[probe.ordinal] = 0
+                        )) as repeated
+                    where repeated.postponers <> '{}'
                 )
-                select (select jsonb_agg(k) from kept k),
+                select (select jsonb_agg(kept) from kept),
                        jsonb_agg(
-                           jsonb_build_array(m.ordinal - 1, d.item, d.off) order by m.ordinal,
-                           d.item)
+                           jsonb_build_array(pushed.ordinal - 1, duplicate.item, duplicate.off)
+                           order by pushed.ordinal, duplicate.item)
                 into v_postponed, v_again
-                from unnest(v_found) as m, unnest(m.dup_index, m.dup_offset) as d (item, off)
-                where (m.ordinal, d.item) not in (select k.segment, k.item from kept k);
+                from unnest(v_found) as pushed,
+                     unnest(pushed.dup_index, pushed.dup_offset) as duplicate (item, off)
+                where (pushed.ordinal, duplicate.item)
+                          not in (select kept.segment, kept.item from kept);
                 perform queen.transaction_duplicates_refuse_v1(v_again);
             end if;
         end if;
 
+        -- 7. With positions, or with leases but no acks, lock all cursors and check the leases.
         if p_positions is not null or (cardinality(p_leases) > 0 and cardinality(p_ack_pids) = 0)
         then
             v_holds := queen.transaction_lock_v1(
                 p_positions, p_ack_pids, p_ack_groups, p_leases, p_lease_pids);
         end if;
+
+        -- 8. Apply the acks.
+        -- 8a. Try the shortcut if each completes a whole batch under its own lease.
         if cardinality(p_ack_pids) > 0
             and array_position(p_ack_ends, null) is null
             and '' <> all (p_ack_workers)
@@ -247,6 +272,7 @@ begin
             v_acks := queen.log_transaction_batches_v1(
                 p_ack_pids, p_ack_groups, p_ack_workers, p_ack_ends, p_ack_counts);
         end if;
+        -- 8b. Otherwise take the general path.
         if cardinality(p_ack_pids) > 0 and v_acks is null then
             for i in 1 .. cardinality(p_ack_pids) loop
                 v_cursors[i] := (i, queen.scope_partition_v1(p_ack_pids[i]), p_ack_groups[i],
@@ -259,8 +285,10 @@ begin
             end loop;
             v_acks := queen.log_transaction_acks_v2(
                 p_leases, v_cursors, v_snapshots, p_restores,
-                num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0);
+                p_only_acks => num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0);
         end if;
+
+        -- 9. Refuse if step 7 found a lost lease. Then set the positions.
         if not v_holds then
             raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
         end if;
@@ -268,49 +296,54 @@ begin
             perform queen.positions_apply_v1(p_positions, p_leases);
         end if;
 
+        -- 10. Check that the acks or positions have released the original of each postponement, and
+        --     mark those timers in the outcome.
         if v_postponed is not null then
             perform queen.transaction_duplicates_refuse_v1(
                 queen.transaction_repeats_check_v1(
                     v_postponed, p_timer_ids, p_ack_pids, p_ack_groups, p_members,
-                    p_positions is not null));
+                    p_moves => p_positions is not null));
             select jsonb_agg(
                 case
-                    when t.id in (
-                            select r.message_id
-                            from jsonb_to_recordset(v_postponed) as r (message_id uuid)
+                    when timer.id in (
+                            select postponed.message_id
+                            from jsonb_to_recordset(v_postponed) as postponed (message_id uuid)
                         )
-                        then t.result || '{"postpones": true}'
-                    else t.result
+                        then timer.result || '{"postpones": true}'
+                    else timer.result
                 end
-                order by t.ord)
+                order by timer.ord)
             into v_timers
             from rows from (jsonb_array_elements(v_timers), unnest(p_timer_ids))
-                with ordinality as t (result, id, ord);
+                with ordinality as timer (result, id, ord);
         end if;
 
+        -- 11. An absent timer may be a waiting retry. Step 3 left those, to keep the lock order.
         if v_timers @> '[{"status": "absent"}]' then
             select jsonb_agg(
                 case
-                    when t.result ->> 'status' <> 'absent' then t.result
-                    else t.result
-                            || jsonb_build_object(
-                                'status', queen.retry_timer_change_v1(
-                                    t.queue, t.key,
-                                    queen.job_time_v1((t.result ->> 'deliverUs')::bigint),
-                                    t.hash, t.blob))
+                    when timer.result ->> 'status' <> 'absent' then timer.result
+                    else timer.result
+                        || jsonb_build_object(
+                            'status', queen.retry_timer_change_v1(
+                                timer.queue, timer.key,
+                                queen.job_time_v1((timer.result ->> 'deliverUs')::bigint),
+                                timer.hash, timer.blob))
                 end
-                order by t.ord)
+                order by timer.ord)
             into v_timers
             from rows from (
                 jsonb_array_elements(v_timers), unnest(p_timer_queues), unnest(p_timer_keys),
                 unnest(p_timer_hashes), unnest(p_timer_blobs))
-                with ordinality as t (result, queue, key, hash, blob, ord);
+                with ordinality as timer (result, queue, key, hash, blob, ord);
         end if;
 
+        -- 12. Keep the jobs that wait under the unique keys from starting before the commit.
         if cardinality(p_key_ids) > 0 and not queen.job_keys_hold_v1(p_key_digests, p_key_ids) then
             raise exception 'the job of a uniqueKey has started meanwhile' using errcode = 'QT008';
         end if;
 
+        -- 13. Record the outcome for a retry.
         v_outcome := jsonb_build_object(
             'kv', coalesce(to_jsonb(v_kv), '[]'),
             'timers', coalesce(v_timers, '[]'),
@@ -318,26 +351,28 @@ begin
             'acks', coalesce(v_acks, '[]'));
         insert into queen.request_outcomes (request_id, outcome) values (p_request_id, v_outcome);
         outcome := v_outcome;
-    exception when check_violation
-        or sqlstate 'QT001'
-        or sqlstate 'QT002'
-        or sqlstate 'QT003'
-        or sqlstate 'QT004'
-        or sqlstate 'QT005'
-        or sqlstate 'QT006'
-        or sqlstate 'QT007'
-        or sqlstate 'QT008'
+    exception when check_violation -- a key/value precondition has failed
+        or sqlstate 'QT001' -- a duplicate
+        or sqlstate 'QT002' -- a refused ack
+        or sqlstate 'QT003' -- a dead letter needs its snapshot
+        or sqlstate 'QT004' -- a position names an unknown queue
+        or sqlstate 'QT005' -- a lost lease
+        or sqlstate 'QT006' -- purged hashes must be restored
+        or sqlstate 'QT007' -- maxSize
+        or sqlstate 'QT008' -- the job of a unique key has started
     then
         get stacked diagnostics state = returned_sqlstate,
             error = message_text,
             detail = pg_exception_detail;
+        -- Note a late ack, so that a slow consumer can be told from one that crashes.
         if state = 'QT002' then
             perform queen.log_late_ack_v1(
-                queen.scope_partition_v1(a.id), a.consumer_group,
-                case when a.worker = '' then p_leases else array[a.worker] end)
-            from unnest(p_ack_pids, p_ack_groups, p_ack_workers) as a (id, consumer_group, worker)
-            where a.worker <> '' or p_leases <> '{}';
+                queen.scope_partition_v1(ack.id), ack.consumer_group,
+                case when ack.worker = '' then p_leases else array[ack.worker] end)
+            from unnest(p_ack_pids, p_ack_groups, p_ack_workers) as ack (id, consumer_group, worker)
+            where ack.worker <> '' or p_leases <> '{}';
         end if;
+        -- Record the refusal of a retry, unless another try will follow.
         if p_retry and state not in ('QT003', 'QT006') then
             insert into queen.request_outcomes (request_id, outcome)
             values (p_request_id,
