@@ -23,92 +23,106 @@ begin
     if c_tenant = queen.tenant_default_v1() then
         raise exception 'the default tenant cannot be deleted' using errcode = '22023';
     end if;
-    delete from queen.outbox o
-    where o.id in (
-              select x.id
-              from queen.outbox x
-              where queen.name_tenant_v1(x.queue) = c_tenant
-              order by x.id
-              for update
-          );
+
+    -- 1. Delete the tenant's rows of the outbox.
+    delete from queen.outbox
+    where outbox.id in (
+        select owned.id
+        from queen.outbox as owned
+        where queen.name_tenant_v1(owned.queue) = c_tenant
+        order by owned.id
+        for update
+    );
     get diagnostics deleted = row_count;
     if found then
         kind := 'outbox';
         return;
     end if;
+
+    -- 2. Otherwise delete one queue, by preference one that a timer or a schedule names.
     v_queue := coalesce(
         (
-            select t.queue
-            from queen.log_timers t
-            where t.queue >= c_low and t.queue < c_high and queen.name_tenant_v1(t.queue) = c_tenant
+            select log_timers.queue
+            from queen.log_timers
+            where log_timers.queue >= c_low
+              and log_timers.queue < c_high
+              and queen.name_tenant_v1(log_timers.queue) = c_tenant
             limit 1
         ),
         (
-            select s.queue
-            from queen.schedules s
-            where s.queue >= c_low and s.queue < c_high and queen.name_tenant_v1(s.queue) = c_tenant
+            select schedules.queue
+            from queen.schedules
+            where schedules.queue >= c_low
+              and schedules.queue < c_high
+              and queen.name_tenant_v1(schedules.queue) = c_tenant
             limit 1
         ),
         (
-            select q.name
-            from queen.queues q
-            where queen.name_tenant_v1(q.name) = c_tenant
+            select queues.name
+            from queen.queues
+            where queen.name_tenant_v1(queues.name) = c_tenant
             limit 1
         ));
     if v_queue is not null then
         -- with its timers, schedules, dead letters and stream state
-        perform queen.queue_delete_v2(v_queue, null, null, null);
+        perform queen.queue_delete_v2(
+            v_queue, p_subject => null, p_address => null, p_request_id => null);
         kind := 'queues';
         deleted := 1;
         return;
     end if;
+
+    -- 3. Otherwise delete from the first of these kinds that has rows: keys, traces, stream queries
+    --    and ephemeral queues.
     kind := 'keys';
-    delete from queen.kv k
-    where (k.namespace, k.key) in (
-              select x.namespace, x.key
-              from queen.kv x
-              where x.namespace >= c_low and x.namespace < c_high
-              order by x.namespace, x.key
-              limit 10000
-              for update
-          );
-    if not found
-    then -- the keys of flows count as keys too
-        delete from queen.flow_jobs f
-        where f.message_id in (
-                  select x.message_id
-                  from queen.flow_jobs x
-                  where x.key >= c_low
-                    and x.key < c_high
-                    and queen.name_tenant_v1(x.key) = c_tenant
-                    and x.watch is not null
-                  limit 10000
-              );
+    delete from queen.kv
+    where (kv.namespace, kv.key) in (
+        select owned.namespace, owned.key
+        from queen.kv as owned
+        where owned.namespace >= c_low and owned.namespace < c_high
+        order by owned.namespace, owned.key
+        limit 10000
+        for update
+    );
+    if not found then
+        -- The keys of flows count as keys too.
+        delete from queen.flow_jobs
+        where flow_jobs.message_id in (
+            select owned.message_id
+            from queen.flow_jobs as owned
+            where owned.key >= c_low
+              and owned.key < c_high
+              and queen.name_tenant_v1(owned.key) = c_tenant
+              and owned.watch is not null
+            limit 10000
+        );
     end if;
     if not found then
         kind := 'traces';
-        delete from queen.message_traces t where t.tenant = p_tenant;
+        delete from queen.message_traces where message_traces.tenant = p_tenant;
     end if;
     if not found then
         kind := 'streams';
-        delete from queen.stream_queries s where queen.name_tenant_v1(s.name) = c_tenant;
+        delete from queen.stream_queries where queen.name_tenant_v1(stream_queries.name) = c_tenant;
     end if;
     if not found then
         kind := 'ephemeral_queues';
-        perform queen.ephemeral_delete_v2(e.name)
+        perform queen.ephemeral_delete_v2(owned.name)
         from (
-            select n.name
-            from queen.ephemeral_names_v1() as n
-            where queen.name_tenant_v1(n.name) = c_tenant
+            select ephemeral.name
+            from queen.ephemeral_names_v1() as ephemeral
+            where queen.name_tenant_v1(ephemeral.name) = c_tenant
             limit 1
-        ) as e;
+        ) as owned;
     end if;
     get diagnostics deleted = row_count;
+
+    -- 4. The last call deletes what is not counted, and waits for the standby.
     if deleted = 0 then
         perform queen.flows_tenant_delete_v1(c_tenant);
-        delete from queen.label_subscriptions s where s.tenant = c_tenant;
-        delete from queen.workers w where w.tenant = c_tenant;
-        delete from queen.defining_workers w where w.tenant = c_tenant;
+        delete from queen.label_subscriptions where label_subscriptions.tenant = c_tenant;
+        delete from queen.workers where workers.tenant = c_tenant;
+        delete from queen.defining_workers where defining_workers.tenant = c_tenant;
         perform queen.await_standby_v1();
     end if;
 end

@@ -26,32 +26,38 @@ declare
     v_awaited text[];
     v_made bigint;
 begin
+    -- 1. Lock the group, and read how far its walk has come.
     select *
     into v_group
-    from queen.log_groups g
-    where g.id = p_group_id and g.seeding
+    from queen.log_groups
+    where log_groups.id = p_group_id and log_groups.seeding
     for no key update skip locked;
     if not found then
         return 0;
     end if;
     select *
     into v_walk
-    from queen.log_walks w
-    where w.queue_id = v_group.queue_id and w.group_id = p_group_id;
-    select p.ids, p.next_id
+    from queen.log_walks
+    where log_walks.queue_id = v_group.queue_id and log_walks.group_id = p_group_id;
+
+    -- 2. Take the next page of the catalog. If that is the whole queue, skip step 3.
+    select page.ids, page.next_id
     into v_ids, v_walk.next_id
-    from queen.log_walk_page_v1(v_group.queue_id, v_walk.next_id, c_step) as p;
+    from queen.log_walk_page_v1(v_group.queue_id, v_walk.next_id, c_step) as page;
     v_walk.passed := v_walk.passed + cardinality(v_ids);
     if v_walk.next_id is null and v_walk.passed = cardinality(v_ids) then
         v_walk.below := 0;
         v_walk.awaited := '{}';
     else
+        -- 3. In a larger queue, also look at the partitions that are in use.
+        -- 3a. Track the transactions that may not know the group. Whenever that set changes, read
+        --     the queue's list again from its newest entry.
         if v_walk.began_at <> statement_timestamp() and v_walk.awaited is distinct from '{}' then
             v_awaited := array(
-                select distinct h.transaction
-                from queen.log_work_holders_v1() as h
-                where h.pid <> pg_backend_pid()
-                  and (h.transaction = any (v_walk.awaited)) is not false
+                select distinct holder.transaction
+                from queen.log_work_holders_v1() as holder
+                where holder.pid <> pg_backend_pid()
+                  and (holder.transaction = any (v_walk.awaited)) is not false
                 order by 1
             );
             if v_awaited is distinct from v_walk.awaited then
@@ -59,69 +65,78 @@ begin
                 v_walk.below := 9223372036854775807;
             end if;
         end if;
-        select v_ids || array_agg(l.partition_id),
-               case when count(*) = c_step then min(l.position) else 0 end
+        -- 3b. Add the next page of the queue's list, which has the group id 0.
+        select v_ids || array_agg(listed.partition_id),
+               case when count(*) = c_step then min(listed.position) else 0 end
         into v_ids, v_walk.below
         from (
-            select w.partition_id, w.position
-            from queen.log_work w
-            where w.queue_id = v_group.queue_id
-              and w.group_id = 0
-              and w.position < v_walk.below
-              and w.position >= (
-                  select s.floor from queen.log_sweeps s order by s.generation desc limit 1
+            select log_work.partition_id, log_work.position
+            from queen.log_work
+            where log_work.queue_id = v_group.queue_id
+              and log_work.group_id = 0
+              and log_work.position < v_walk.below
+              and log_work.position >= (
+                  select log_sweeps.floor
+                  from queen.log_sweeps
+                  order by log_sweeps.generation desc
+                  limit 1
               )
-            order by w.position desc
+            order by log_work.position desc
             limit c_step
-        ) as l;
+        ) as listed;
+        -- 3c. Add the latest writes. Drop the dormant partitions that have nothing for the group.
         v_ids := array(
-            select p.id
+            select partition.id
             from (
                      select unnest(v_ids)
                      union
                      (
-                         select x.id
-                         from queen.log_partitions x
-                         where (x.queue_id, x.last_write_at)
+                         select log_partitions.id
+                         from queen.log_partitions
+                         where (log_partitions.queue_id, log_partitions.last_write_at)
                                    > (v_group.queue_id, now() - interval '10 seconds')
-                           and x.queue_id <= v_group.queue_id
-                         order by x.queue_id desc, x.last_write_at desc
+                           and log_partitions.queue_id <= v_group.queue_id
+                         order by log_partitions.queue_id desc, log_partitions.last_write_at desc
                          limit c_latest
                      )
-                 ) as u (id),
-                 queen.log_partition_v1(u.id) as p
-            where not p.dormant
-              or (p.last_offset >= p.log_start
-                  and (p.last_created_at >= v_group.cursors_from
-                       or p.epoch >= v_group.cursors_epoch))
+                 ) as candidate (id),
+                 queen.log_partition_v1(candidate.id) as partition
+            where not partition.dormant
+               or (partition.last_offset >= partition.log_start
+                   and (partition.last_created_at >= v_group.cursors_from
+                        or partition.epoch >= v_group.cursors_epoch))
         );
     end if;
 
+    -- 4. End the seeding if nothing is left to read or to wait for. Otherwise save the walk.
     if v_walk.next_id is null and v_walk.below = 0 and v_walk.awaited = '{}' then
-        delete from queen.log_walks w
-        where w.queue_id = v_group.queue_id and w.group_id = p_group_id;
-        update queen.log_groups g
+        delete from queen.log_walks
+        where log_walks.queue_id = v_group.queue_id and log_walks.group_id = p_group_id;
+        update queen.log_groups
         set seeding = false
-        where g.id = p_group_id;
+        where log_groups.id = p_group_id;
     else
-        update queen.log_walks w
+        update queen.log_walks
         set next_id = v_walk.next_id,
             passed = v_walk.passed,
             below = v_walk.below,
             awaited = v_walk.awaited
-        where w.queue_id = v_group.queue_id
-          and w.group_id = p_group_id
-          and w is distinct from v_walk;
+        where log_walks.queue_id = v_group.queue_id
+          and log_walks.group_id = p_group_id
+          and log_walks is distinct from v_walk;
     end if;
+
+    -- 5. Make the cursors.
     v_made := queen.log_cursors_make_v1(v_group, v_ids);
-    -- A seek may have made the cursor, and a push that overlapped the seek did not know the group
-    -- either.
-    perform queen.log_work_add_v1(v_group.queue_id, p_group_id, array_agg(p.id))
-    from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
-    where not p.dormant
+
+    -- 6. Add the partitions that the group's list lacks, except dormant ones. A seek may have made
+    --    the cursor, and a push that overlapped the seek did not know the group either.
+    perform queen.log_work_add_v1(v_group.queue_id, p_group_id, array_agg(partition.id))
+    from unnest(v_ids) as seeded (id), queen.log_partition_v1(seeded.id) as partition
+    where not partition.dormant
       and p_group_id <> all (array(
-              select w.group_id from queen.log_work w where w.partition_id = p.id
-          ));
+          select log_work.group_id from queen.log_work where log_work.partition_id = partition.id
+      ));
     return v_made;
 end
 $$;

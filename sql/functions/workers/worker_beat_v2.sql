@@ -38,7 +38,9 @@ declare
     c_tenant constant text := queen.scope_tenant_v1();
     c_key constant bytea := queen.worker_key_v1(p_id);
     c_owner constant bytea := queen.worker_key_v1(p_subject);
-    c_leases constant text[] := array(select distinct l from unnest(p_leases) as l order by l);
+    c_leases constant text[] := array(
+        select distinct lease from unnest(p_leases) as lease order by lease
+    );
     v_queues text[];
     v_groups text[];
     v_stuck boolean[];
@@ -46,23 +48,28 @@ declare
     v_old queen.workers;
 begin
     set local synchronous_commit = off;
-    -- This ends the worker's polls on hosts that miss the wake-up.
+
+    -- 1. Record a stop. This ends the worker's polls on hosts that miss the wake-up.
     if p_state <> 'working' then
         insert into queen.log_wakeups (queue_id, group_id)
         values (encode(substr(c_key, 1, 16), 'hex')::uuid, c_stop);
     end if;
-    select array_agg(d.queue order by d.place), array_agg(d.name order by d.place),
-           array_agg(d.stuck order by d.place),
-           c_worker_bytes + sum(c_entry_bytes + c_name_copies * octet_length(d.queue || d.name))
+
+    -- 2. Merge repeated pairs of queue and group, and estimate the bytes that the worker needs.
+    select array_agg(pair.queue order by pair.place), array_agg(pair.name order by pair.place),
+           array_agg(pair.stuck order by pair.place),
+           c_worker_bytes
+               + sum(c_entry_bytes + c_name_copies * octet_length(pair.queue || pair.name))
                + c_entry_bytes * 2 ^ ceil(log(2, greatest(cardinality(c_leases), 4)))
     into v_queues, v_groups, v_stuck, v_bytes
     from (
-        select u.queue, u.name, bool_or(u.stuck) is true as stuck, min(u.place) as place
-        from unnest(p_queues, p_groups, p_stuck) with ordinality as u (queue, name, stuck, place)
-        group by u.queue, u.name
-    ) as d;
+        select sent.queue, sent.name, bool_or(sent.stuck) is true as stuck, min(sent.place) as place
+        from unnest(p_queues, p_groups, p_stuck) with ordinality as sent (queue, name, stuck, place)
+        group by sent.queue, sent.name
+    ) as pair;
 
-    insert into queen.workers as w (
+    -- 3. Write the worker's row, unless the worker has already stopped.
+    insert into queen.workers (
         key, tenant, owner, id, kind, host, pid, concurrency, running, leases, state, started_at,
         seen_at, busy_at, stopping_at)
     values (c_key, c_tenant, c_owner, p_id, p_kind, p_host, p_pid, p_concurrency, p_running, '{}',
@@ -79,48 +86,57 @@ begin
         running = p_running,
         state = p_state,
         seen_at = c_now,
-        busy_at = coalesce(excluded.busy_at, w.busy_at),
-        stopping_at = case when p_state <> 'working' then coalesce(w.stopping_at, c_now) end,
-        returned_at = case when queen.worker_is_lost_v1(w.seen_at) then c_now else w.returned_at end
-    where w.state <> 'stopped'
-    returning w.bytes, w.leases
+        busy_at = coalesce(excluded.busy_at, workers.busy_at),
+        stopping_at = case when p_state <> 'working' then coalesce(workers.stopping_at, c_now) end,
+        returned_at = case
+            when queen.worker_is_lost_v1(workers.seen_at) then c_now
+            else workers.returned_at
+        end
+    where workers.state <> 'stopped'
+    returning workers.bytes, workers.leases
     into v_old.bytes, v_old.leases;
     if not found then
         return true;
     elsif v_bytes > v_old.bytes then
-        update queen.workers w
+        -- 4. Reserve more bytes, and trim the tenant's list. That may delete this worker.
+        update queen.workers
         set bytes = v_bytes
-        where w.key = c_key;
+        where workers.key = c_key;
         if c_key = any (queen.workers_trim_v1(c_tenant)) then
             return false;
         end if;
     end if;
 
+    -- 5. Update its leases if they have changed.
     if c_leases <> v_old.leases then
-        update queen.workers w
+        update queen.workers
         set leases = c_leases
-        where w.key = c_key;
-        delete from queen.worker_leases l
-        where l.lease = any (array(select unnest(v_old.leases) except select unnest(c_leases)))
+        where workers.key = c_key;
+        delete from queen.worker_leases
+        where worker_leases.lease
+                  = any (array(select unnest(v_old.leases) except select unnest(c_leases)))
           -- the index by worker has every lease that an old snapshot keeps
-          and (l.worker = c_key) is true;
+          and (worker_leases.worker = c_key) is true;
         insert into queen.worker_leases (lease, worker)
         select unnest(c_leases), c_key
         on conflict
         do nothing;
     end if;
+
+    -- 6. Replace its queues if they have changed.
     if (
-            select array_agg(q.queue order by q.place) = v_queues
-            and array_agg(q.consumer_group order by q.place) = v_groups
-            and array_agg(q.stuck order by q.place) = v_stuck
-            from queen.worker_queues q
-            where q.worker = c_key
-        ) is not true
+        select array_agg(stored.queue order by stored.place) = v_queues
+               and array_agg(stored.consumer_group order by stored.place) = v_groups
+               and array_agg(stored.stuck order by stored.place) = v_stuck
+        from queen.worker_queues as stored
+        where stored.worker = c_key
+    ) is not true
     then
-        delete from queen.worker_queues q where q.worker = c_key;
+        delete from queen.worker_queues where worker_queues.worker = c_key;
         insert into queen.worker_queues (worker, place, queue, consumer_group, stuck)
-        select c_key, u.place, u.queue, u.name, u.stuck
-        from unnest(v_queues, v_groups, v_stuck) with ordinality as u (queue, name, stuck, place);
+        select c_key, pair.place, pair.queue, pair.name, pair.stuck
+        from unnest(v_queues, v_groups, v_stuck)
+            with ordinality as pair (queue, name, stuck, place);
     end if;
     return true;
 end
