@@ -1,9 +1,10 @@
 -- ack_in_order_v2: applies resolved acks to a cursor whose failures are retried in order.
 --
--- Parameters: p_row  the locked cursor; p_cursor  what counts as committed for this ack; p_queue
---                 needed only for a nack
---             p_new  the last offset that is completed; p_worker, p_hashes, p_errors  as of
---                 log_ack_by_hash_v1
+-- Parameters: p_row     the locked cursor
+--             p_queue   needed only for a nack
+--             p_cursor  what counts as committed for this ack
+--             p_new     the last offset that is completed
+--             p_worker, p_hashes, p_errors  as of log_ack_by_hash_v1
 -- Returns:    p_result, the answer of log_ack_by_hash_v1 so far, with the outcome added
 -- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions
 --             (read)
@@ -31,6 +32,7 @@ declare
     v_limit int;
     v_dlq_on boolean;
 begin
+    -- 1. For a failure, read the queue's retry limit and the retries that the message has used.
     if p_signal.status in ('failed', 'dlq') then
         v_limit := p_queue.retry_limit;
         v_dlq_on := p_queue.dead_letter_queue or p_queue.dlq_after_max_retries;
@@ -38,6 +40,7 @@ begin
         p_row.failed_offset := p_signal.offset;
     end if;
 
+    -- 2. Record the range if the ack settles messages of a live lease without naming them.
     v_passed := case
         when p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and not v_dlq_on
             then p_signal.offset - 1
@@ -50,22 +53,23 @@ begin
         perform queen.log_passed_range_add_v1(
             p_row.partition_id, p_row.consumer_group, p_row.worker_id, p_row.lease_expires_at,
             p_cursor + 1, v_passed,
-            (select string_agg(h, '') from unnest(p_hashes) as h));
+            (select string_agg(hash, '') from unnest(p_hashes) as hash));
     end if;
 
+    -- 3. For a dead letter, commit the messages before it. The lease stays until it is filed.
     if p_signal.status = 'dlq'
         or (p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit and v_dlq_on)
     then
-        update queen.log_consumers c
+        update queen.log_consumers consumer
         set committed = p_new,
-            total_consumed = c.total_consumed + p_new - p_row.committed,
+            total_consumed = consumer.total_consumed + p_new - p_row.committed,
             handoff_from = p_cursor + 1,
             batch_retry_count = p_row.batch_retry_count,
             failed_offset = p_row.failed_offset,
-            shelved = queen.log_unshelve_v1(row(c.*))
-        where c.partition_id = p_row.partition_id
-          and c.consumer_group = p_row.consumer_group
-          and c.generation = p_row.generation;
+            shelved = queen.log_unshelve_v1(row(consumer.*))
+        where consumer.partition_id = p_row.partition_id
+          and consumer.consumer_group = p_row.consumer_group
+          and consumer.generation = p_row.generation;
         return p_result
             || jsonb_build_object(
                 'dlq', true,
@@ -73,6 +77,7 @@ begin
                 'dlqHashes', p_signal.hashes);
     end if;
 
+    -- 4. Apply any other outcome. An ack that completes only part of the batch keeps the lease.
     if p_signal.status = 'failed' and p_row.batch_retry_count >= v_limit then
         p_new := p_signal.offset;
         p_signal.status := 'dropped';
@@ -80,7 +85,8 @@ begin
         p_result := p_result || jsonb_build_object('dropped', true, 'off', p_signal.offset);
     elsif p_signal.status = 'failed' then
         if p_signal.offset < (
-                select p.log_start from queen.log_partition_v1(p_row.partition_id) as p
+                select partition.log_start
+                from queen.log_partition_v1(p_row.partition_id) as partition
             )
         then
             p_row.batch_retry_count := 0; -- retention has deleted the message, so no retry follows
@@ -92,7 +98,8 @@ begin
         v_pause := coalesce(
             case
                 when p_signal.offset >= (
-                        select p.log_start from queen.log_partition_v1(p_row.partition_id) as p
+                        select partition.log_start
+                        from queen.log_partition_v1(p_row.partition_id) as partition
                     )
                     then v_delay
             end,
@@ -112,6 +119,8 @@ begin
         perform queen.ack_advance_v1(p_row, p_new, p_now);
         return p_result;
     end if;
+
+    -- 5. Move the cursor and end the lease.
     perform queen.ack_release_v1(
         p_row, p_worker, p_cursor, p_new, p_signal.status, p_signal.offset,
         case

@@ -36,115 +36,135 @@ declare
     v_now constant timestamptz := clock_timestamp();
 begin
     return query
+    -- 1. Keep the acks that name their cursor's lease, in a queue that the caller owns.
+    -- low is the first open offset, and head the start of the hash row that holds it.
     with leased as (
-        select u.*,
-               c.place as row_place,
-               c.committed, c.batch_end, c.attempt_offset, c.lease_expires_at, p.queue_id,
-               p.txns_start, p.last_offset, p.low,
+        select ack.*,
+               consumer.place as row_place,
+               consumer.committed, consumer.batch_end, consumer.attempt_offset,
+               consumer.lease_expires_at, partition.queue_id, partition.txns_start,
+               partition.last_offset, partition.low,
                coalesce(
                    (
-                       select t.base_offset
-                       from queen.log_hashes_v1() t
-                       where t.partition_id = u.pid and t.base_offset <= p.low
-                       order by t.base_offset desc
+                       select hash_row.base_offset
+                       from queen.log_hashes_v1() hash_row
+                       where hash_row.partition_id = ack.pid
+                         and hash_row.base_offset <= partition.low
+                       order by hash_row.base_offset desc
                        limit 1
                    ),
-                   p.low) as head
+                   partition.low) as head
         from unnest(p_pids, p_groups, p_workers, p_hashes, p_scopes)
-            with ordinality as u (pid, consumer_group, worker, hashes, scope, ord)
+            with ordinality as ack (pid, consumer_group, worker, hashes, scope, ord)
         cross join lateral (
-            select x.ctid as place,
-                   x.worker_id, x.committed, x.batch_end, x.attempt_offset, x.lease_expires_at
-            from queen.log_consumers x
-            where x.partition_id = u.pid and x.consumer_group = u.consumer_group
-            order by x.generation desc
+            select log_consumers.ctid as place,
+                   log_consumers.worker_id, log_consumers.committed, log_consumers.batch_end,
+                   log_consumers.attempt_offset, log_consumers.lease_expires_at
+            from queen.log_consumers
+            where log_consumers.partition_id = ack.pid
+              and log_consumers.consumer_group = ack.consumer_group
+            order by log_consumers.generation desc
             limit 1
-        ) as c
+        ) as consumer
         cross join lateral (
-            select x.queue_id, x.txns_start, x.last_offset,
-                   greatest(c.committed + 1, c.attempt_offset) as low
-            from queen.log_partition_v1(u.pid) as x
+            select stored.queue_id, stored.txns_start, stored.last_offset,
+                   greatest(consumer.committed + 1, consumer.attempt_offset) as low
+            from queen.log_partition_v1(ack.pid) as stored
             limit 1
-        ) as p
+        ) as partition
         where case
-                  when c.worker_id is distinct from u.worker then false
-                  when u.scope <> '' then queen.scope_owns_as_v1(u.scope, u.pid)
+                  when consumer.worker_id is distinct from ack.worker then false
+                  when ack.scope <> '' then queen.scope_owns_as_v1(ack.scope, ack.pid)
                   else (
-                          select queen.name_tenant_v1(q.name) = queen.tenant_default_v1()
-                          from queen.queues q
-                          where q.id = p.queue_id
+                          select queen.name_tenant_v1(queues.name) = queen.tenant_default_v1()
+                          from queen.queues
+                          where queues.id = partition.queue_id
                       )
               end
-    ), resolved as (
-        select l.*, f.lowest, f.highest,
+    ),
+    -- 2. Find the lowest and highest offset that each ack names.
+    resolved as (
+        select leased.*, located.lowest, located.highest,
                coalesce(
-                   max(f.highest)
+                   max(located.highest)
                        over (
-                           partition by l.pid, l.consumer_group
-                           order by l.ord rows between unbounded preceding and 1 preceding),
-                   l.low - 1) as before
-        from leased l
+                           partition by leased.pid, leased.consumer_group
+                           order by leased.ord rows between unbounded preceding and 1 preceding),
+                   leased.low - 1) as before
+        from leased
         cross join lateral (
             (
-                select r.start + r.place / 16 as lowest, r.start + r.place / 16 as highest
+                -- 2a. One hash: search row by row, and stop at the first match.
+                select hit.start + hit.place / 16 as lowest, hit.start + hit.place / 16 as highest
                 from (
-                    select greatest(t.base_offset, l.low) as start,
+                    select greatest(hash_row.base_offset, leased.low) as start,
                            position(
-                               l.hashes in substring(
-                                   t.hashes from 16 * (l.low - t.base_offset)::int + 1)) as place
-                    from queen.log_hashes_v1() t
-                    where length(l.hashes) = 16
-                      and t.partition_id = l.pid
-                      and t.base_offset between l.head and l.batch_end
-                    order by t.base_offset
+                               leased.hashes in substring(
+                                   hash_row.hashes
+                                   from 16 * (leased.low - hash_row.base_offset)::int + 1)) as place
+                    from queen.log_hashes_v1() hash_row
+                    where length(leased.hashes) = 16
+                      and hash_row.partition_id = leased.pid
+                      and hash_row.base_offset between leased.head and leased.batch_end
+                    order by hash_row.base_offset
                     offset 0
-                ) as r
-                where r.place % 16 = 1
+                ) as hit
+                where hit.place % 16 = 1
                 limit 1
             )
             union all
-            select min(r.start + r.place / 16), max(r.start + r.place / 16)
+            -- 2b. Several hashes: all must be among the next c_reach messages.
+            select min(hit.start + hit.place / 16), max(hit.start + hit.place / 16)
             from (
-                select s.start, position(substring(l.hashes from k.i for 16) in s.hashes) as place
+                select ahead.start,
+                       position(
+                           substring(leased.hashes from wanted.first_byte for 16)
+                           in ahead.hashes) as place
                 from (
-                    select greatest(min(t.base_offset), l.low) as start,
+                    select greatest(min(hash_row.base_offset), leased.low) as start,
                            string_agg(
                                substring(
-                                   t.hashes from 16 * (l.low - t.base_offset)::int
-                                       + 1 for 16 * c_reach),
-                               '' order by t.base_offset) as hashes
-                    from queen.log_hashes_v1() t
-                    where t.partition_id = l.pid
-                      and t.end_offset >= l.low
-                      and t.base_offset between l.head and least(l.batch_end, l.low + c_reach)
+                                   hash_row.hashes
+                                   from 16 * (leased.low - hash_row.base_offset)::int + 1
+                                   for 16 * c_reach),
+                               '' order by hash_row.base_offset) as hashes
+                    from queen.log_hashes_v1() hash_row
+                    where hash_row.partition_id = leased.pid
+                      and hash_row.end_offset >= leased.low
+                      and hash_row.base_offset
+                          between leased.head and least(leased.batch_end, leased.low + c_reach)
                     -- Restored rows may have gaps between them.
-                    having sum(t.end_offset - t.base_offset + 1)
-                              = max(t.end_offset) - min(t.base_offset) + 1
-                ) as s
-                cross join generate_series(1, length(l.hashes), 16) as k (i)
-                where length(l.hashes) > 16
+                    having sum(hash_row.end_offset - hash_row.base_offset + 1)
+                              = max(hash_row.end_offset) - min(hash_row.base_offset) + 1
+                ) as ahead
+                cross join generate_series(1, length(leased.hashes), 16) as wanted (first_byte)
+                where length(leased.hashes) > 16
                 offset 0
-            ) as r
-            having every(r.place % 16 = 1)
-        ) as f
-        where f.highest <= l.batch_end
+            ) as hit
+            having every(hit.place % 16 = 1)
+        ) as located
+        where located.highest <= leased.batch_end
+          -- 2c. An ack that passes other messages must not be a possible repeat.
           and case
-              when f.highest - l.low + 1 = length(l.hashes) / 16 then true
-              when l.attempt_offset < l.txns_start then false
-              when l.attempt_offset = l.low then true
+              when located.highest - leased.low + 1 = length(leased.hashes) / 16 then true
+              when leased.attempt_offset < leased.txns_start then false
+              when leased.attempt_offset = leased.low then true
               else not exists (
                       select
                       from queen.log_txn_find_v1(
-                          l.pid,
+                          leased.pid,
                           array(
-                              select substring(l.hashes from i for 16)
-                              from generate_series(1, length(l.hashes), 16) as i
+                              select substring(leased.hashes from first_byte for 16)
+                              from generate_series(1, length(leased.hashes), 16) as first_byte
                           ),
-                          l.attempt_offset, l.committed, null)
+                          leased.attempt_offset, leased.committed,
+                          p_since => null)
                   )
           end
-    ), advanced as (
-        update queen.log_consumers c
+    ),
+    -- 3. Merge the acks of each cursor and move it. The lease ends if the batch is complete.
+    advanced as (
+        update queen.log_consumers consumer
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
              committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
              released_worker, released_from, released_end, released_upto, released_signal,
@@ -152,73 +172,81 @@ begin
                 = (
                     select *
                     from queen.cursor_released_v1(
-                        row(c.*), v_now, a.worker, a.before + 1, a.upto, a.upto - c.committed)
-                    where not a.open
+                        row(consumer.*), v_now, acked.worker, acked.before + 1, acked.upto,
+                        acked.upto - consumer.committed)
+                    where not acked.open
                     union all
-                    select c.batch_end, c.worker_id, c.lease_expires_at, c.lease_acquired_at,
-                           c.handoff_from, c.released_at, a.upto, c.batch_retry_count,
-                           c.attempt_offset, c.attempt_count,
-                           c.total_consumed + a.upto - c.committed, c.released_worker,
-                           c.released_from, c.released_end, c.released_upto, c.released_signal,
-                           c.released_offset
-                    where a.open
+                    select consumer.batch_end, consumer.worker_id, consumer.lease_expires_at,
+                           consumer.lease_acquired_at, consumer.handoff_from, consumer.released_at,
+                           acked.upto, consumer.batch_retry_count, consumer.attempt_offset,
+                           consumer.attempt_count,
+                           consumer.total_consumed + acked.upto - consumer.committed,
+                           consumer.released_worker, consumer.released_from, consumer.released_end,
+                           consumer.released_upto, consumer.released_signal,
+                           consumer.released_offset
+                    where acked.open
                 ),
             last_change = case
-                when a.open then c.last_change
+                when acked.open then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            last_error = queen.nack_error_v1(c.last_error, a.upto),
-            generation = greatest(c.generation, c.total_consumed / 32),
-            shelved = queen.log_unshelve_v1(row(c.*))
+            last_error = queen.nack_error_v1(consumer.last_error, acked.upto),
+            generation = greatest(consumer.generation, consumer.total_consumed / 32),
+            shelved = queen.log_unshelve_v1(row(consumer.*))
         from (
-            select r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end,
-                   r.queue_id,
-                   max(r.highest) as upto,
-                   max(r.highest) < r.batch_end as open,
+            select resolved.pid, resolved.consumer_group, resolved.worker, resolved.row_place,
+                   resolved.committed, resolved.batch_end, resolved.queue_id,
+                   max(resolved.highest) as upto,
+                   max(resolved.highest) < resolved.batch_end as open,
                    coalesce(
-                       (array_agg(r.highest order by r.ord desc))[2], min(r.low) - 1) as before,
-                   min(r.low) as low,
-                   string_agg(r.hashes, '') as named,
-                   min(r.lease_expires_at) as expires_at,
-                   array_agg(r.ord) as ords,
-                   max(r.ord) as last,
-                   max(r.last_offset) as last_offset
-            from resolved r
-            where r.lowest > r.before
-            group by r.pid, r.consumer_group, r.worker, r.row_place, r.committed, r.batch_end,
-                     r.queue_id
-            order by r.pid, r.consumer_group
-        ) as a
-        where c.ctid = a.row_place
-          and c.committed = a.committed
-          and c.batch_end = a.batch_end
-          and queen.lease_is_held_v1(c, a.worker, clock_timestamp())
-          and not c.lease_conflated
-        returning a.ords, a.last, a.open, a.queue_id, a.pid, a.consumer_group, a.worker,
-                  (c.sizing).renew_at,
+                       (array_agg(resolved.highest order by resolved.ord desc))[2],
+                       min(resolved.low) - 1) as before,
+                   min(resolved.low) as low,
+                   string_agg(resolved.hashes, '') as named,
+                   min(resolved.lease_expires_at) as expires_at,
+                   array_agg(resolved.ord) as ords,
+                   max(resolved.ord) as last,
+                   max(resolved.last_offset) as last_offset
+            from resolved
+            where resolved.lowest > resolved.before
+            group by resolved.pid, resolved.consumer_group, resolved.worker, resolved.row_place,
+                     resolved.committed, resolved.batch_end, resolved.queue_id
+            order by resolved.pid, resolved.consumer_group
+        ) as acked
+        where consumer.ctid = acked.row_place
+          and consumer.committed = acked.committed
+          and consumer.batch_end = acked.batch_end
+          and queen.lease_is_held_v1(consumer, acked.worker, clock_timestamp())
+          and not consumer.lease_conflated
+        returning acked.ords, acked.last, acked.open, acked.queue_id, acked.pid,
+                  acked.consumer_group, acked.worker, (consumer.sizing).renew_at,
                   case
-                      when a.upto = a.last_offset and c.jobs_floor is null then a.upto
+                      when acked.upto = acked.last_offset and consumer.jobs_floor is null
+                          then acked.upto
                   end as drained_at,
                   case
-                      when a.upto - a.low + 1 > length(a.named) / 16
+                      -- Record the range if the acks passed messages without naming them.
+                      when acked.upto - acked.low + 1 > length(acked.named) / 16
                           then queen.log_passed_range_add_v1(
-                              a.pid, a.consumer_group, a.worker, a.expires_at, a.low, a.upto,
-                              a.named)
+                              acked.pid, acked.consumer_group, acked.worker, acked.expires_at,
+                              acked.low, acked.upto, acked.named)
                   end
     )
-    select o.ord::int,
-           not a.open and o.ord = a.last,
+    -- 4. Return a row for each ack. The filter keeps every row, and renews the leases that are due.
+    select ack.ord::int as ordinal,
+           not advanced.open and ack.ord = advanced.last as released,
            case
-               when not a.open then (select q.name from queen.queues q where q.id = a.queue_id)
-           end,
-           a.drained_at
-    from advanced a
-    cross join unnest(a.ords) as o (ord)
+               when not advanced.open
+                   then (select queues.name from queen.queues where queues.id = advanced.queue_id)
+           end as queue,
+           advanced.drained_at
+    from advanced
+    cross join unnest(advanced.ords) as ack (ord)
     where (
               select queen.log_renew_acked_v1(
-                  array_agg(d.pid), array_agg(d.consumer_group), array_agg(d.worker))
-              from advanced d
-              where d.renew_at < v_now
+                  array_agg(due.pid), array_agg(due.consumer_group), array_agg(due.worker))
+              from advanced due
+              where due.renew_at < v_now
           ) is not false;
 end
 $$;

@@ -33,7 +33,9 @@ as $$
 declare
     c_id constant uuid := p_cursor.partition_id;
     c_delays constant jsonb := coalesce(p_errors -> 'delays', '{}');
-    c_start constant bigint := (select p.log_start from queen.log_partition_v1(c_id) as p);
+    c_start constant bigint := (
+        select partition.log_start from queen.log_partition_v1(c_id) as partition
+    );
     c_group_id constant bigint := queen.log_group_id_v1(p_queue.id, p_cursor.consumer_group);
     v_first bigint; -- the lowest nack
     v_done bigint; -- the highest completed message below it
@@ -41,59 +43,62 @@ declare
     v_rows record;
     v_letters jsonb;
 begin
+    -- 1. Collect the messages that get a row: the nacked ones, and those passed unnamed.
+    -- Items from the first retry without a delay on do not count.
     with items as (
-        select distinct on (u.off) u.off, u.status, u.hash, encode(u.hash, 'hex') as token
-        from unnest(p_hashes, p_statuses, p_offsets) as u (hash, status, off)
-        where u.off <= p_cursor.batch_end
-        order by u.off, array_position('{dlq,failed,retry,completed}', u.status)
+        select distinct on (item.off) item.off, item.status, item.hash,
+                        encode(item.hash, 'hex') as token
+        from unnest(p_hashes, p_statuses, p_offsets) as item (hash, status, off)
+        where item.off <= p_cursor.batch_end
+        order by item.off, array_position('{dlq,failed,retry,completed}', item.status)
     ), counted as (
-        select i.*
-        from items i
-        where (i.off < (
-                   select min(r.off)
-                   from items r
-                   where r.status = 'retry' and not c_delays ? r.token
+        select items.*
+        from items
+        where (items.off < (
+                   select min(retried.off)
+                   from items retried
+                   where retried.status = 'retry' and not c_delays ? retried.token
                )) is not false
     ), span as (
-        select min(c.off) filter (where c.status <> 'completed') as first,
-               max(c.off) as upto,
+        select min(counted.off) filter (where counted.status <> 'completed') as first,
+               max(counted.off) as upto,
                coalesce(
-                   max(c.off)
+                   max(counted.off)
                        filter (
-                           where c.off
-                                     < (
-                                         select min(n.off)
-                                         from counted n
-                                         where n.status <> 'completed'
-                                     )),
+                           where counted.off < (
+                                     select min(nack.off)
+                                     from counted nack
+                                     where nack.status <> 'completed'
+                                 )),
                    p_from - 1) as done
-        from counted c
+        from counted
     )
-    select s.*, r.*
+    select span.*, aside.*
     into v_rows
-    from span s
+    from span
     cross join lateral (
-        select array_agg(m.off) as offsets,
-               array_agg(m.hash) as hashes,
-               array_agg(m.status) as statuses,
-               array_agg(p_errors ->> m.token) as errors,
-               array_agg(round(1000 * (c_delays -> m.token)::numeric)::bigint) as delays,
-               array_agg(queen.ack_is_unstarted_v1(p_errors, m.token, m.status)) as unstarted
+        select array_agg(message.off) as offsets,
+               array_agg(message.hash) as hashes,
+               array_agg(message.status) as statuses,
+               array_agg(p_errors ->> message.token) as errors,
+               array_agg(round(1000 * (c_delays -> message.token)::numeric)::bigint) as delays,
+               array_agg(
+                   queen.ack_is_unstarted_v1(p_errors, message.token, message.status)) as unstarted
         from (
-            select c.off, c.status, c.hash, c.token
-            from counted c
-            where c.status <> 'completed'
+            select counted.off, counted.status, counted.hash, counted.token
+            from counted
+            where counted.status <> 'completed'
             union all
-            select o.off, 'retry', null, null
+            select unnamed.off, 'retry' as status, null as hash, null as token
             from (
-                select generate_series(s.done + 1, s.upto)
+                select generate_series(span.done + 1, span.upto)
                 except
-                select c.off
-                from counted c
-            ) as o (off)
-        ) as m
-        where m.off >= c_start
-    ) as r; -- retention has deleted the others, so no retry follows
+                select counted.off
+                from counted
+            ) as unnamed (off)
+        ) as message
+        where message.off >= c_start -- retention has deleted the others, so no retry follows
+    ) as aside;
     v_first := v_rows.first;
     v_done := v_rows.done;
     v_upto := v_rows.upto;
@@ -101,46 +106,60 @@ begin
         return null;
     end if;
 
+    -- 2. Record the range if the ack completes messages of a live lease without naming them.
     if v_done - p_from + 1 > (
-            select count(distinct o) from unnest(p_offsets) as o where o <= v_done
+            select count(distinct item_offset)
+            from unnest(p_offsets) as item_offset
+            where item_offset <= v_done
         )
         and queen.lease_is_live_v1(p_cursor, p_now)
     then
         perform queen.log_passed_range_add_v1(
             c_id, p_cursor.consumer_group, p_cursor.worker_id, p_cursor.lease_expires_at, p_from,
             v_done,
-            (select string_agg(h, '') from unnest(p_hashes) as h));
+            (select string_agg(hash, '') from unnest(p_hashes) as hash));
     end if;
+
+    -- 3. Give each of the collected messages a row, under the batch's lease.
     insert into queen.log_jobs (
         group_id, partition_id, "offset", due_at, leased_at, attempts, failures, alone, worker_id,
         hash, last_error)
-    select c_group_id, c_id, u.off, p_cursor.lease_expires_at, p_now,
+    select c_group_id, c_id, message.off, p_cursor.lease_expires_at, p_now,
            p_cursor.attempt_count
-               + coalesce(cardinality(queen.lease_spans_v1(p_cursor.expiries, u.off)), 0),
-           case when u.off = p_cursor.failed_offset then p_cursor.batch_retry_count else 0 end,
-           false, p_cursor.worker_id,
+               + coalesce(cardinality(queen.lease_spans_v1(p_cursor.expiries, message.off)), 0),
+           case
+               when message.off = p_cursor.failed_offset then p_cursor.batch_retry_count
+               else 0
+           end,
+           false as alone,
+           p_cursor.worker_id,
            coalesce(
-               u.hash,
+               message.hash,
                (
-                   select substr(t.hashes, 16 * (u.off - t.base_offset)::int + 1, 16)
+                   select substr(
+                       hash_row.hashes, 16 * (message.off - hash_row.base_offset)::int + 1, 16)
                    from (
                        select *
-                       from queen.log_hashes_v1() x
-                       where x.partition_id = c_id and x.base_offset <= u.off
-                       order by x.base_offset desc
+                       from queen.log_hashes_v1() earlier
+                       where earlier.partition_id = c_id and earlier.base_offset <= message.off
+                       order by earlier.base_offset desc
                        limit 1
-                   ) as t
-                   where t.end_offset >= u.off
+                   ) as hash_row
+                   where hash_row.end_offset >= message.off
                )),
-           case when u.off = (p_cursor.last_error)."offset" then (p_cursor.last_error).error end
-    from unnest(v_rows.offsets, v_rows.hashes) as u (off, hash)
+           case
+               when message.off = (p_cursor.last_error)."offset" then (p_cursor.last_error).error
+           end
+    from unnest(v_rows.offsets, v_rows.hashes) as message (off, hash)
     on conflict (group_id, partition_id, "offset")
     do update
     set (due_at, leased_at, attempts, failures, expiries, worker_id, hash, last_error, created_at,
          copied_at, blob, reason)
         = (excluded.due_at, excluded.leased_at, excluded.attempts, excluded.failures, 0,
            excluded.worker_id, excluded.hash, excluded.last_error, null, null, null, null);
-    update queen.log_consumers c
+
+    -- 4. Move the cursor past them, and end its lease.
+    update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
          released_worker, released_from, released_end, released_upto, released_signal,
@@ -152,28 +171,30 @@ begin
                     v_first)
             ),
         last_change = nextval('queen.log_cursor_changes'),
-        last_error = queen.nack_error_v1(c.last_error, v_upto),
-        generation = greatest(c.generation, c.total_consumed / 32),
-        jobs_floor = least(c.jobs_floor, p_now, p_cursor.lease_expires_at),
-        shelved = queen.log_unshelve_v1(row(c.*))
-    where c.partition_id = c_id
-      and c.consumer_group = p_cursor.consumer_group
-      and c.generation = p_cursor.generation;
+        last_error = queen.nack_error_v1(consumer.last_error, v_upto),
+        generation = greatest(consumer.generation, consumer.total_consumed / 32),
+        jobs_floor = least(consumer.jobs_floor, p_now, p_cursor.lease_expires_at),
+        shelved = queen.log_unshelve_v1(row(consumer.*))
+    where consumer.partition_id = c_id
+      and consumer.consumer_group = p_cursor.consumer_group
+      and consumer.generation = p_cursor.generation;
 
+    -- 5. Apply the nacks to the rows, and list those that must be filed as dead letters.
     if exists (
             select
             from queen.job_ack_v1(
                 c_id, p_cursor.consumer_group, '', coalesce(v_rows.offsets, '{}'), v_rows.hashes,
                 v_rows.statuses, v_rows.errors, v_rows.delays,
-                p_unstarted => v_rows.unstarted) as a
-            where a.outcome = 'dying'
+                p_unstarted => v_rows.unstarted) as acked
+            where acked.outcome = 'dying'
         )
     then
         v_letters := queen.job_dying_v1(c_id, p_cursor.worker_id);
-        update queen.log_consumers c
+        update queen.log_consumers consumer
         set released_signal = 'dlq'
-        where c.ctid = (
-                  select r.place from queen.log_cursor_row_v1(c_id, p_cursor.consumer_group) as r
+        where consumer.ctid = (
+                  select cursor_row.place
+                  from queen.log_cursor_row_v1(c_id, p_cursor.consumer_group) as cursor_row
               )
           and (v_letters -> 0 -> 'off')::bigint = v_first;
     end if;

@@ -46,8 +46,9 @@ declare
     v_now constant timestamptz := clock_timestamp();
 begin
     return query
+    -- 1. Move each cursor whose lease is held, and lease its next message if there is one to offer.
     with advanced as (
-        update queen.log_consumers c
+        update queen.log_consumers consumer
         set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
              attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
              released_worker, released_from, released_end, released_upto, released_signal,
@@ -55,67 +56,76 @@ begin
                 = (
                     select *
                     from queen.cursor_acked_v1(
-                        row(c.*), v_now, i.upto, p_counts[i.ord], i.next_worker, n.lease_seconds)
+                        row(consumer.*), v_now, ack.upto, p_counts[ack.ord], ack.next_worker,
+                        next_message.lease_seconds)
                 ),
             last_change = case
-                when i.upto < c.batch_end then c.last_change
+                when ack.upto < consumer.batch_end then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            last_error = queen.nack_error_v1(c.last_error, i.upto),
-            generation = greatest(c.generation, c.total_consumed / 32),
-            shelved = queen.log_unshelve_v1(row(c.*))
+            last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
+            generation = greatest(consumer.generation, consumer.total_consumed / 32),
+            shelved = queen.log_unshelve_v1(row(consumer.*))
         from (
-            select u.pid, u.ord::int,
-                   p_groups[u.ord] as consumer_group,
-                   p_ends[u.ord] as upto,
-                   p_next_workers[u.ord] as next_worker
-            from unnest(p_pids) with ordinality as u (pid, ord)
-            order by u.pid, consumer_group, u.ord
-        ) as i
-        cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
+            select input.pid, input.ord::int,
+                   p_groups[input.ord] as consumer_group,
+                   p_ends[input.ord] as upto,
+                   p_next_workers[input.ord] as next_worker
+            from unnest(p_pids) with ordinality as input (pid, ord)
+            order by input.pid, consumer_group, input.ord
+        ) as ack
+        cross join lateral queen.log_cursor_row_v1(ack.pid, ack.consumer_group) as cursor_row
+        -- Find the next message, if a pop waits and its segment is small.
         left join lateral (
-            select p.name as partition,
-                   q.lease_seconds, s.base_offset, s.created_at, s.blob,
-                   p.last_offset > i.upto + 1 as more
-            from queen.log_partition_v1(i.pid) as p
+            select stored.name as partition,
+                   claim.lease_seconds, segment.base_offset, segment.created_at, segment.blob,
+                   stored.last_offset > ack.upto + 1 as more
+            from queen.log_partition_v1(ack.pid) as stored
             cross join lateral queen.log_plain_claim_v1(
-                p.queue_id, p_next_queues[i.ord], i.consumer_group, p_next_seconds[i.ord]) as q
+                stored.queue_id, p_next_queues[ack.ord], ack.consumer_group,
+                p_next_seconds[ack.ord]) as claim
             cross join lateral (
-                select x.base_offset, x.end_offset, x.created_at, x.blob
-                from queen.log_segments x
-                where x.partition_id = i.pid and x.base_offset <= i.upto + 1
-                order by x.base_offset desc
+                select log_segments.base_offset, log_segments.end_offset, log_segments.created_at,
+                       log_segments.blob
+                from queen.log_segments
+                where log_segments.partition_id = ack.pid
+                  and log_segments.base_offset <= ack.upto + 1
+                order by log_segments.base_offset desc
                 limit 1
-            ) as s
-            where i.next_worker is not null
-              and p.log_start <= i.upto + 1
-              and s.end_offset > i.upto
-              and s.created_at <= v_now
-              and length(s.blob) + octet_length(p.name) <= p_most_bytes
-              and queen.log_segment_size_v1(s.blob) < c_small
+            ) as segment
+            where ack.next_worker is not null
+              and stored.log_start <= ack.upto + 1
+              and segment.end_offset > ack.upto
+              and segment.created_at <= v_now
+              and length(segment.blob) + octet_length(stored.name) <= p_most_bytes
+              and queen.log_segment_size_v1(segment.blob) < c_small
             offset 0
-        ) as n on true
-        where c.ctid = r.place
-          and queen.lease_is_held_v1(c, p_workers[i.ord], clock_timestamp())
-          and i.upto <= c.batch_end
-          and greatest(c.committed + 1 - c.attempt_offset, 0) = p_before[i.ord]
-          and (n.lease_seconds is null
-               or i.upto = c.batch_end
-               and not c.lease_conflated
-               and num_nonnulls(c.sizing, c.expiries, c.expiries_since_late_ack) = 0
-               and (c.jobs_floor < v_now) is not true)
-        returning i.ord, n.*,
-                  c.jobs_floor < 'infinity' as retries,
-                  (c.sizing).renew_at < v_now as due
+        ) as next_message on true
+        where consumer.ctid = cursor_row.place
+          and queen.lease_is_held_v1(consumer, p_workers[ack.ord], clock_timestamp())
+          and ack.upto <= consumer.batch_end
+          and greatest(consumer.committed + 1 - consumer.attempt_offset, 0) = p_before[ack.ord]
+          and (next_message.lease_seconds is null
+               or ack.upto = consumer.batch_end
+               and not consumer.lease_conflated
+               and num_nonnulls(
+                   consumer.sizing, consumer.expiries, consumer.expiries_since_late_ack) = 0
+               and (consumer.jobs_floor < v_now) is not true)
+        returning ack.ord, next_message.*,
+                  consumer.jobs_floor < 'infinity' as retries,
+                  (consumer.sizing).renew_at < v_now as due
     )
-    select a.ord, a.partition, a.lease_seconds, a.base_offset, a.created_at, a.blob,
-           a.more or (a.more is not null and a.retries is true)
-    from advanced a
+    -- 2. Return a row for each ack. The filter keeps every row, and renews the leases that are due.
+    select advanced.ord, advanced.partition, advanced.lease_seconds, advanced.base_offset,
+           advanced.created_at, advanced.blob,
+           advanced.more or (advanced.more is not null and advanced.retries is true) as more
+    from advanced
     where (
               select queen.log_renew_acked_v1(
-                  array_agg(p_pids[d.ord]), array_agg(p_groups[d.ord]), array_agg(p_workers[d.ord]))
-              from advanced d
-              where d.due
+                  array_agg(p_pids[renewed.ord]), array_agg(p_groups[renewed.ord]),
+                  array_agg(p_workers[renewed.ord]))
+              from advanced renewed
+              where renewed.due
           ) is not false;
 end
 $$;

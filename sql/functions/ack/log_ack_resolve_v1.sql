@@ -5,7 +5,8 @@
 --             p_leased       the call names its lease
 --             p_hashes, p_statuses  aligned
 -- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed >
---             retry upto: the highest completed offset below the signal
+--             retry
+--             upto: the highest completed offset below the signal
 --             named: how many messages up to there the call is sure to name
 --             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is
 --             open in the batch was taken for a repeat
@@ -42,7 +43,7 @@ declare
     -- the largest pop: purged hashes are restored this far from the cursor
     c_batch constant int := 10000;
     c_recent constant int := 1000; -- settled messages that an ack without a lease may be repeating
-    -- of the last delivery
+    -- the end of the last delivery
     c_end constant bigint := coalesce(p_high, p_cursor.batch_end, p_cursor.released_end, p_low - 1);
     v_purged bigint; -- txns_start
     v_reach bigint;
@@ -58,30 +59,37 @@ declare
     v_settled bytea[];
 begin
     lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
-    select p.txns_start, least(greatest(p_low, p.log_start) + c_batch - 1, p_high)
+
+    -- 1. Read how far hashes are purged, and the hash of a conflated batch's message.
+    select partition.txns_start, least(greatest(p_low, partition.log_start) + c_batch - 1, p_high)
     into v_purged, v_reach
-    from queen.log_partition_v1(c_id) as p;
+    from queen.log_partition_v1(c_id) as partition;
     if p_cursor.lease_conflated and c_end >= p_low then
-        v_newest := (select t.hash from queen.log_txns_between_v1(c_id, c_end, c_end) as t);
+        v_newest := (select txn.hash from queen.log_txns_between_v1(c_id, c_end, c_end) as txn);
         gap := queen.log_hash_gap_v1(c_id, c_end, c_end, c_end);
     end if;
 
+    -- 2. Find the open message of each id.
     if v_newest = all (p_hashes) then
         v_offsets := array_fill(c_end, array[cardinality(p_hashes)]);
     else
-        select array_agg(case when u.hash = v_newest then c_end else f.found end order by u.ord),
-               max(f.found), count(distinct f.found)
+        select array_agg(
+                   case when item.hash = v_newest then c_end else located.found end
+                   order by item.ord),
+               max(located.found), count(distinct located.found)
         into v_offsets, v_top, v_distinct
-        from unnest(p_hashes) with ordinality as u (hash, ord)
+        from unnest(p_hashes) with ordinality as item (hash, ord)
         -- never a nested loop
-        full join queen.log_txn_find_v1(c_id, p_hashes, p_low, p_high, null) as f using (hash);
+        full join queen.log_txn_find_v1(c_id, p_hashes, p_low, p_high, p_since => null) as located
+        using (hash);
         v_needed := case
             when v_distinct = cardinality(p_hashes) then v_top
             else greatest(v_top, c_end)
         end;
     end if;
 
-    -- A call that names exactly the next delivered messages needs no check for repeats.
+    -- 3. Drop the items that may repeat an earlier ack. A call that names exactly the next
+    -- delivered messages needs no such check.
     if v_top is not null
         and not (v_top <= c_end
                  and v_distinct = cardinality(p_hashes)
@@ -106,8 +114,8 @@ begin
         if v_checked is not null then
             if exists (
                     select
-                    from unnest(v_offsets, v_checked) as u (off, kept)
-                    where u.kept is null and u.off <= p_cursor.batch_end
+                    from unnest(v_offsets, v_checked) as item (off, kept)
+                    where item.kept is null and item.off <= p_cursor.batch_end
                 )
             then
                 lists := lists || '{"doubted":true}';
@@ -117,52 +125,57 @@ begin
         end if;
     end if;
 
+    -- 4. Find the lowest nack, and the highest completed offset below it.
     offsets := v_offsets;
-    select case when u.status in ('retry', 'dlq') then u.status else 'failed' end,
-           u.off, jsonb_build_array(encode(u.hash, 'hex'))
+    select case when item.status in ('retry', 'dlq') then item.status else 'failed' end,
+           item.off,
+           jsonb_build_array(encode(item.hash, 'hex'))
     into signal, signal_offset, dead
-    from unnest(p_hashes, p_statuses, v_offsets) as u (hash, status, off)
-    where u.off is not null and u.status is distinct from 'completed'
-    order by u.off, case u.status when 'dlq' then 1 when 'retry' then 3 else 2 end
+    from unnest(p_hashes, p_statuses, v_offsets) as item (hash, status, off)
+    where item.off is not null and item.status is distinct from 'completed'
+    order by item.off, case item.status when 'dlq' then 1 when 'retry' then 3 else 2 end
     limit 1;
-    select max(u.off)
-               filter (where u.status = 'completed' and (u.off < signal_offset) is not false),
-           array_agg(u.hash) filter (where u.status = 'completed'),
-           array_agg(u.hash) filter (where u.off is null),
+    select max(item.off)
+               filter (where item.status = 'completed' and (item.off < signal_offset) is not false),
+           array_agg(item.hash) filter (where item.status = 'completed'),
+           array_agg(item.hash) filter (where item.off is null),
            case
-               when count(u.off) > v_distinct then 0
-               else count(u.off) filter (where (u.off < signal_offset) is not false)
+               when count(item.off) > v_distinct then 0
+               else count(item.off) filter (where (item.off < signal_offset) is not false)
            end
     into upto, v_completed, v_missing, named
-    from unnest(p_hashes, p_statuses, v_offsets) as u (hash, status, off);
+    from unnest(p_hashes, p_statuses, v_offsets) as item (hash, status, off);
     if v_distinct < cardinality(p_hashes) and upto is not null and not p_cursor.lease_conflated then
         upto := queen.log_ack_run_v1(
             c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
     end if;
 
+    -- 5. Sort the ids without an open message into settled and unknown ones.
     if v_missing is not null then
         v_settled := array(
-            select f.hash
+            select located.hash
             from queen.log_txn_find_v1(
-                c_id, v_missing, least(v_purged, p_low - c_batch), p_low - 1, null) as f
+                c_id, v_missing, least(v_purged, p_low - c_batch), p_low - 1,
+                p_since => null) as located
         );
-        select lists || jsonb_object_agg(l.name, l.hashes)
+        select lists || jsonb_object_agg(list.name, list.hashes)
         into lists
         from (
             select case
-                       when u.hash not in (select unnest(v_settled)) then 'unresolvedHashes'
-                       when u.status = 'completed' then 'noopHashes'
+                       when item.hash not in (select unnest(v_settled)) then 'unresolvedHashes'
+                       when item.status = 'completed' then 'noopHashes'
                        else 'staleHashes'
                    end as name,
-                   jsonb_agg(encode(u.hash, 'hex') order by u.ord) as hashes
+                   jsonb_agg(encode(item.hash, 'hex') order by item.ord) as hashes
             from unnest(p_hashes, p_statuses, v_offsets)
-                with ordinality as u (hash, status, off, ord)
-            where u.off is null
+                with ordinality as item (hash, status, off, ord)
+            where item.off is null
             group by 1
-        ) as l;
+        ) as list;
     end if;
 
-    -- The likeliest places come first: once the ids are found, nothing more is restored.
+    -- 6. Report purged hashes that could change the result. The likeliest places come first: once
+    -- the ids are found, nothing more is restored.
     if gap is null and v_needed is not null and v_purged > least(p_low, v_back) then
         gap := coalesce(
             queen.log_hash_gap_v1(c_id, p_low, least(v_needed, v_reach), p_low),

@@ -49,30 +49,32 @@ declare
     v_trimmed bigint[];
     v_waited boolean; -- it completes a row that has no lease
 begin
+    -- 1. Try the short way if the ack only completes jobs under a lease, without results.
     if not c_settles and p_worker <> '' and array_remove(coalesce(p_results, '{}'), null) = '{}'
     then
-        select c.queue
+        select completed.queue
         into queue
         from queen.job_complete_v1(
             array_fill(1, array[c_count]),
             array_fill(p_partition_id, array[c_count]),
             array_fill(p_group, array[c_count]), array_fill(p_worker, array[c_count]),
             array_fill(coalesce(queen.scope_v1(), ''), array[c_count]),
-            p_offsets, p_hashes) as c;
+            p_offsets, p_hashes) as completed;
         if found then
             outcome := 'completed';
-            for n in 1 .. c_count loop
-                ordinal := n;
+            for nth in 1 .. c_count loop
+                ordinal := nth;
                 return next;
             end loop;
             return;
         end if;
     end if;
 
+    -- 2. Read the queue and the cursor. Lock the cursor if it must be settled afterwards.
     select *
     into v_queue
-    from queen.log_queue_of_v1(p_partition_id) as q
-    where queen.scope_has_v1(q.name);
+    from queen.log_queue_of_v1(p_partition_id) as owner
+    where queen.scope_has_v1(owner.name);
     v_group_id := queen.log_group_id_v1(v_queue.id, p_group);
     if c_settles and v_group_id is not null then
         select *
@@ -82,10 +84,14 @@ begin
         select * into v_cursor from queen.log_cursor_v1(p_partition_id, p_group);
     end if;
     if (v_cursor.epoch >= v_group_id) is not true then
-        return query select n, 'unknown', null from generate_series(1, c_count) as n;
+        return query
+        select nth as ordinal, 'unknown' as outcome, null as queue
+        from generate_series(1, c_count) as nth;
         return;
     end if;
     perform queen.await_standby_v1();
+
+    -- 3. Without a lease id, an ack may name jobs that were never delivered. Make their rows.
     if p_worker = ''
         and v_cursor.committed < any (p_offsets)
         and queen.job_cursor_is_v1(p_partition_id, p_group)
@@ -97,116 +103,144 @@ begin
             v_queue, v_cursor, v_group_id, p_offsets, p_hashes, p_statuses, p_delays_ms);
         v_listed := queen.job_ack_listed_v1(v_cursor, v_group_id, p_offsets, p_hashes, p_statuses);
     end if;
+
+    -- 4. Lock the rows in ascending order.
     perform
-    from (select distinct o from unnest(p_offsets) as o order by o) as u
+    from (select distinct off from unnest(p_offsets) as off order by off) as item
     cross join lateral (
         select
-        from queen.log_jobs x
-        where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.o
+        from queen.log_jobs
+        where log_jobs.group_id = v_group_id
+          and log_jobs.partition_id = p_partition_id
+          and log_jobs."offset" = item.off
         limit 1
         for update
-    ) as j;
+    ) as locked;
     v_now := clock_timestamp();
     if true = any (p_unstarted) then
         v_front := queen.jobs_front_v1(v_cursor, v_group_id, v_now);
     end if;
 
+    -- 5. Decide the outcome of each item.
     with items as materialized (
-        select u.*,
-               u.gives_back and (j.job).leased_at is not null as unstarted,
-               j.job, j.place, (j.job).worker_id,
-               queen.job_renews_v1(j.job, v_now) as renews,
+        select item.*,
+               item.gives_back and (stored.job).leased_at is not null as unstarted,
+               stored.job, stored.place, (stored.job).worker_id,
+               queen.job_renews_v1(stored.job, v_now) as renews,
                case
-                   when (j.job).due_at is not null and (j.job).reason is null
-                       then queen.job_outcome_v1(v_queue, j.job, p_worker, u.hash, u.status, v_now)
-                   when u.off = any (v_listed)
+                   when (stored.job).due_at is not null and (stored.job).reason is null
+                       then queen.job_outcome_v1(
+                           v_queue, stored.job, p_worker, item.hash, item.status, v_now)
+                   when item.off = any (v_listed)
                        then case
-                           when u.status = 'completed' then u.status
-                           when u.status = 'dlq' then 'dying'
-                           when u.status = 'retry' and u.delay_ms is null
+                           when item.status = 'completed' then item.status
+                           when item.status = 'dlq' then 'dying'
+                           when item.status = 'retry' and item.delay_ms is null
                                then 'ignored' -- it is ready already
                            else 'unresolved'
                        end
-                   when (u.off <= v_cursor.committed) is not true and (j.job).reason is null
+                   when (item.off <= v_cursor.committed) is not true and (stored.job).reason is null
                        then case
-                           when p_worker = '' or u.off is null then 'unresolved'
+                           when p_worker = '' or item.off is null then 'unresolved'
                            else 'invalid'
                        end
-                   when u.status = 'completed' then 'noop'
-                   when u.status <> 'retry' and queen.job_is_dead_v1(p_partition_id, p_group, u.off)
+                   when item.status = 'completed' then 'noop'
+                   when item.status <> 'retry'
+                       and queen.job_is_dead_v1(p_partition_id, p_group, item.off)
                        then 'dead'
                    else 'stale'
                end as outcome
         from unnest(p_offsets, p_hashes, p_statuses, p_errors, p_delays_ms, p_results, p_unstarted)
-            with ordinality as u (off, hash, status, error, delay_ms, result, gives_back, ord)
+            with ordinality as item (off, hash, status, error, delay_ms, result, gives_back, ord)
         left join lateral (
-            select x as job, x.ctid as place
-            from queen.log_jobs x
-            where x.group_id = v_group_id and x.partition_id = p_partition_id and x."offset" = u.off
+            select log_jobs as job, log_jobs.ctid as place
+            from queen.log_jobs
+            where log_jobs.group_id = v_group_id
+              and log_jobs.partition_id = p_partition_id
+              and log_jobs."offset" = item.off
             limit 1
-        ) as j on true
-    ), decided as materialized (
-        select i.*,
-               first_value(i.outcome) over w as final,
-               row_number() over w = 1 and i.acts as wins
+        ) as stored on true
+    ),
+    -- 6. Of several items that act on one row, choose the one that wins.
+    decided as materialized (
+        select item.*,
+               first_value(item.outcome) over same_row as final,
+               row_number() over same_row = 1 and item.acts as wins
         from (
-            select *, x.outcome in ('completed', 'dropped', 'postponed', 'dying') as acts
-            from items x
-        ) as i
-        window w as (
-            partition by i.off, i.acts
-            order by array_position('{dlq,failed,retry,completed}', i.status), i.ord)
-    ), removed as (
-        delete from queen.log_jobs j
-        using decided d
-        where j.ctid = d.place and d.wins and d.outcome = 'completed' and j.reason is null
+            select *, items.outcome in ('completed', 'dropped', 'postponed', 'dying') as acts
+            from items
+        ) as item
+        window same_row as (
+            partition by item.off, item.acts
+            order by array_position('{dlq,failed,retry,completed}', item.status), item.ord)
+    ),
+    -- 7. Delete the completed rows, and update the postponed and dropped ones.
+    removed as (
+        delete from queen.log_jobs
+        using decided
+        where log_jobs.ctid = decided.place
+          and decided.wins
+          and decided.outcome = 'completed'
+          and log_jobs.reason is null
     ), nacked as (
-        update queen.log_jobs j
+        update queen.log_jobs
         set due_at = case
-                when d.outcome = 'dropped' then 'infinity'
-                when d.unstarted
-                    and coalesce(d.delay_ms, 0) = 0
-                    and queen.job_is_first_delivery_v1(d.job)
+                when decided.outcome = 'dropped' then 'infinity'
+                when decided.unstarted
+                    and coalesce(decided.delay_ms, 0) = 0
+                    and queen.job_is_first_delivery_v1(decided.job)
                     then v_front
-                else v_now + queen.job_pause_v1(v_queue, d.status, j.failures, d.delay_ms)
+                else v_now
+                        + queen.job_pause_v1(
+                            v_queue, decided.status, log_jobs.failures, decided.delay_ms)
             end,
-            reason = nullif(d.outcome, 'postponed'),
+            reason = nullif(decided.outcome, 'postponed'),
             leased_at = null,
-            attempts = j.attempts - (d.unstarted is true)::int,
-            ended_at = case when d.unstarted then j.ended_at else v_now end,
-            failures = j.failures + (d.status = 'failed')::int,
-            last_error = coalesce(d.error, j.last_error),
+            attempts = log_jobs.attempts - (decided.unstarted is true)::int,
+            ended_at = case when decided.unstarted then log_jobs.ended_at else v_now end,
+            failures = log_jobs.failures + (decided.status = 'failed')::int,
+            last_error = coalesce(decided.error, log_jobs.last_error),
             renews = null
-        from decided d
-        where j.ctid = d.place and d.wins and d.outcome in ('postponed', 'dropped')
-    ), counted as (
+        from decided
+        where log_jobs.ctid = decided.place
+          and decided.wins
+          and decided.outcome in ('postponed', 'dropped')
+    ),
+    -- 8. Count the dropped ones as failures, and record the attempts.
+    counted as (
         insert into queen.log_failures
         select p_partition_id
-        from decided d
-        where d.wins and d.outcome = 'dropped'
+        from decided
+        where decided.wins and decided.outcome = 'dropped'
     ), recorded as (
         insert into queen.job_attempts (
             group_id, "offset", started_at, ended_at, attempts, failures, hash, outcome, error,
             payload, created_at, copied_at)
-        select e.*
-        from decided d,
+        select entry.*
+        from decided,
              queen.job_attempt_entry_v1(
-                 v_queue, d.job, replace(d.status, 'retry', 'postponed'),
-                 case when d.status <> 'completed' then d.error end,
-                 d.result, d.hash, v_now) as e
-        where d.wins and d.outcome <> 'dying' and d.unstarted is not true
+                 v_queue, decided.job,
+                 replace(decided.status, 'retry', 'postponed'),
+                 case when decided.status <> 'completed' then decided.error end,
+                 decided.result, decided.hash, v_now) as entry
+        where decided.wins and decided.outcome <> 'dying' and decided.unstarted is not true
         returning "offset", attempts
     )
-    select array_agg(case when d.acts then d.final else d.outcome end order by d.ord),
-           array_agg(distinct d.worker_id collate "default") filter (where d.wins and d.renews),
+    select array_agg(
+               case when decided.acts then decided.final else decided.outcome end
+               order by decided.ord),
+           array_agg(distinct decided.worker_id collate "default")
+               filter (where decided.wins and decided.renews),
            (
-               select array_agg(r."offset")
-               from recorded r
-               where queen.job_attempts_trim_due_v1(r.attempts)
+               select array_agg(recorded."offset")
+               from recorded
+               where queen.job_attempts_trim_due_v1(recorded.attempts)
            ),
-           bool_or(d.wins and (d.job).leased_at is null)
+           bool_or(decided.wins and (decided.job).leased_at is null)
     into v_outcomes, v_renews, v_trimmed, v_waited
-    from decided d;
+    from decided;
+
+    -- 9. Follow up on the outcomes: tallies, history, late acks and rewound dead letters.
     if v_waited then
         perform queen.retry_tallies_void_v1(v_group_id);
     end if;
@@ -216,7 +250,9 @@ begin
     if 'invalid' = any (v_outcomes) then
         perform queen.job_late_ack_v1(
             v_group_id, p_partition_id,
-            array(select p_offsets[n] from unnest(array_positions(v_outcomes, 'invalid')) as n));
+            array(
+                select p_offsets[nth] from unnest(array_positions(v_outcomes, 'invalid')) as nth
+            ));
     end if;
     if v_outcomes && '{completed,dropped}' and queen.job_letters_are_rewound_v1() then
         perform queen.job_letters_acked_v1(
@@ -225,11 +261,13 @@ begin
     end if;
     if 'noop' = any (v_outcomes) and queen.job_cursor_is_v1(p_partition_id, p_group) then
         perform queen.job_late_success_v1(
-            v_queue, v_group_id, p_partition_id, p_group, p_worker, p_offsets[n], p_hashes[n],
-            p_results[n])
-        from unnest(array_positions(v_outcomes, 'noop')) as n
-        where p_offsets[n] <= v_cursor.committed;
+            v_queue, v_group_id, p_partition_id, p_group, p_worker, p_offsets[nth], p_hashes[nth],
+            p_results[nth])
+        from unnest(array_positions(v_outcomes, 'noop')) as nth
+        where p_offsets[nth] <= v_cursor.committed;
     end if;
+
+    -- 10. Renew the leases that are due, settle the cursor, and answer each item.
     if v_renews is not null then
         perform queen.job_renew_acked_v1(v_renews);
     end if;
@@ -238,8 +276,8 @@ begin
             p_partition_id, p_group, v_group_id, coalesce(v_front, v_now), p_offsets[1]);
     end if;
     return query
-    select o.ord::int, o.outcome,
+    select item.ord::int, item.outcome,
            case when c_settles or v_queue.max_concurrency > 0 then v_queue.name end
-    from unnest(v_outcomes) with ordinality as o (outcome, ord);
+    from unnest(v_outcomes) with ordinality as item (outcome, ord);
 end
 $$;

@@ -30,82 +30,95 @@ declare
     c_now constant timestamptz := clock_timestamp();
 begin
     return query
+    -- 1. Look up each job's row, and count how many of each ack's jobs its lease holds.
     with named as (
-        select g.id as group_id,
-               t.id, u.off, u.ack, u.worker, u.hash,
-               case when q.max_concurrency > 0 then q.name end as queue,
-               count(*) over w as jobs,
-               count(j.place) over w as held,
-               j.place, q.job_history
+        select log_group.id as group_id,
+               consumer.id, item.off, item.ack, item.worker, item.hash,
+               case when owner.max_concurrency > 0 then owner.name end as queue,
+               count(*) over same_ack as jobs,
+               count(job.place) over same_ack as held,
+               job.place, owner.job_history
         from (
-            select x.id, x.name, x.scope,
-                   array_agg(x.ack) as acks,
-                   array_agg(x.worker) as workers,
-                   array_agg(x.off) as offsets,
-                   array_agg(x.hash) as hashes
+            select input.id, input.name, input.scope,
+                   array_agg(input.ack) as acks,
+                   array_agg(input.worker) as workers,
+                   array_agg(input.off) as offsets,
+                   array_agg(input.hash) as hashes
             from unnest(
-                p_acks, p_partition_ids, p_groups, p_workers, p_scopes, p_offsets, p_hashes) as x (
-                ack, id, name, worker, scope, off, hash)
-            group by x.id, x.name, x.scope
-        ) as t
+                p_acks, p_partition_ids, p_groups, p_workers, p_scopes, p_offsets,
+                p_hashes) as input (ack, id, name, worker, scope, off, hash)
+            group by input.id, input.name, input.scope
+        ) as consumer
         cross join lateral (
-            select x.id, x.name, x.max_concurrency, x.job_history
-            from queen.queues x
-            where x.id = (select k.queue_id from queen.log_catalog_v1(t.id) as k)
+            select queues.id, queues.name, queues.max_concurrency, queues.job_history
+            from queen.queues
+            where queues.id = (
+                      select catalog.queue_id from queen.log_catalog_v1(consumer.id) as catalog
+                  )
               and case
-                  when t.scope <> '' then queen.scope_owns_as_v1(t.scope, t.id)
-                  else queen.name_tenant_v1(x.name) = queen.tenant_default_v1()
+                  when consumer.scope <> '' then queen.scope_owns_as_v1(consumer.scope, consumer.id)
+                  else queen.name_tenant_v1(queues.name) = queen.tenant_default_v1()
               end
             limit 1
-        ) as q
-        cross join lateral queen.log_group_v1(q.id, t.name) as g
-        cross join lateral unnest(t.acks, t.workers, t.offsets, t.hashes) as u (
+        ) as owner
+        cross join lateral queen.log_group_v1(owner.id, consumer.name) as log_group
+        cross join lateral unnest(
+            consumer.acks, consumer.workers, consumer.offsets, consumer.hashes) as item (
             ack, worker, off, hash)
         left join lateral (
-            select x.ctid as place
-            from queen.log_jobs x
-            where x.group_id = g.id
-              and x.partition_id = t.id
-              and x."offset" = u.off
-              and queen.job_is_held_v1(x, u.worker, c_now)
-              and queen.job_has_hash_v1(x, u.hash)
+            select log_jobs.ctid as place
+            from queen.log_jobs
+            where log_jobs.group_id = log_group.id
+              and log_jobs.partition_id = consumer.id
+              and log_jobs."offset" = item.off
+              and queen.job_is_held_v1(log_jobs, item.worker, c_now)
+              and queen.job_has_hash_v1(log_jobs, item.hash)
             limit 1
-        ) as j on true
-        window w as (partition by u.ack)
-    ), removed as (
-        delete from queen.log_jobs j
+        ) as job on true
+        window same_ack as (partition by item.ack)
+    ),
+    -- 2. Delete the rows of the acks whose jobs are all held.
+    removed as (
+        delete from queen.log_jobs
         using (
             select *
-            from named n
-            where n.held = n.jobs
-            order by n.group_id, n.id, n.off
-        ) as n
-        where j.ctid = n.place
-        returning n.ack, n.jobs, n.queue,
-                  case when queen.job_renews_v1(j, c_now) then n.worker end as renews,
-                  n.job_history, j.group_id, j."offset", j.leased_at, j.attempts, j.failures,
-                  coalesce(j.hash, n.hash) as hash,
-                  j.created_at, j.copied_at
-    ), recorded as (
+            from named
+            where named.held = named.jobs
+            order by named.group_id, named.id, named.off
+        ) as named
+        where log_jobs.ctid = named.place
+        returning named.ack, named.jobs, named.queue,
+                  case when queen.job_renews_v1(log_jobs, c_now) then named.worker end as renews,
+                  named.job_history, log_jobs.group_id, log_jobs."offset", log_jobs.leased_at,
+                  log_jobs.attempts, log_jobs.failures,
+                  coalesce(log_jobs.hash, named.hash) as hash,
+                  log_jobs.created_at, log_jobs.copied_at
+    ),
+    -- 3. Record the attempts, if the queue keeps a history.
+    recorded as (
         insert into queen.job_attempts (
             group_id, "offset", seq, started_at, ended_at, attempts, failures, hash, outcome,
             created_at, copied_at)
-        select r.group_id, r."offset",
+        select removed.group_id, removed."offset",
                (select nextval('queen.job_attempts_seq')),
-               r.leased_at, c_now, r.attempts, r.failures, queen.job_attempt_hash_v1(r.hash),
-               'completed', r.created_at, r.copied_at
-        from removed r
-        where r.job_history
+               removed.leased_at, c_now, removed.attempts, removed.failures,
+               queen.job_attempt_hash_v1(removed.hash), 'completed', removed.created_at,
+               removed.copied_at
+        from removed
+        where removed.job_history
     )
-    select r.ack, min(r.queue)
-    from removed r
+    -- 4. Return the complete acks. The filter keeps every row, and renews the leases that are due.
+    select removed.ack, min(removed.queue)
+    from removed
     where (
-              select queen.job_renew_acked_v1(array_agg(distinct x.renews))
-              from removed x
-              where x.renews is not null
+              select queen.job_renew_acked_v1(array_agg(distinct due.renews))
+              from removed due
+              where due.renews is not null
           ) is not false
-    group by r.ack
-    having count(*) = min(r.jobs);
+    group by removed.ack
+    having count(*) = min(removed.jobs);
+
+    -- 5. Settle the rewound dead letters of these jobs.
     if found and queen.job_letters_are_rewound_v1() then
         perform queen.job_letters_acked_v1(p_partition_ids, p_groups, p_offsets);
     end if;
