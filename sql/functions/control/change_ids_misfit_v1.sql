@@ -27,83 +27,99 @@ begin
         return null;
     end if;
     select * into v_cursor from queen.log_cursor_v1(p_partition_id, p_group);
+
+    -- 1. Jobs and retries are leased in their rows, so compare the ids with the leased rows.
     if queen.lease_is_retry_v1(v_cursor) or queen.job_cursor_is_v1(p_partition_id, p_group) then
         v_group_id := queen.log_group_id_v1(
-            (select k.queue_id from queen.log_catalog_v1(p_partition_id) as k), p_group);
+            (select catalog.queue_id from queen.log_catalog_v1(p_partition_id) as catalog),
+            p_group);
         with leased as materialized (
-            select j.worker_id collate "default" as worker_id,
-                   j."offset", j.hash,
-                   queen.change_ids_name_v1(p_ids, j) as named
+            select job_row.worker_id collate "default" as worker_id,
+                   job_row."offset", job_row.hash,
+                   queen.change_ids_name_v1(p_ids, job_row) as named
             from (
                 select *
-                from queen.jobs_leased_v1(v_cursor.worker_id) as x
-                where x.partition_id = p_partition_id
+                from queen.jobs_leased_v1(v_cursor.worker_id) as held
+                where held.partition_id = p_partition_id
                 union all
                 select *
                 from queen.job_row_v1(v_group_id, p_partition_id, p_offset)
                 where v_cursor.worker_id is null
                 union all
                 select *
-                from queen.jobs_in_state_v1(v_group_id, p_partition_id, v_cursor.jobs_floor, null)
+                from queen.jobs_in_state_v1(
+                    v_group_id, p_partition_id, v_cursor.jobs_floor, p_state => null)
                 where v_cursor.worker_id is null and p_offset is null
-            ) as j
-            where j.leased_at is not null
+            ) as job_row
+            where job_row.leased_at is not null
         )
-        select i.field
+        select given.field
         into v_field
-        from json_to_recordset(p_ids::json) as i (field text, kind text, value text),
-             queen.job_id_read_v1(i.value) as job (id)
-        where case i.kind
+        from json_to_recordset(p_ids::json) as given (field text, kind text, value text),
+             queen.job_id_read_v1(given.value) as job (id)
+        where case given.kind
                   when 'partitionId'
-                      then lower(i.value) = p_partition_id::text
+                      then lower(given.value) = p_partition_id::text
                       or (queen.job_partition_v1(job.id) = p_partition_id
                           and (queen.job_offset_v1(job.id) = p_offset) is not false
-                          and (queen.job_offset_v1(job.id) in (select l."offset" from leased l)
+                          and (queen.job_offset_v1(job.id) in (select leased."offset" from leased)
                                or not exists (select from leased)))
                   when 'leaseId'
-                      then lower(i.value) in (select l.worker_id from leased l where l.named)
+                      then lower(given.value) in (
+                          select leased.worker_id from leased where leased.named
+                      )
                       or not (p_fences or exists (select from leased))
                   when 'offset'
-                      then i.value in (select l."offset"::text from leased l where l.named)
-                  else i.value in (select encode(l.hash, 'hex') from leased l where l.named)
+                      then given.value in (
+                          select leased."offset"::text from leased where leased.named
+                      )
+                  else given.value in (
+                          select encode(leased.hash, 'hex') from leased where leased.named
+                      )
               end is not true
         limit 1;
         return v_field;
     end if;
+
+    -- 2. Otherwise compare them with the cursor's lease and the messages of its batch.
     with ids as materialized (
-        select * from json_to_recordset(p_ids::json) as i (field text, kind text, value text)
+        select * from json_to_recordset(p_ids::json) as given (field text, kind text, value text)
     ), messages as materialized (
-        select o.n,
+        select batch.off,
                encode(
-                   substring(t.hashes from (o.n - t.base_offset)::int * 16 + 1 for 16),
+                   substring(
+                       log_txns.hashes
+                       from (batch.off - log_txns.base_offset)::int * 16 + 1 for 16),
                    'hex') as hash
-        from queen.log_txns t,
+        from queen.log_txns,
              generate_series(
-                 greatest(t.base_offset, v_cursor.attempt_offset),
-                 least(t.end_offset, v_cursor.batch_end)) as o (n)
-        where t.partition_id = p_partition_id
-          and t.base_offset <= v_cursor.batch_end
-          and t.base_offset >= (
-              select coalesce(max(x.base_offset), v_cursor.attempt_offset)
-              from queen.log_txns x
-              where x.partition_id = p_partition_id and x.base_offset <= v_cursor.attempt_offset
+                 greatest(log_txns.base_offset, v_cursor.attempt_offset),
+                 least(log_txns.end_offset, v_cursor.batch_end)) as batch (off)
+        where log_txns.partition_id = p_partition_id
+          and log_txns.base_offset <= v_cursor.batch_end
+          and log_txns.base_offset >= (
+              select coalesce(max(earlier.base_offset), v_cursor.attempt_offset)
+              from queen.log_txns earlier
+              where earlier.partition_id = p_partition_id
+                and earlier.base_offset <= v_cursor.attempt_offset
           )
     )
-    select i.field
+    select given.field
     into v_field
-    from ids i
+    from ids given
     where case
-              when i.kind = 'partitionId'
+              when given.kind = 'partitionId'
                   then coalesce(
-                      queen.job_partition_v1(queen.job_id_read_v1(i.value))::text, lower(i.value))
-                      = p_partition_id::text
-              when i.kind = 'leaseId'
+                      queen.job_partition_v1(queen.job_id_read_v1(given.value))::text,
+                      lower(given.value)) = p_partition_id::text
+              when given.kind = 'leaseId'
                   then v_cursor.partition_id is not null
-                  and lower(i.value) = coalesce(
-                      v_cursor.worker_id, case when not p_fences then lower(i.value) end)
-              when exists (select from ids l where l.kind = 'leaseId') then true
-              when i.kind = 'offset' then i.value in (select m.n::text from messages m)
-              else i.value in (select m.hash from messages m)
+                  and lower(given.value) = coalesce(
+                      v_cursor.worker_id, case when not p_fences then lower(given.value) end)
+              when exists (select from ids other where other.kind = 'leaseId') then true
+              when given.kind = 'offset'
+                  then given.value in (select messages.off::text from messages)
+              else given.value in (select messages.hash from messages)
           end is not true
     limit 1;
     return v_field;

@@ -9,11 +9,11 @@
 --             warnings   a JSON array of texts; those about protection and weakening come first
 --             changed    the names of the options that have a new value
 --             weakened   as configure_weakened_v1
--- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it;
---             replace:
---             everything from the defaults, but for the options that queue_options_v1 marks as
---             kept; create: a queue that exists is refused with SQLSTATE 42710. A new queue is
---             always made from the defaults.
+-- Algorithm:  merge: an absent key keeps its value, null restores the default, a value sets it.
+--             replace: everything from the defaults, but for the options that queue_options_v1
+--             marks as kept.
+--             create: a queue that exists is refused with SQLSTATE 42710.
+--             A new queue is always made from the defaults.
 --             Beside an options object, namespace and task count only as texts, and not when the
 --             object has them too: clients always send them, also when nobody set them. So in a
 --             merge an empty one removes only the label that the name gives. A value of
@@ -60,6 +60,7 @@ declare
     v_id uuid;
     v_is_new boolean;
 begin
+    -- 1. Refuse an unknown mode and unsupported options.
     if v_mode not in ('merge', 'replace', 'create') then
         raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64)
             using errcode = '22023';
@@ -68,9 +69,10 @@ begin
         raise exception 'from and where (queues that read other queues) are not supported'
             using errcode = '22023';
     end if;
-    while
-        v_old is null
-    loop -- again if the queue was deleted between the two statements
+
+    -- 2. Create the queue if it is missing, and lock its row. The loop repeats if the queue was
+    -- deleted between the two statements.
+    while v_old is null loop
         insert into queen.queues (id, name, namespace, task, lease_time)
         values (queen.uuid_v7_v1(), p_queue, '', '', 300)
         on conflict (name)
@@ -82,13 +84,14 @@ begin
         elsif v_mode = 'create' then
             raise exception '% already exists', c_title using errcode = '42710';
         end if;
-        select to_jsonb(q), q.id
+        select to_jsonb(queues), queues.id
         into v_old, v_id
-        from queen.queues q
-        where q.name = p_queue
+        from queen.queues
+        where queues.name = p_queue
         for update;
     end loop;
 
+    -- 3. Find the profile, and the defaults before and after this call.
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
     v_sent := v_options;
     v_options :=
@@ -112,6 +115,7 @@ begin
         and v_old -> 'retention_enabled' = 'false'
         and v_old -> 'retention_seconds' <> '0';
 
+    -- 4. Compute the new value of each option.
     v_new := v_old;
     for v_spec in select * from queen.queue_options_v1() loop
         v_value := v_options -> v_spec.option;
@@ -145,11 +149,13 @@ begin
         v_new := v_new || '{"lease_scope": "partition"}';
     end if;
 
+    -- 5. List the changed options, and store the new values unless the queue is protected.
     -- Containment both ways is equality, but for the order within enforce.
     changed := array(
-        select s.option
-        from queen.queue_options_v1() as s
-        where not (v_new -> s.col <@ (v_old -> s.col) and v_new -> s.col @> (v_old -> s.col))
+        select spec.option
+        from queen.queue_options_v1() as spec
+        where not (v_new -> spec.col <@ (v_old -> spec.col)
+                   and v_new -> spec.col @> (v_old -> spec.col))
     );
     if v_old -> 'protected' = 'true' and not (c_override and p_admin) then
         if changed <> '{}' then
@@ -167,9 +173,13 @@ begin
         changed := '{}';
     else
         execute format(
-                'update queen.queues set (%1$s) = (select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
+                'update queen.queues set (%1$s) = '
+                '(select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
                 ' unconfigured = null where id = $2',
-                (select string_agg(quote_ident(s.col), ', ') from queen.queue_options_v1() as s))
+                (
+                    select string_agg(quote_ident(spec.col), ', ')
+                    from queen.queue_options_v1() as spec
+                ))
             using v_new,
             v_id;
         perform queen.queue_change_add_v1(p_queue)
@@ -179,6 +189,7 @@ begin
                   v_is_new);
     end if;
 
+    -- 6. Build the answer.
     answer := jsonb_build_object(
         'configured', true,
         'queueId', v_id,
@@ -188,29 +199,32 @@ begin
         'task', v_new ->> 'task',
         'storage', 'segments',
         'options', (
-            select jsonb_object_agg(s.option, v_new -> s.col)
-            from queen.queue_options_v1() as s
-            where not s.is_label and v_new -> s.col <> 'null'
+            select jsonb_object_agg(spec.option, v_new -> spec.col)
+            from queen.queue_options_v1() as spec
+            where not spec.is_label and v_new -> spec.col <> 'null'
         ));
     if v_options ? 'paused' and v_new -> 'paused' <> 'true' and v_new -> 'paused_groups' <> 'null'
     then
         answer := answer || jsonb_build_object('pausedGroups', v_new -> 'paused_groups');
     end if;
+
+    -- 7. Add the warnings.
     weakened := queen.configure_weakened_v1(
         jsonb_populate_record(null::queen.queues, v_old),
         jsonb_populate_record(null::queen.queues, v_new));
     warnings := coalesce(
         warnings,
-        to_jsonb(array(select c_title || ': ' || w from unnest(weakened) as w))
+        to_jsonb(array(select c_title || ': ' || warning from unnest(weakened) as warning))
             || queen.configure_ignored_v1(p_body, answer -> 'options'));
     warnings := warnings
         || to_jsonb(
             array(
                 select format(
-                    '%s stays %s: with a profile, the default that create() of a client sends does not change it; send it alone',
-                    s.key, answer -> 'options' -> s.key)
-                from jsonb_each(v_sent) as s
-                where not v_options ? s.key and s.value <> answer -> 'options' -> s.key
+                    '%s stays %s: with a profile, the default that create() of a client sends '
+                    'does not change it; send it alone',
+                    sent.key, answer -> 'options' -> sent.key)
+                from jsonb_each(v_sent) as sent
+                where not v_options ? sent.key and sent.value <> answer -> 'options' -> sent.key
             ));
     if v_options -> 'spread' <> 'null'
         and v_new -> 'spread' = '0'
@@ -228,7 +242,8 @@ begin
         warnings := warnings
             || to_jsonb(
                 format(
-                    'the profile has left retentionEnabled off, because retentionSeconds would then delete unconsumed messages after %s s',
+                    'the profile has left retentionEnabled off, because retentionSeconds '
+                    'would then delete unconsumed messages after %s s',
                     v_old -> 'retention_seconds'));
     end if;
     -- A group keeps only the deliveries of its current window, because a longer record would cost
@@ -236,15 +251,16 @@ begin
     if (v_new -> 'rate_limit' ->> 'perSeconds')::int > (v_old -> 'rate_limit' ->> 'perSeconds')::int
         and exists (
             select
-            from queen.group_usage u
-            where u.queue_id = v_id and u.spent <> '{}'
+            from queen.group_usage
+            where group_usage.queue_id = v_id and group_usage.spent <> '{}'
         )
     then
         warnings := warnings
             || to_jsonb(
                 format(
-                    'rateLimit has a longer period now, but deliveries from more than %s s ago may not count: '
-                    'during the next %s s, a group can receive up to %s more messages',
+                    'rateLimit has a longer period now, but deliveries from more than %s s ago '
+                    'may not count: during the next %s s, a group can receive up to %s more '
+                    'messages',
                     v_old -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'perSeconds',
                     v_new -> 'rate_limit' ->> 'messages'));
     end if;

@@ -3,8 +3,7 @@
 --
 -- Parameters: p_queue     NULL = every queue
 --             p_metadata  its subscriptions too; else they place the cursors that its next pop
---                 makes.
---                         Those to labels end only if it is deleted everywhere.
+--                 makes. Those to labels end only if it is deleted everywhere.
 --             p_counts    skipped and redelivered are wanted
 --             p_small     a queue with more partitions is large
 -- Returns:    cursors  how many it had, including those not made yet; subscriptions  how many were
@@ -48,6 +47,8 @@ declare
     v_effect record;
 begin
     select 0, 0, 0, 0 into cursors, subscriptions, skipped, redelivered;
+
+    -- 1. With p_metadata and no queue, delete its subscriptions to labels.
     if p_queue is null and p_metadata then
         delete from queen.label_subscriptions subscription
         where subscription.key in (
@@ -59,45 +60,49 @@ begin
               );
         get diagnostics subscriptions = row_count;
     end if;
+
+    -- 2. Lock its queues, its rows of log_groups, and the cursors on its work lists.
     v_queues := array(
-        select q.id
-        from queen.queues q
-        where (p_queue is null or q.name = p_queue)
-          and queen.scope_has_v1(q.name)
+        select queues.id
+        from queen.queues
+        where (p_queue is null or queues.name = p_queue)
+          and queen.scope_has_v1(queues.name)
           and exists (
               select
-              from queen.log_groups g
-              where g.queue_id = q.id and g.consumer_group = p_group
+              from queen.log_groups
+              where log_groups.queue_id = queues.id and log_groups.consumer_group = p_group
           )
-        order by q.id
+        order by queues.id
         for no key update
     );
     v_groups := array(
-        select g
-        from queen.log_groups g
-        where g.queue_id = any (v_queues) and g.consumer_group = p_group
-        order by g.id
+        select log_groups
+        from queen.log_groups
+        where log_groups.queue_id = any (v_queues) and log_groups.consumer_group = p_group
+        order by log_groups.id
         for update
     );
     v_large_queues := array(
-        select q.id
-        from unnest(v_queues) as q (id)
+        select queue.id
+        from unnest(v_queues) as queue (id)
         where (queen.log_walk_page_v1(
-                   q.id, '00000000-0000-0000-0000-000000000000', p_small)).next_id is not null
+                   queue.id, '00000000-0000-0000-0000-000000000000', p_small)).next_id is not null
     );
     v_ids := array(
-        select w.id
-        from unnest(v_groups) as g,
-             queen.group_listed_v1(g, p_small, g.queue_id = any (v_large_queues)) as w
+        select listed.id
+        from unnest(v_groups) as group_row,
+             queen.group_listed_v1(
+                 group_row, p_small, group_row.queue_id = any (v_large_queues)) as listed
     );
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     perform queen.await_standby_v1();
 
     foreach v_group in array v_groups loop
+        -- 3. In each queue, count the cursors, and the messages that are skipped or redelivered.
         select *
         into v_subscription
-        from queen.consumer_groups_metadata m
-        where m.queue_id = v_group.queue_id and m.consumer_group = p_group;
+        from queen.consumer_groups_metadata metadata
+        where metadata.queue_id = v_group.queue_id and metadata.consumer_group = p_group;
         v_ids :=
             (queen.log_walk_page_v1(
                  v_group.queue_id, '00000000-0000-0000-0000-000000000000', p_small + 1)).ids;
@@ -106,65 +111,72 @@ begin
             + case
                 when v_group.cursors_from is null
                     then (
-                        select r.partitions
-                        from queen.queue_rest_v1(v_group.queue_id) as r
-                        where r.consumer_group = p_group
+                        select resting.partitions
+                        from queen.queue_rest_v1(v_group.queue_id) as resting
+                        where resting.consumer_group = p_group
                     )
                         + (
                             select count(*)
-                            from queen.log_active_v1(v_group.queue_id) as a,
-                                 queen.log_cursor_v1(a.id, p_group) as c
-                            where c.epoch >= v_group.id
+                            from queen.log_active_v1(v_group.queue_id) as active,
+                                 queen.log_cursor_v1(active.id, p_group) as consumer
+                            where consumer.epoch >= v_group.id
                         )
                 when v_large then (queen.queue_stored_v1(v_group.queue_id)).partitions
                 else cardinality(v_ids)
             end;
         if p_counts then
-            select e.skipped, e.redelivered
+            select effect.skipped, effect.redelivered
             into v_effect
             from (
-                select x.skipped, x.redelivered
-                from queen.why_removals_v1(v_group.queue_id, p_metadata) as x
-                where v_large and x.consumer_group = p_group
+                select removal.skipped, removal.redelivered
+                from queen.why_removals_v1(v_group.queue_id, p_metadata) as removal
+                where v_large and removal.consumer_group = p_group
                 union all
                 select *
                 from queen.group_delete_effect_v1(
                     v_group, v_ids, queen.group_restart_v1(v_subscription, p_metadata))
                 where not v_large
-            ) as e;
+            ) as effect;
             skipped := skipped + v_effect.skipped;
             redelivered := redelivered + v_effect.redelivered;
         end if;
         if v_large then
-            v_ids := array(select w.id from queen.group_listed_v1(v_group, p_small, true) as w);
+            v_ids := array(
+                select listed.id
+                from queen.group_listed_v1(v_group, p_small, p_large => true) as listed
+            );
         end if;
 
-        -- what only this group had consumed may be pending again
+        -- 4. Delete the group, or give it a new id if its subscription stays.
+        -- What only this group had consumed may be pending again.
         perform queen.queue_size_forget_v1(v_group.queue_id);
-        delete from queen.log_walks w
-        where w.queue_id = v_group.queue_id and w.group_id = v_group.id;
-        delete from queen.flow_skips s where s.group_id = v_group.id;
+        delete from queen.log_walks
+        where log_walks.queue_id = v_group.queue_id and log_walks.group_id = v_group.id;
+        delete from queen.flow_skips where flow_skips.group_id = v_group.id;
         if p_metadata or v_subscription.queue_id is null then
-            delete from queen.consumer_groups_metadata m
-            where m.queue_id = v_group.queue_id and m.consumer_group = p_group;
+            delete from queen.consumer_groups_metadata metadata
+            where metadata.queue_id = v_group.queue_id and metadata.consumer_group = p_group;
             subscriptions := subscriptions + found::int;
-            delete from queen.log_groups g where g.id = v_group.id;
+            delete from queen.log_groups where log_groups.id = v_group.id;
         else
-            update queen.log_groups g
+            update queen.log_groups
             set id = default, cursors_from = null, cursors_epoch = null, seeding = false
-            where g.id = v_group.id;
+            where log_groups.id = v_group.id;
         end if;
-        v_ids := (queen.log_cursors_drop_v1(v_group.queue_id, p_group, v_ids, true)).dropped;
-        update queen.queues q
-        set removed_groups = q.removed_groups || p_group
-        where v_large and q.id = v_group.queue_id and p_group <> all (q.removed_groups);
+        -- 5. Delete its cursors. The cleanup deletes the rest of those in a large queue.
+        v_ids :=
+            (queen.log_cursors_drop_v1(v_group.queue_id, p_group, v_ids, p_wait => true)).dropped;
+        update queen.queues
+        set removed_groups = queues.removed_groups || p_group
+        where v_large and queues.id = v_group.queue_id and p_group <> all (queues.removed_groups);
         if v_large or cardinality(v_ids) > queen.log_seed_step_v1() then
             perform queen.log_cleanup_begin_v2(v_group.queue_id, p_group);
         else
-            perform queen.log_work_add_v1(v_group.queue_id, 0, v_ids);
+            perform queen.log_work_add_v1(
+                v_group.queue_id, p_group_id => 0, p_partition_ids => v_ids);
         end if;
-        perform queen.flow_offsets_settle_v1(k.id)
-        from queen.partitions_named_v1(v_group.queue_id, 'Default') as k (id);
+        perform queen.flow_offsets_settle_v1(partition.id)
+        from queen.partitions_named_v1(v_group.queue_id, 'Default') as partition (id);
     end loop;
 end
 $$;

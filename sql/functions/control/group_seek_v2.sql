@@ -2,9 +2,9 @@
 --
 -- Parameters: p_group, p_queue
 --             p_partition  NULL = every partition
---             p_to_end     to last_offset; else just before the first segment at or after ..
---             p_timestamp  .. this time: text as the client sent it; what does not parse is refused
---                 with SQLSTATE 22007
+--             p_to_end     to last_offset; else just before the first segment from p_timestamp on
+--             p_timestamp  text as the client sent it; what does not parse is refused with SQLSTATE
+--                 22007
 --             p_ids        of change_ids_check_v1
 -- Returns:    cursors  their number; 0 = no such queue or partition
 --             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
@@ -45,117 +45,138 @@ declare
     v_rows record;
     v_now timestamptz;
 begin
-    select q.id
+    -- 1. Lock the queue, find the partitions, and subscribe the group if it is new.
+    select queues.id
     into v_queue
-    from queen.queues q
-    where q.name = p_queue
+    from queen.queues
+    where queues.name = p_queue
     for key share;
-    select array_agg(p.id order by p.id)
+    select array_agg(partition.id order by partition.id)
     into v_ids
-    from queen.log_partition_ids_v1(v_queue, p_partition) as p;
+    from queen.log_partition_ids_v1(v_queue, p_partition) as partition;
     cursors := coalesce(cardinality(v_ids), 0);
     if cursors = 0 then
         return;
     end if;
     v_group := queen.group_seek_subscribe_v1(
         v_queue, p_group, case when p_partition is null then v_moment end);
-    -- Missing cursors are made at the target, so their moves are counted first.
+
+    -- 2. Make the missing cursors. They are made at the target, so their moves are counted first.
     select coalesce(
-               array_agg(u.id)
+               array_agg(sought.id)
                    filter (
-                       where m.skipped is null
-                         or m.skipped + m.redelivered > 0
+                       where move.skipped is null
+                         or move.skipped + move.redelivered > 0
                          or v_group.cursors_from is null),
                '{}'),
-           coalesce(sum(m.skipped), 0), coalesce(sum(m.redelivered), 0)
+           coalesce(sum(move.skipped), 0), coalesce(sum(move.redelivered), 0)
     into v_ids, skipped, redelivered
-    from unnest(v_ids) as u (id)
+    from unnest(v_ids) as sought (id)
     left join lateral (
-        select x.*
-        from queen.log_partition_v1(u.id) as p,
+        select counted.*
+        from queen.log_partition_v1(sought.id) as partition,
              lateral (
-                 select queen.group_seek_target_v1(row(p.*), v_moment) as target offset 0
-             ) as t,
+                 select queen.group_seek_target_v1(row(partition.*), v_moment) as target offset 0
+             ) as seek,
              queen.group_move_v1(
-                 row(p.*),
-                 queen.log_cursor_start_v1(row(p.*), v_group.cursors_from, v_group.cursors_epoch),
-                 t.target) as x
+                 row(partition.*),
+                 queen.log_cursor_start_v1(
+                     row(partition.*), v_group.cursors_from, v_group.cursors_epoch),
+                 seek.target) as counted
         where (
                   select true
-                  from queen.log_cursor_v1(u.id, p_group) as c
-                  where c.epoch >= v_group.id
+                  from queen.log_cursor_v1(sought.id, p_group) as consumer
+                  where consumer.epoch >= v_group.id
               ) is null
         offset 0
-    ) as m on true;
+    ) as move on true;
     v_group.cursors_from := coalesce(v_moment, 'infinity'); -- new cursors start at the target
     v_group.cursors_epoch := null;
-    perform queen.log_cursors_make_v1(v_group, v_ids, false, true);
+    perform queen.log_cursors_make_v1(v_group, v_ids, p_listed => false, p_all => true);
 
+    -- 3. Lock the cursors, and check the ids that the request names.
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
-    perform queen.change_ids_check_v1(p_ids, p_group, p_queue, p_partition, null, true);
+    perform queen.change_ids_check_v1(
+        p_ids, p_group, p_queue, p_partition, p_partition_id => null, p_ends_all => true);
+
+    -- 4. Apply the move to the dead letters of jobs, and then to the cursors' rows in log_jobs.
     perform queen.job_letters_seek_v1(
-        v_group, u.id, c.committed, queen.group_seek_target_v1(row(p.*), v_moment), p_to_end)
+        v_group, sought.id, consumer.committed,
+        queen.group_seek_target_v1(row(partition.*), v_moment),
+        p_to_end)
     from (
-             select x.id
-             from unnest(v_ids) as x (id)
-             where (select true from queen.log_dlq d where d.partition_id = x.id limit 1)
+             select candidate.id
+             from unnest(v_ids) as candidate (id)
+             where (
+                       select true
+                       from queen.log_dlq
+                       where log_dlq.partition_id = candidate.id
+                       limit 1
+                   )
              offset 0
-         ) as u,
-         queen.log_partition_v1(u.id) as p,
-         queen.log_cursor_v1(u.id, p_group) as c;
+         ) as sought,
+         queen.log_partition_v1(sought.id) as partition,
+         queen.log_cursor_v1(sought.id, p_group) as consumer;
     for v_rows in
-        select row(c.*)::queen.log_consumers as cursor, t.target, m.*
-        from unnest(v_ids) as u (id)
+        select row(consumer.*)::queen.log_consumers as cursor, seek.target, move.*
+        from unnest(v_ids) as sought (id)
         cross join lateral (
             select *
-            from queen.log_cursor_v1(u.id, p_group) as x
-            where x.jobs_floor is not null
+            from queen.log_cursor_v1(sought.id, p_group) as with_rows
+            where with_rows.jobs_floor is not null
             offset 0
-        ) as c
-        cross join lateral queen.log_partition_v1(c.partition_id) as p
-        cross join lateral queen.group_seek_target_v1(row(p.*), v_moment) as t (target)
+        ) as consumer
+        cross join lateral queen.log_partition_v1(consumer.partition_id) as partition
+        cross join lateral queen.group_seek_target_v1(row(partition.*), v_moment) as seek (target)
         cross join lateral queen.jobs_move_v1(
-            row(p.*), row(c.*), v_group.id, t.target, p_to_end) as m
+            row(partition.*), row(consumer.*), v_group.id, seek.target, p_to_end) as move
     loop
         skipped := skipped + v_rows.skipped;
         redelivered := redelivered + v_rows.redelivered;
-        perform queen.flow_skips_note_v1(v_group.id, p_group, (v_rows.cursor).partition_id, true)
+        perform queen.flow_skips_note_v1(
+            v_group.id, p_group, (v_rows.cursor).partition_id, p_drops => true)
         where p_to_end;
         perform queen.jobs_seek_v1(
             v_rows.cursor, v_group.id, case when not p_to_end then v_rows.target end);
     end loop;
+
+    -- 5. Move the cursors, and add up the messages that are skipped or redelivered.
     v_now := clock_timestamp();
     with moved as (
-        update queen.log_consumers c
+        update queen.log_consumers consumer
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
              committed, batch_retry_count, attempt_offset, attempt_count, expiries)
-                = (select * from queen.cursor_reset_v1(v_now, t.target)),
+                = (select * from queen.cursor_reset_v1(v_now, seek.target)),
             last_change = nextval('queen.log_cursor_changes'),
-            (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.target)),
+            (skips) = (select * from queen.cursor_skips_v1(row(consumer.*), seek.target)),
             last_error = null,
-            shelved = queen.log_unshelve_v1(row(c.*))
-        from unnest(v_ids) as u (id),
-             queen.log_partition_v1(u.id) as p,
-             queen.log_cursor_v1(u.id, p_group) as earlier,
-             queen.log_cursor_row_v1(u.id, p_group) as r,
-             lateral (select queen.group_seek_target_v1(row(p.*), v_moment) as target offset 0) as t
-        where c.ctid = r.place
-        returning c.partition_id,
-                  row(p.*)::queen.log_partitions as partition,
+            shelved = queen.log_unshelve_v1(row(consumer.*))
+        from unnest(v_ids) as sought (id),
+             queen.log_partition_v1(sought.id) as stored,
+             queen.log_cursor_v1(sought.id, p_group) as earlier,
+             queen.log_cursor_row_v1(sought.id, p_group) as cursor_row,
+             lateral (
+                 select queen.group_seek_target_v1(row(stored.*), v_moment) as target offset 0
+             ) as seek
+        where consumer.ctid = cursor_row.place
+        returning consumer.partition_id,
+                  row(stored.*)::queen.log_partitions as partition,
                   earlier.committed as before,
-                  c.committed as after
+                  consumer.committed as after
     )
-    select array_agg(m.partition_id) filter (where m.after < m.before),
-           group_seek_v2.skipped + coalesce(sum(x.skipped), 0),
-           group_seek_v2.redelivered + coalesce(sum(x.redelivered), 0)
+    select array_agg(moved.partition_id) filter (where moved.after < moved.before),
+           group_seek_v2.skipped + coalesce(sum(move.skipped), 0),
+           group_seek_v2.redelivered + coalesce(sum(move.redelivered), 0)
     into v_back, skipped, redelivered
-    from moved m, queen.group_move_v1(m.partition, m.before, m.after) as x;
+    from moved, queen.group_move_v1(moved.partition, moved.before, moved.after) as move;
+
+    -- 6. List the cursors that moved back, and record the seek for flows and in the group's row.
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
-    perform queen.flow_skips_note_v1(v_group.id, p_group, u.id)
-    from unnest(v_ids) as u (id)
+    perform queen.flow_skips_note_v1(v_group.id, p_group, sought.id)
+    from unnest(v_ids) as sought (id)
     where exists (select from queen.flow_jobs);
-    update queen.log_groups g
+    update queen.log_groups
     set sought_at = v_now
-    where g.id = v_group.id;
+    where log_groups.id = v_group.id;
 end
 $$;

@@ -20,42 +20,50 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     v_queues constant uuid[] := array(
-        select q.id
-        from queen.queues q
-        where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
-        order by q.name
+        select queues.id
+        from queen.queues
+        where (p_queue = '' or queues.name = p_queue) and queen.scope_has_v1(queues.name)
+        order by queues.name
     );
     c_first constant bigint := p_limit::bigint + p_offset;
     v_page uuid[];
     v_matches bigint;
 begin
-    select array_agg(k.id) filter (where k.place <= c_first), count(*)
+    -- 1. Find the first matches by queue and name, up to the end of the page.
+    select array_agg(matching.id) filter (where matching.place <= c_first), count(*)
     into v_page, v_matches
-    from unnest(v_queues) as q (id)
+    from unnest(v_queues) as queue (id)
     cross join lateral (
-        select x.id, row_number() over (order by x.name rows unbounded preceding) as place
-        from queen.log_catalog x
-        where x.queue_id = q.id
-          and queen.listing_finds_v1(queen.partition_label_v1(x.name), p_search)
-        order by x.name
+        select log_catalog.id,
+               row_number() over (order by log_catalog.name rows unbounded preceding) as place
+        from queen.log_catalog
+        where log_catalog.queue_id = queue.id
+          and queen.listing_finds_v1(queen.partition_label_v1(log_catalog.name), p_search)
+        order by log_catalog.name
         limit case when p_search = '' or not p_count then c_first end
-    ) as k;
+    ) as matching;
+
+    -- 2. To sort by backlog, rank them together with the partitions that have the most pending.
     if p_sort = 'pending' then
         v_page := array(
-            select t.id
+            select candidate.id
             from (
-                select l.id, l.name, l.pending, q.id as queue_id
-                from unnest(v_queues) as q (id),
-                     queen.partitions_pending_v1(q.id, p_search, c_first) as l
+                select backlog.id, backlog.name, backlog.pending, queue.id as queue_id
+                from unnest(v_queues) as queue (id),
+                     queen.partitions_pending_v1(queue.id, p_search, c_first) as backlog
                 union all
-                select k.id, queen.partition_label_v1(k.name), 0, k.queue_id
-                from unnest(v_page) as u (id), queen.log_catalog_v1(u.id) as k
-            ) as t
-            group by t.id, t.name, t.queue_id
-            order by max(t.pending) desc, t.name, t.queue_id
+                select catalog.id, queen.partition_label_v1(catalog.name),
+                       0 as pending,
+                       catalog.queue_id
+                from unnest(v_page) as matching (id), queen.log_catalog_v1(matching.id) as catalog
+            ) as candidate
+            group by candidate.id, candidate.name, candidate.queue_id
+            order by max(candidate.pending) desc, candidate.name, candidate.queue_id
             limit c_first
         );
     end if;
+
+    -- 3. Cut out the page, and render each partition with its figures.
     v_page := array(select unnest(v_page) limit p_limit offset p_offset);
     return (
         select queen.json_extend_v1(
@@ -64,28 +72,29 @@ begin
                     json_agg(
                         queen.json_extend_v1(
                             json_build_object(
-                                'id', p.id,
-                                'name', l.partition,
-                                'partition', l.partition,
-                                'queue', queen.name_plain_v1(q.name),
-                                'pending', l.pending,
-                                'processing', l.processing,
-                                'lagSeconds', queen.seconds_since_v1(l.oldest),
-                                'lastOffset', p.last_offset,
-                                'logStart', p.log_start,
+                                'id', stored.id,
+                                'name', figures.partition,
+                                'partition', figures.partition,
+                                'queue', queen.name_plain_v1(queues.name),
+                                'pending', figures.pending,
+                                'processing', figures.processing,
+                                'lagSeconds', queen.seconds_since_v1(figures.oldest),
+                                'lastOffset', stored.last_offset,
+                                'logStart', stored.log_start,
                                 'lastWriteAt',
-                                    queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json),
+                                    queen.time_text_v1(
+                                        nullif(stored.last_write_at, '-infinity'))::json),
                             case
                                 when p_count
                                     then json_build_object(
                                         'messages', json_build_object(
-                                            'total', l.total,
-                                            'pending', l.pending,
-                                            'processing', l.processing,
-                                            'deadLetter', l.dead),
-                                        'oldestSeconds', queen.seconds_since_v1(l.oldest))
+                                            'total', figures.total,
+                                            'pending', figures.pending,
+                                            'processing', figures.processing,
+                                            'deadLetter', figures.dead),
+                                        'oldestSeconds', queen.seconds_since_v1(figures.oldest))
                             end)
-                        order by g.place),
+                        order by page.place),
                     '[]')),
             case
                 when p_count
@@ -93,16 +102,17 @@ begin
                         'total', case
                             when p_search = ''
                                 then (
-                                    select coalesce(sum(l.partitions), 0)
-                                    from queen.queue_load_v1(v_queues) as l
+                                    select coalesce(sum(queue_load.partitions), 0)
+                                    from queen.queue_load_v1(v_queues) as queue_load
                                 )
                             else v_matches
                         end)
             end)::text
-        from unnest(v_page) with ordinality as g (id, place)
-        cross join lateral queen.log_partition_v1(g.id) as p
-        cross join lateral queen.partition_load_v2(g.id, null, p_count) as l
-        join queen.queues q on q.id = p.queue_id
+        from unnest(v_page) with ordinality as page (id, place)
+        cross join lateral queen.log_partition_v1(page.id) as stored
+        cross join lateral queen.partition_load_v2(
+            page.id, p_group => null, p_has_dead => p_count) as figures
+        join queen.queues on queues.id = stored.queue_id
     );
 end
 $$;

@@ -43,6 +43,7 @@ declare
     v_held int := 0;
     v_more boolean;
 begin
+    -- 1. Drop the held jobs first. If some are left, the next step starts here again.
     if p_partition in ('', 'Default') and p_from = '' then
         select *
         into v_held, v_more
@@ -51,51 +52,61 @@ begin
             select v_held, '', 0 into cleared, next, skipped;
             return;
         end if;
-        perform queen.flow_offsets_settle_v1(k.id)
-        from queen.queues q, queen.partitions_named_v1(q.id, 'Default') as k (id)
-        where q.name = p_queue;
+        perform queen.flow_offsets_settle_v1(partition.id)
+        from queen.queues, queen.partitions_named_v1(queues.id, 'Default') as partition (id)
+        where queues.name = p_queue;
     end if;
-    select q.id
+
+    -- 2. Lock the queue. To clear all of a large one, begin an epoch and start the cleanup.
+    select queues.id
     into v_queue
-    from queen.queues q
-    where q.name = p_queue
+    from queen.queues
+    where queues.name = p_queue
     for key share;
     if p_partition = ''
         and p_from = ''
-        and exists (select from queen.log_catalog_page_v1(v_queue, '', 1, p_small))
+        and exists (
+            select
+            from queen.log_catalog_page_v1(v_queue, p_from => '', p_limit => 1, p_offset => p_small)
+        )
     then
         cleared := v_held + (queen.queue_stored_v1(v_queue)).messages;
         skipped := case
-            when p_counts then (select l.pending from queen.queue_load_v1(array[v_queue]) as l)
+            when p_counts
+                then (select figures.pending from queen.queue_load_v1(array[v_queue]) as figures)
             else 0
         end;
-        perform from queen.queues q where q.id = v_queue for no key update;
-        update queen.queues q
+        perform from queen.queues where queues.id = v_queue for no key update;
+        update queen.queues
         set cleared_before = queen.log_epoch_begin_v1(), jobs_cleared_at = clock_timestamp()
-        where q.id = v_queue;
-        perform queen.log_cleanup_begin_v2(v_queue, null);
-        perform queen.retry_tallies_void_v1(g.id)
-        from queen.log_groups g
-        where g.queue_id = v_queue;
-        delete from queen.log_jobs j
-        where j.group_id = any (array(
-                      select g.id from queen.log_groups g where g.queue_id = v_queue
+        where queues.id = v_queue;
+        perform queen.log_cleanup_begin_v2(v_queue, p_group => null);
+        perform queen.retry_tallies_void_v1(log_groups.id)
+        from queen.log_groups
+        where log_groups.queue_id = v_queue;
+        delete from queen.log_jobs
+        where log_jobs.group_id = any (array(
+                      select log_groups.id
+                      from queen.log_groups
+                      where log_groups.queue_id = v_queue
                   ));
         return;
     end if;
-    select array_agg(t.id) filter (where (t.place > p_step) is not true),
-           min(t.name) filter (where t.place > p_step)
+
+    -- 3. Otherwise choose the partitions of this step.
+    select array_agg(page.id) filter (where (page.place > p_step) is not true),
+           min(page.name) filter (where page.place > p_step)
     into v_ids, next
     from (
-        select k.id, k.name, k.place
+        select catalog.id, catalog.name, catalog.place
         from queen.log_catalog_page_v1(v_queue, p_from, p_step + 1)
-            with ordinality as k (id, name, place)
+            with ordinality as catalog (id, name, place)
         where p_partition = ''
         union all
-        select k.id, k.name, 1
-        from queen.partitions_named_v1(v_queue, nullif(p_partition, '')) as n (id),
-             queen.log_catalog_v1(n.id) as k
-    ) as t;
+        select catalog.id, catalog.name, 1 as place
+        from queen.partitions_named_v1(v_queue, nullif(p_partition, '')) as named (id),
+             queen.log_catalog_v1(named.id) as catalog
+    ) as page;
     if v_ids is null then
         cleared := case
             when v_queue is not null and (p_partition = '' or v_held > 0) then v_held
@@ -103,37 +114,45 @@ begin
         skipped := 0;
         return;
     end if;
-    update queen.queues q
+
+    -- 4. Note a clear of the job partition, and lock the partitions that have messages or work.
+    update queen.queues
     set jobs_cleared_at = clock_timestamp()
-    where q.id = v_queue
-      and exists (select from unnest(v_ids) as u (id) where queen.job_partition_is_v1(u.id));
+    where queues.id = v_queue
+      and exists (
+          select
+          from unnest(v_ids) as chosen (id)
+          where queen.job_partition_is_v1(chosen.id)
+      );
     v_ids := queen.log_partitions_lock_v1(
         array(
-            select p.id
-            from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
-            where p.log_start <= p.last_offset
-              or exists (select from queen.log_work w where w.partition_id = p.id)
+            select partition.id
+            from unnest(v_ids) as chosen (id), queen.log_partition_v1(chosen.id) as partition
+            where partition.log_start <= partition.last_offset
+              or exists (select from queen.log_work where log_work.partition_id = partition.id)
         ),
-        true);
+        p_wait => true);
     perform queen.await_standby_v1();
 
+    -- 5. Delete their messages. skipped is the difference in pending messages before and after.
     skipped := (
-        select coalesce(sum(l.pending), 0)
-        from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l
+        select coalesce(sum(figures.pending), 0)
+        from unnest(v_ids) as chosen (id), queen.partition_load_v2(chosen.id) as figures
     );
-    select v_held + c.cleared,
+    select v_held + step.cleared,
            least(
                next,
                (
-                   select min(k.name)
-                   from unnest(c.unfinished) as u (id), queen.log_catalog_v1(u.id) as k
+                   select min(catalog.name)
+                   from unnest(step.unfinished) as remaining (id),
+                        queen.log_catalog_v1(remaining.id) as catalog
                ))
     into cleared, next
-    from queen.log_clear_v1(v_ids, true, p_step) as c;
+    from queen.log_clear_v1(v_ids, p_all => true, p_step => p_step) as step;
     skipped := skipped
         - (
-            select coalesce(sum(l.pending), 0)
-            from unnest(v_ids) as u (id), queen.partition_load_v2(u.id) as l
+            select coalesce(sum(figures.pending), 0)
+            from unnest(v_ids) as chosen (id), queen.partition_load_v2(chosen.id) as figures
         );
 end
 $$;

@@ -38,35 +38,40 @@ declare
     v_sent_before text[];
     v_is_start boolean;
 begin
-    perform pg_advisory_xact_lock(hashtext('queen.definitions'), l.slot)
-    from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as l;
+    -- 1. Wait for other calls on these queues, and lock the schedules that are sent or defined.
+    perform pg_advisory_xact_lock(hashtext('queen.definitions'), slots.slot)
+    from (select distinct hashtext(unnest(p_queues)) & c_lock_mask as slot order by 1) as slots;
     perform
     from (
-             select n.queue collate "C", n.key collate "C"
-             from unnest(p_schedules) as n
+             select sent.queue collate "C", sent.key collate "C"
+             from unnest(p_schedules) as sent
              union
-             select q.name, jsonb_object_keys(d.schedules)
-             from queen.queues q
-             join queen.queue_definitions d on d.queue_id = q.id
-             where q.name = any (p_queues)
+             select queues.name, jsonb_object_keys(queue_definitions.schedules)
+             from queen.queues
+             join queen.queue_definitions on queue_definitions.queue_id = queues.id
+             where queues.name = any (p_queues)
              order by 1, 2
-         ) as k (queue, key),
+         ) as defined (queue, key),
          lateral (
              select
-             from queen.schedules s
-             where s.queue = k.queue and s.key = k.key
+             from queen.schedules
+             where schedules.queue = defined.queue and schedules.key = defined.key
              for update
-         ) as l;
+         ) as locked;
+
+    -- 2. Create the missing queues, and lock all of them.
     return query
     select *
     from queen.definitions_create_v1(
         p_queues, p_options, p_may_configure => true, p_locks_all => true);
     -- Another call may have created one of them meanwhile.
     perform
-    from queen.queues q
-    where q.name = any (p_queues)
-    order by q.id
+    from queen.queues
+    where queues.name = any (p_queues)
+    order by queues.id
     for update;
+
+    -- 3. Record the worker, and find the queues whose definition it should replace.
     if p_worker is not null then
         select named.queues
         into v_sent_before
@@ -76,15 +81,16 @@ begin
         v_replaceable := queen.definitions_replaceable_v1(v_worker, p_queues);
     end if;
 
+    -- 4. Merge the options and schedules, where the definition is replaceable or the worker's own.
     for queue_name, v_options in select * from unnest(p_queues, p_options) loop
-        select * into v_queue from queen.queues q where q.name = queue_name;
+        select * into v_queue from queen.queues where queues.name = queue_name;
         if not found then
             raise serialization_failure using message = 'the queue was deleted meanwhile';
         end if;
         select *
         into v_last
-        from queen.queue_definitions d
-        where d.queue_id = v_queue.id;
+        from queen.queue_definitions
+        where queue_definitions.queue_id = v_queue.id;
         continue when queue_name <> all (v_replaceable)
             and v_last.worker is distinct from v_worker.key;
         -- A worker that the broker has forgotten also seems to send its first definition.
@@ -98,17 +104,20 @@ begin
         do update
         set worker = excluded.worker, started_at = excluded.started_at;
         return query
-        select queue_name, m.*, null::queen.schedules
+        select queue_name, merged.*, null::queen.schedules as schedule
         from queen.definition_options_merge_v1(
             v_queue, v_last.options,
             queen.job_queue_options_v1()
-                || queen.queue_file_options_v1(queue_name, v_options)) as m;
+                || queen.queue_file_options_v1(queue_name, v_options)) as merged;
         return query
-        select queue_name, m.kind, m.subject, null, null, m.schedule
+        select queue_name, merged.kind, merged.subject,
+               null as old_value,
+               null as new_value,
+               merged.schedule
         from queen.definition_schedules_merge_v1(
             v_queue, v_last.schedules,
-            array(select n from unnest(p_schedules) as n where n.queue = queue_name),
-            v_is_start) as m;
+            array(select sent from unnest(p_schedules) as sent where sent.queue = queue_name),
+            v_is_start) as merged;
     end loop;
 end
 $$;
