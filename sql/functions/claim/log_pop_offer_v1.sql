@@ -31,7 +31,8 @@ declare
     v_usage queen.group_usage;
     v_claimable boolean;
 begin
-    select * into v_queue from queen.queues q where q.id = p_queue_id;
+    -- 1. Find how much room the group's pause and limits leave.
+    select * into v_queue from queen.queues where queues.id = p_queue_id;
     if p_want is not null then
         v_room := queen.group_room_v1(v_queue, p_group, p_now);
         if v_room.reason is not null then
@@ -40,16 +41,19 @@ begin
         v_left := least(p_want, v_room.places, v_room.messages);
         most := v_room.messages;
     end if;
+
+    -- 2. A pop that names a partition is offered only that.
     if p_partition is not null then
         return query
-        select k.id, most from queen.partitions_named_v1(p_queue_id, p_partition) as k (id);
+        select named.id, most from queen.partitions_named_v1(p_queue_id, p_partition) as named (id);
         return;
     end if;
 
-    select g.id
+    -- 3. Offer a short work list oldest first.
+    select log_groups.id
     into v_group_id
-    from queen.log_groups g
-    where g.queue_id = p_queue_id and g.consumer_group = p_group;
+    from queen.log_groups
+    where log_groups.queue_id = p_queue_id and log_groups.consumer_group = p_group;
     if not exists (
             select
             from queen.log_unshelved_v1(v_queue, v_group_id, p_now)
@@ -57,42 +61,45 @@ begin
         )
     then
         return query
-        select k.id, most
+        select ranked.id, most
         from (
-            select l.id, s.claimable_at,
+            select listed.id, state.claimable_at,
                    case
-                       when s.sure = 0 then 0
-                       else row_number() over (order by s.sure = 0, s.claimable_at, l.id)
+                       when state.sure = 0 then 0
+                       else row_number()
+                               over (order by state.sure = 0, state.claimable_at, listed.id)
                    end as nth
             from (
-                select distinct x.partition_id as id
-                from queen.log_unshelved_v1(v_queue, v_group_id, p_now) as x
-            ) as l
-            cross join lateral queen.log_pop_state_v1(v_queue, l.id, p_group, p_now) as s
-        ) as k
-        where k.nth <= v_left or (k.claimable_at < p_now) is not true;
+                select distinct entry.partition_id as id
+                from queen.log_unshelved_v1(v_queue, v_group_id, p_now) as entry
+            ) as listed
+            cross join lateral queen.log_pop_state_v1(v_queue, listed.id, p_group, p_now) as state
+        ) as ranked
+        where ranked.nth <= v_left or (ranked.claimable_at < p_now) is not true;
         return;
     end if;
 
+    -- 4. Offer a long one from the hand: the rest of this round, its start, then the newer rows.
     v_usage := queen.group_usage_v1(p_queue_id, p_group);
     for partition_id, v_claimable in
-        select l.partition_id, s.claimable_at < p_now and s.sure > 0
+        select listed.partition_id, state.claimable_at < p_now and state.sure > 0
         from (
-            select x.*
-            from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as x
+            select entry.*
+            from queen.log_listed_v1(
+                p_queue_id, v_group_id, v_usage.hand, v_usage.round_end) as entry
             union all
-            select x.*
-            from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as x
+            select entry.*
+            from queen.log_listed_v1(p_queue_id, v_group_id, 0, v_usage.hand) as entry
             union all
-            select x.*
-            from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as x
-        ) as l
+            select entry.*
+            from queen.log_listed_v1(p_queue_id, v_group_id, v_usage.round_end) as entry
+        ) as listed
         cross join lateral (
-            select x.claimable_at, x.sure
-            from queen.log_pop_state_v1(v_queue, l.partition_id, p_group, p_now) as x
+            select computed.claimable_at, computed.sure
+            from queen.log_pop_state_v1(v_queue, listed.partition_id, p_group, p_now) as computed
             offset 0
-        ) as s
-        where l.shelved_until <= p_now or v_queue.cleared_before is not null
+        ) as state
+        where listed.shelved_until <= p_now or v_queue.cleared_before is not null
     loop
         return next;
         v_left := v_left - (v_claimable is true)::int;

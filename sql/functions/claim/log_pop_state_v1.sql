@@ -30,94 +30,108 @@ returns table (
 )
 language sql stable
 as $$
-    select p.id, p.queue_id,
+    select partition.id as partition_id,
+           partition.queue_id,
            case
-               when w.jobs then queen.job_claimable_at_v1(p.id, p_group, p_now)
+               when state.jobs then queen.job_claimable_at_v1(partition.id, p_group, p_now)
                else least(
                        case
-                           when h.created_at is not null
-                               or (w.behind and w.leased)
-                               or (w.retry_at is not null and retry.reason is not null)
+                           when oldest.created_at is not null
+                               or (state.behind and state.leased)
+                               or (state.retry_at is not null and retry.reason is not null)
                                then hold.ends_at
                        end,
                        case
-                           when w.retry_at is not null and retry.reason is null
+                           when state.retry_at is not null and retry.reason is null
                                then greatest(
-                                   w.retry_at,
+                                   state.retry_at,
                                    least(
-                                       coalesce(c.released_at, w.retry_at),
+                                       coalesce(consumer.released_at, state.retry_at),
                                        p_now - interval '1 microsecond'))
                        end)
-           end,
+           end as claimable_at,
            case
-               when w.jobs then 0
-               when w.retry_at < p_now then 2147483647
+               when state.jobs then 0
+               when state.retry_at < p_now
+                   then 2147483647 -- a due retry fills any budget
                else case
-                       when p_queue.delayed_processing = 0 then p.last_offset
-                       else h.end_offset
-                   end - w.wanted + 1
-           end,
-           c.partition_id is null, w.behind,
-           c.partition_id is not null
-           and p.last_offset < w.wanted
-           and not w.leased
-           and queen.log_is_quiet_v1(p.last_write_at)
-           and (c.jobs_floor < 'infinity') is not true
-           and not queen.cursor_shows_pace_v1(row(c.*), p_now),
-           case when w.leased then c.worker_id end, c.sizing,
-           coalesce(c.lease_expires_at, least(c.released_at, p_now)),
-           c.batch_end is null,
+                       when p_queue.delayed_processing = 0 then partition.last_offset
+                       else oldest.end_offset
+                   end - state.wanted + 1
+           end as sure,
+           consumer.partition_id is null as missing,
+           state.behind,
+           consumer.partition_id is not null
+           and partition.last_offset < state.wanted
+           and not state.leased
+           and queen.log_is_quiet_v1(partition.last_write_at)
+           and (consumer.jobs_floor < 'infinity') is not true
+           and not queen.cursor_shows_pace_v1(row(consumer.*), p_now) as finished,
+           case when state.leased then consumer.worker_id end as holder,
+           consumer.sizing,
+           coalesce(consumer.lease_expires_at, least(consumer.released_at, p_now)) as ended_at,
+           consumer.batch_end is null as released,
            case
-               when p.name <> queen.job_partition_name_v1()
+               when partition.name <> queen.job_partition_name_v1()
                    and p_queue.cleared_before is null
                    and queen.claim_pause_v1(p_queue, p_group) is null
                    and case
-                       when w.leased
-                           then c.lease_acquired_at < p_now - interval '1 second'
-                           and (c.sizing).leased_at is null
+                       when state.leased
+                           then consumer.lease_acquired_at < p_now - interval '1 second'
+                           and (consumer.sizing).leased_at is null
                        else p_queue.window_buffer = 0
-                           and w.retry_at is null -- so no push ends the hold
-                           or queen.log_is_quiet_v1(p.last_write_at)
+                           and state.retry_at is null -- so no push ends the hold
+                           or queen.log_is_quiet_v1(partition.last_write_at)
                    end
                    then p_now + interval '1 second'
-           end
-    from queen.log_partition_v1(p_partition_id) as p
-    left join lateral queen.log_cursor_v1(p.id, p_group) as c
+           end as shelve_after
+    from queen.log_partition_v1(p_partition_id) as partition
+    -- 1. Read the cursor, unless a removed group or a clear has left it behind.
+    left join lateral queen.log_cursor_v1(partition.id, p_group) as consumer
         on case
             when p_group = any (p_queue.removed_groups)
-                then c.epoch >= queen.log_group_id_v1(p.queue_id, p_group)
+                then consumer.epoch >= queen.log_group_id_v1(partition.queue_id, p_group)
             else true
         end
         and (p_queue.cleared_before is null
-             or (c.committed < queen.log_cleared_upto_v1(p.id)) is not true)
+             or (consumer.committed < queen.log_cleared_upto_v1(partition.id)) is not true)
+    -- 2. Find its next offset, and whether it is leased, behind or has a retry.
     cross join lateral (
-        select greatest(c.committed + 1, p.log_start) as wanted,
-               queen.lease_is_live_v1(row(c.*), p_now) as leased,
-               (p.last_offset > c.committed) is true as behind,
-               case when c.jobs_floor < 'infinity' then c.jobs_floor end as retry_at,
-               p.name = queen.job_partition_name_v1()
-               and queen.job_cursor_is_v1(c.partition_id, p_group) as jobs
+        select greatest(consumer.committed + 1, partition.log_start) as wanted,
+               queen.lease_is_live_v1(row(consumer.*), p_now) as leased,
+               (partition.last_offset > consumer.committed) is true as behind,
+               case when consumer.jobs_floor < 'infinity' then consumer.jobs_floor end as retry_at,
+               partition.name = queen.job_partition_name_v1()
+               and queen.job_cursor_is_v1(consumer.partition_id, p_group) as jobs
         offset 0
-    ) as w
+    ) as state
+    -- 3. Read the segment of the oldest pending message, unless p_estimate saves that.
     left join lateral (
-        select x.created_at, x.end_offset
-        from queen.log_head_v1(p.id, w.wanted) as x
-        where w.behind and not w.leased and not (p_estimate and w.wanted = p.last_offset)
+        select segment.created_at, segment.end_offset
+        from queen.log_head_v1(partition.id, state.wanted) as segment
+        where state.behind
+          and not state.leased
+          and not (p_estimate and state.wanted = partition.last_offset)
         offset 0
     ) as head on true
     cross join lateral (
         select case
-                   when p_estimate and w.behind and w.wanted = p.last_offset then p.last_created_at
+                   when p_estimate and state.behind and state.wanted = partition.last_offset
+                       then partition.last_created_at
                    else head.created_at
                end as created_at,
                case
-                   when p_estimate and w.wanted = p.last_offset then p.last_offset
+                   when p_estimate and state.wanted = partition.last_offset
+                       then partition.last_offset
                    else head.end_offset
                end as end_offset
-    ) as h
+    ) as oldest
+    -- 4. Find what holds back new messages, and what holds back a retry.
     cross join lateral queen.claim_hold_v1(
-        row(c.*), p_now, p_queue, p.last_offset - w.wanted + 1, h.created_at) as hold
-    -- no delay or window holds a retry
-    cross join lateral queen.claim_hold_v1(row(c.*), p_now, p_queue) as retry
-    where (p.epoch < p_queue.cleared_before) is not true;
+        row(consumer.*), p_now, p_queue,
+        partition.last_offset - state.wanted + 1,
+        oldest.created_at) as hold
+    -- No delay or window holds a retry.
+    cross join lateral queen.claim_hold_v1(row(consumer.*), p_now, p_queue) as retry
+    where (partition.epoch < p_queue.cleared_before) is not true;
 $$;

@@ -37,31 +37,38 @@ declare
     v_attempts int[];
     v_oldest timestamptz;
 begin
+    -- 1. Subscribe the group, and finish the messages whose last allowed lease has expired.
     insert into queen.ephemeral_cursors (queue_id, partition, consumer_group)
     values (c_id, p_partition, p_group)
     on conflict (queue_id, partition, consumer_group)
     do update
     set used_at = excluded.used_at;
-    perform queen.ephemeral_finish_v1(c_id, p_group, array_agg(l.seq), count(*)::int)
-    from queen.ephemeral_leases l
-    where l.queue_id = c_id
-      and l.consumer_group = p_group
-      and l.expires_at <= c_now
-      and l.attempts + 1 >= (c_options -> 'retryLimit')::int;
+    perform queen.ephemeral_finish_v1(c_id, p_group, array_agg(lease.seq), count(*)::int)
+    from queen.ephemeral_leases lease
+    where lease.queue_id = c_id
+      and lease.consumer_group = p_group
+      and lease.expires_at <= c_now
+      and lease.attempts + 1 >= (c_options -> 'retryLimit')::int;
 
-    select d.seq
+    -- 2. Choose the oldest ready messages.
+    select delivered.seq
     into v_delivered
-    from queen.ephemeral_delivered_v1(c_id, p_group, p_partition) as d;
-    select array_agg(r.seq order by r.seq), array_agg(r.attempts order by r.seq), min(r.created_at)
+    from queen.ephemeral_delivered_v1(c_id, p_group, p_partition) as delivered;
+    select array_agg(batch.seq order by batch.seq),
+           array_agg(batch.attempts order by batch.seq),
+           min(batch.created_at)
     into v_seqs, v_attempts, v_oldest
     from (
-        select x.*, sum(x.bytes) over (order by x.seq) - x.bytes as bytes_before
-        from queen.ephemeral_ready_v1(c_id, p_group, p_partition, v_delivered, c_now, p_batch) as x
-    ) as r
-    where r.bytes_before < 64 << 20;
+        select ready.*, sum(ready.bytes) over (order by ready.seq) - ready.bytes as bytes_before
+        from queen.ephemeral_ready_v1(
+            c_id, p_group, p_partition, v_delivered, c_now, p_batch) as ready
+    ) as batch
+    where batch.bytes_before < 64 << 20;
     if v_seqs is null then
         return;
     end if;
+
+    -- 3. While the window is open, return only the time that is left.
     wait_ms := ceil(c_window_ms - extract(epoch from c_now - v_oldest) * 1000);
     if p_may_wait
         and cardinality(v_seqs) < least(p_batch, c_window_count)
@@ -71,43 +78,53 @@ begin
         return;
     end if;
 
-    select encode(substr(m.head, 2), 'hex')
+    -- 4. If a message is encrypted with a key that the caller lacks, return only that key's id.
+    select encode(substr(message.head, 2), 'hex')
     into missing_key
-    from unnest(v_seqs) as u (seq)
+    from unnest(v_seqs) as chosen (seq)
     cross join lateral (
-        select substr(x.payload, 1, 9) as head
-        from queen.ephemeral_messages x
-        where x.queue_id = c_id and x.seq = u.seq
+        select substr(ephemeral_messages.payload, 1, 9) as head
+        from queen.ephemeral_messages
+        where ephemeral_messages.queue_id = c_id and ephemeral_messages.seq = chosen.seq
         limit 1
-    ) as m
-    where substr(m.head, 1, 1) = e'\\x01' and substr(m.head, 2) <> all (p_key_ids)
+    ) as message
+    where substr(message.head, 1, 1) = e'\\x01' and substr(message.head, 2) <> all (p_key_ids)
     limit 1;
     if found then
         return next;
         return;
     end if;
 
+    -- 5. Deliver the messages.
     return query
-    select concat_ws(':', 'e', c_id, m.partition, m.seq),
-           m.partition, u.attempts + 1, m.payload, null::bigint, null::text
-    from unnest(v_seqs, v_attempts) as u (seq, attempts)
+    select concat_ws(':', 'e', c_id, message.partition, message.seq) as id,
+           message.partition,
+           chosen.attempts + 1 as attempts,
+           message.payload,
+           null::bigint as wait_ms,
+           null::text as missing_key
+    from unnest(v_seqs, v_attempts) as chosen (seq, attempts)
     cross join lateral (
         select *
-        from queen.ephemeral_messages x
-        where x.queue_id = c_id and x.seq = u.seq
+        from queen.ephemeral_messages
+        where ephemeral_messages.queue_id = c_id and ephemeral_messages.seq = chosen.seq
         limit 1
-    ) as m
-    order by u.seq;
-    update queen.ephemeral_cursors c
-    set delivered = greatest(c.delivered, v_seqs[cardinality(v_seqs)])
-    where c.queue_id = c_id and c.partition = p_partition and c.consumer_group = p_group;
+    ) as message
+    order by chosen.seq;
+
+    -- 6. Move the cursor, and finish or lease the messages.
+    update queen.ephemeral_cursors consumer
+    set delivered = greatest(consumer.delivered, v_seqs[cardinality(v_seqs)])
+    where consumer.queue_id = c_id
+      and consumer.partition = p_partition
+      and consumer.consumer_group = p_group;
     if p_auto_ack then
-        perform queen.ephemeral_finish_v1(c_id, p_group, v_seqs, 0);
+        perform queen.ephemeral_finish_v1(c_id, p_group, v_seqs, p_exhausted => 0);
     else
         insert into queen.ephemeral_leases (queue_id, seq, consumer_group, attempts, expires_at)
-        select c_id, u.seq, p_group, u.attempts,
+        select c_id, chosen.seq, p_group, chosen.attempts,
                c_now + make_interval(secs => (c_options -> 'leaseSeconds')::int)
-        from unnest(v_seqs, v_attempts) as u (seq, attempts)
+        from unnest(v_seqs, v_attempts) as chosen (seq, attempts)
         on conflict (queue_id, seq, consumer_group)
         do update
         set attempts = excluded.attempts, expires_at = excluded.expires_at;

@@ -31,88 +31,97 @@ declare
     v_bytes bigint := 0;
 begin
     v_safe := least(coalesce(v_safe, now() - interval '5 minutes'), c_mark);
+
+    -- 1. Answer the entries in order, each with its queue and the page that it resumes.
     for v_entry in
-        select e.entry ->> 'queue' as queue,
-               q.id,
-               (e.entry -> 'limit')::int as most,
-               c.safe_time,
-               c.name as after,
-               coalesce((e.entry ->> 'since')::timestamptz, '-infinity') as since,
+        select request.entry ->> 'queue' as queue,
+               queues.id,
+               (request.entry -> 'limit')::int as most,
+               resume.safe_time,
+               resume.name as after,
+               coalesce((request.entry ->> 'since')::timestamptz, '-infinity') as since,
                case
-                   when q.id is null then 'UNKNOWN_TOPIC_OR_PARTITION'
-                   when e.entry ? 'after' and c.name is null then 'BAD_CURSOR'
+                   when queues.id is null then 'UNKNOWN_TOPIC_OR_PARTITION'
+                   when request.entry ? 'after' and resume.name is null then 'BAD_CURSOR'
                end as error
-        from jsonb_array_elements(p_entries) with ordinality as e (entry, ord)
-        left join queen.queues q on q.name = e.entry ->> 'queue'
-        left join lateral queen.partitions_cursor_v1(e.entry ->> 'after') as c on true
-        order by e.ord
+        from jsonb_array_elements(p_entries) with ordinality as request (entry, ord)
+        left join queen.queues on queues.name = request.entry ->> 'queue'
+        left join lateral queen.partitions_cursor_v1(request.entry ->> 'after') as resume on true
+        order by request.ord
     loop
+        -- 2. Keep the first page's safeTime, and search further back if the clock was set back.
         v_safe := least(v_safe, v_entry.safe_time);
         v_entry.since := least(
             v_entry.since,
             (
-                select min(s.fell_to)
-                from queen.clock_steps s
-                where s.reached >= v_entry.since
+                select min(clock_steps.fell_to)
+                from queen.clock_steps
+                where clock_steps.reached >= v_entry.since
             ));
         if v_bytes > 16 << 20 then
             v_entry.most := 1; -- the answer is large enough; the cursor leads to the rest
         end if;
+        -- 3. Find up to c_few changed partitions by the index of last_write_at.
         v_changed := array(
-            select x.id
-            from queen.log_partitions x
+            select log_partitions.id
+            from queen.log_partitions
             where v_entry.error is null
               and v_entry.since > '-infinity'
-              and x.queue_id = v_entry.id
-              and x.last_write_at >= v_entry.since - interval '1 second'
+              and log_partitions.queue_id = v_entry.id
+              and log_partitions.last_write_at >= v_entry.since - interval '1 second'
             limit c_few
         );
+        -- 4. Render a page by name: from those if they are few, otherwise from all partitions.
         select string_agg(
                    format(
                        '{"id":"%s","name":%s,"lastOffset":%s,"logStart":%s,"lastWriteAt":%s}',
-                       p.id,
-                       to_json(queen.partition_label_v1(p.name)),
-                       p.last_offset, p.log_start, queen.time_text_v1(p.written_at)),
-                   ',' order by p.n) filter (where p.n <= v_entry.most),
+                       page.id,
+                       to_json(queen.partition_label_v1(page.name)),
+                       page.last_offset, page.log_start, queen.time_text_v1(page.written_at)),
+                   ',' order by page.place) filter (where page.place <= v_entry.most),
                case
-                   when count(*) > v_entry.most then min(p.name) filter (where p.n = v_entry.most)
+                   when count(*) > v_entry.most
+                       then min(page.name) filter (where page.place = v_entry.most)
                end
         into v_rows, v_last
         from (
-            select t.*, row_number() over (order by t.name) as n
+            select changed.*, row_number() over (order by changed.name) as place
             from (
-                select x.id, x.name, x.last_offset,
+                select stored.id, stored.name, stored.last_offset,
                        coalesce(
-                           queen.fetch_default_v1(x.queue_id, x.first_offset, x.log_start),
-                           x.log_start) as log_start,
-                       greatest(x.last_created_at, x.last_write_at) as written_at
+                           queen.fetch_default_v1(
+                               stored.queue_id, stored.first_offset, stored.log_start),
+                           stored.log_start) as log_start,
+                       greatest(stored.last_created_at, stored.last_write_at) as written_at
                 from (
                     (
-                        select k.id, k.name
-                        from unnest(v_changed) as u (id), queen.log_catalog_v1(u.id) as k
+                        select catalog.id, catalog.name
+                        from unnest(v_changed) as recent (id),
+                             queen.log_catalog_v1(recent.id) as catalog
                         where cardinality(v_changed) < c_few
-                          and k.name > coalesce(v_entry.after, '')
-                        order by k.name
+                          and catalog.name > coalesce(v_entry.after, '')
+                        order by catalog.name
                     )
                     union all
                     (
-                        select k.id, k.name
-                        from queen.log_catalog k
+                        select catalog.id, catalog.name
+                        from queen.log_catalog catalog
                         where (cardinality(v_changed) = c_few or v_entry.since = '-infinity')
                           and v_entry.error is null
-                          and k.queue_id = v_entry.id
-                          and k.name > coalesce(v_entry.after, '')
-                        order by k.name
+                          and catalog.queue_id = v_entry.id
+                          and catalog.name > coalesce(v_entry.after, '')
+                        order by catalog.name
                     )
                 ) as named
-                cross join lateral queen.log_partition_v1(named.id) as x
-                where greatest(x.last_created_at, x.last_write_at) >= v_entry.since
-                  and (queen.partition_label_v1(x.name) <> 'Default'
-                       or x.name = queen.partition_meant_v1(v_entry.id, 'Default'))
+                cross join lateral queen.log_partition_v1(named.id) as stored
+                where greatest(stored.last_created_at, stored.last_write_at) >= v_entry.since
+                  and (queen.partition_label_v1(stored.name) <> 'Default'
+                       or stored.name = queen.partition_meant_v1(v_entry.id, 'Default'))
                 limit v_entry.most + 1
-            ) as t
-        ) as p;
+            ) as changed
+        ) as page;
         v_bytes := v_bytes + coalesce(octet_length(v_rows), 0);
+        -- 5. Add the entry's result, with a cursor if partitions are left.
         v_results := v_results
             || format(
                 '{"queue":%s,"partitions":[%s],"next":%s%s}',

@@ -24,77 +24,92 @@ returns table (
 )
 language sql stable
 as $$
-    select u.tid, u.job,
+    select flow.tid, flow.job,
            case
-               when (u.job).state = 'cooling' then 'completed'
-               when p.groups is null and (u.job).state = 'open' and (u.job)."offset" >= p.first
+               when (flow.job).state = 'cooling' then 'completed'
+               when partition.groups is null
+                   and (flow.job).state = 'open'
+                   and (flow.job)."offset" >= partition.first
                    then coalesce(
-                       (select 'failed' from queen.job_row_v1(0, p.id, (u.job)."offset")), 'new')
-               when slowest.progress = 'completed' and (u.job).redriven then 'failed'
+                       (
+                           select 'failed'
+                           from queen.job_row_v1(0, partition.id, (flow.job)."offset")
+                       ),
+                       'new')
+               when slowest.progress = 'completed' and (flow.job).redriven then 'failed'
                else coalesce(slowest.progress, 'failed')
-           end,
+           end as progress,
            slowest.completed_at,
-           case when slowest.progress = 'retry' then slowest.due_at end,
-           case when slowest.has_failed then slowest.unfinished_in end,
+           case when slowest.progress = 'retry' then slowest.due_at end as retry_at,
+           case when slowest.has_failed then slowest.unfinished_in end as unfinished_in,
            slowest.replays
     from (
-        select t.*, k.*
+        -- 1. Group the jobs by partition, and read each partition's cursors.
+        select grouped.*, consumers.*
         from (
-            select f.partition_id as id, array_agg(f.ctid) as tids, array_agg(f) as jobs
-            from queen.flow_jobs f
-            where f.ctid = any (p_tids) and (f.watch is not null) is true
-            group by f.partition_id
-        ) as t
+            select flow_jobs.partition_id as id,
+                   array_agg(flow_jobs.ctid) as tids,
+                   array_agg(flow_jobs) as jobs
+            from queen.flow_jobs
+            where flow_jobs.ctid = any (p_tids) and (flow_jobs.watch is not null) is true
+            group by flow_jobs.partition_id
+        ) as grouped
         left join lateral (
-            select greatest(x.log_start, e.upto + 1) as first, g.*
-            from queen.log_partition_v1(t.id) as x,
-                 queen.log_cleared_v1(x.queue_id, x.id) as e,
+            select greatest(stored.log_start, cleared.upto + 1) as first, gathered.*
+            from queen.log_partition_v1(grouped.id) as stored,
+                 queen.log_cleared_v1(stored.queue_id, stored.id) as cleared,
                  lateral (
-                     select array_agg(c.group_id) as groups,
-                            array_agg(c.consumer_group) as names,
-                            array_agg(c.committed) as committed,
-                            array_agg(c.cursor) as cursors
-                     from queen.log_cursors_v1(row(x.*)) as c
-                 ) as g
-            where (select true from queen.queues q where q.id = x.queue_id)
-        ) as k on true
+                     select array_agg(consumer.group_id) as groups,
+                            array_agg(consumer.consumer_group) as names,
+                            array_agg(consumer.committed) as committed,
+                            array_agg(consumer.cursor) as cursors
+                     from queen.log_cursors_v1(row(stored.*)) as consumer
+                 ) as gathered
+            where (select true from queen.queues where queues.id = stored.queue_id)
+        ) as consumers on true
         offset 0
-    ) as p
-    cross join lateral (select unnest(p.tids) as tid, unnest(p.jobs) as job) as u
+    ) as partition
+    cross join lateral (select unnest(partition.tids) as tid, unnest(partition.jobs) as job) as flow
+    -- 2. For each job, take the progress of its slowest group.
     cross join lateral (
         select case
-                   when bool_or(g.progress = 'new') then 'new'
-                   when bool_or(g.progress = 'running') then 'running'
-                   when bool_or(g.progress = 'retry') then 'retry'
-                   when bool_or(g.progress = 'failed') then 'failed'
-                   when bool_or(g.progress = 'completed') then 'completed'
+                   when bool_or(in_group.progress = 'new') then 'new'
+                   when bool_or(in_group.progress = 'running') then 'running'
+                   when bool_or(in_group.progress = 'retry') then 'retry'
+                   when bool_or(in_group.progress = 'failed') then 'failed'
+                   when bool_or(in_group.progress = 'completed') then 'completed'
                end as progress,
-               bool_or(g.progress = 'failed' or j.blob is not null) as has_failed,
-               array_agg(p.groups[i] order by p.groups[i])
-                   filter (where g.progress <> 'completed') as unfinished_in,
-               jsonb_object_agg(p.groups[i], j.copied_at)
-                   filter (where j.blob is not null and g.progress <> 'failed') as replays,
+               bool_or(in_group.progress = 'failed' or open_row.blob is not null) as has_failed,
+               array_agg(partition.groups[nth] order by partition.groups[nth])
+                   filter (where in_group.progress <> 'completed') as unfinished_in,
+               jsonb_object_agg(partition.groups[nth], open_row.copied_at)
+                   filter (
+                       where open_row.blob is not null
+                         and in_group.progress <> 'failed') as replays,
                max(
                    case
                        when attempt.outcome = 'completed' then attempt.ended_at
                        else p_now
                    end) as completed_at,
-               min(j.due_at) as due_at
-        from generate_series(1, cardinality(p.groups)) as i
-        left join lateral queen.job_row_v1(p.groups[i], p.id, (u.job)."offset") as j
-            on j."offset" >= p.first or j.blob is not null
+               min(open_row.due_at) as due_at
+        from generate_series(1, cardinality(partition.groups)) as nth
+        left join lateral queen.job_row_v1(
+            partition.groups[nth], partition.id, (flow.job)."offset") as open_row
+            on open_row."offset" >= partition.first or open_row.blob is not null
         left join lateral (
-            select x.outcome, x.ended_at
-            from queen.job_entries_v1(p.groups[i], p.id, (u.job)."offset") as x
-            where j.due_at is null and (u.job)."offset" <= p.committed[i]
+            select entry.outcome, entry.ended_at
+            from queen.job_entries_v1(
+                partition.groups[nth], partition.id, (flow.job)."offset") as entry
+            where open_row.due_at is null and (flow.job)."offset" <= partition.committed[nth]
             limit 1
         ) as attempt on true
+        -- A group's progress follows from its open row, else from its cursor and the history.
         cross join lateral (
             select coalesce(
-                case queen.job_state_v1(j, p_now)
+                case queen.job_state_v1(open_row, p_now)
                     when 'running'
                         then case
-                            when j.leased_at > p_now - interval '1 s' then 'new'
+                            when open_row.leased_at > p_now - interval '1 s' then 'new'
                             else 'running'
                         end
                     when 'ready' then 'running'
@@ -103,21 +118,23 @@ as $$
                     when 'completed' then 'completed'
                 end,
                 case
-                    when (u.job)."offset" > greatest(p.committed[i], p.first - 1) then 'new'
+                    when (flow.job)."offset"
+                            > greatest(partition.committed[nth], partition.first - 1)
+                        then 'new'
                     when attempt.outcome = 'completed' then 'completed'
                 end,
                 case queen.flow_job_failed_v1(
-                    u.job,
-                    p_group_id => p.groups[i],
-                    p_group => p.names[i],
-                    p_committed => p.committed[i],
-                    p_cursor => p.cursors[i],
-                    p_first => p.first)
+                    flow.job,
+                    p_group_id => partition.groups[nth],
+                    p_group => partition.names[nth],
+                    p_committed => partition.committed[nth],
+                    p_cursor => partition.cursors[nth],
+                    p_first => partition.first)
                     when true then 'failed'
                     when false then 'completed'
                 end) as progress -- NULL = this group does not count
             offset 0
-        ) as g
-        where (u.job).state <> 'cooling'
+        ) as in_group
+        where (flow.job).state <> 'cooling'
     ) as slowest;
 $$;
