@@ -5,7 +5,8 @@ import { openCatalog } from '../sql/catalog.mjs';
 import { readAll } from './lib/sql_names.mjs';
 
 const MD5_CALL = /\bmd5\s*\(/i;
-const COMMENT_NAME_OR_STRING = /--.*|"[^"\n]*"|\be'(?:[^'\\]|\\[^]|'')*'|'(?:[^']|'')*'/gi;
+/* A string that continues on the next line keeps its form. */
+const COMMENT_NAME_OR_STRING = /--.*|"[^"\n]*"|\be'(?:[^'\\]|\\[^]|''|'\n *')*'|'(?:[^']|'')*'/gi;
 
 let catalog, functions;
 before(async () => {

@@ -1,9 +1,9 @@
 -- ack_release_v1: moves a cursor to p_new, and ends its lease.
 --
--- Parameters: p_row  the locked cursor, with its new batch_retry_count and failed_offset; p_cursor
---                 what counts as committed for this ack
---             p_signal, p_off, p_error  of the nack; NULL = there is none. p_pause  until the
---                 partition can be claimed
+-- Parameters: p_row  the locked cursor, with its new batch_retry_count and failed_offset
+--             p_cursor  what counts as committed for this ack
+--             p_signal, p_off, p_error  of the nack; NULL = there is none.
+--             p_pause  until the partition can be claimed
 -- Tables:     log_consumers (update)
 -- Locks:      none; the caller holds the cursor
 create or replace function queen.ack_release_v1(

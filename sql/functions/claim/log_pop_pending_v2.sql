@@ -10,16 +10,16 @@
 --             p_estimate  as of log_pop_state_v1
 -- Returns:    per partition:
 --             claimable_at  since when it is claimable, or when it will be (claim_hold_v1); NULL
---             when nothing stored is behind the cursor, or when missing
+--                 when nothing stored is behind the cursor, or when missing
 --             sure          messages that a claim at claimable_at gets at least. 0 for a job
---             cursor, which only job_pop_v2 serves; any budget for a due retry, which is delivered
---             alone
+--                 cursor, which only job_pop_v2 serves; any budget for a due retry, which is
+--                 delivered alone
 --             missing       the group has no cursor row there
 --             behind        the cursor is not at the end
 --             finished      log_settle_v1 would remove it from the list
 --             holder        the id of its live lease
 --             sizing, ended_at, released  of its last lease: when it ended or will expire, and
---             whether an ack ended it
+--                 whether an ack ended it
 --             shelve_after  log_shelve_v1 takes it if claimable_at is later; NULL = it does not
 -- Tables:     queues, log_groups, log_catalog, those of log_unshelved_v1, log_pop_offer_v1 and
 --             log_pop_state_v1 (read)

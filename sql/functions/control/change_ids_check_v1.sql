@@ -56,13 +56,15 @@ begin
                 where not queen.change_ids_name_v1(p_ids, j)
             )
         then
-            raise exception '% is not that of every lease that this would end, so nothing was changed; leave it out to act without it',
+            raise exception '% is not that of every lease that this would end, '
+                'so nothing was changed; leave it out to act without it',
                 v_field
                 using errcode = '22023';
         end if;
     end loop;
     if not v_fits then
-        raise exception '% is not that of this partition or its lease, so nothing was changed; leave it out to act without it',
+        raise exception '% is not that of this partition or its lease, so nothing was changed; '
+            'leave it out to act without it',
             v_field
             using errcode = '22023';
     end if;

@@ -20,7 +20,8 @@ begin
         return format(', such as %s', greatest(p_low, 30));
     end if;
     -- Letter case counts, because M could mean months. Three decimal places could be thousands.
-    if p_text ~ e'^([0-9]{1,6}(\\.[0-9]{1,2})? ?(ms|s|secs?|seconds?|m|mins?|minutes?|h|hr|hours?|d|days?|w|weeks?) ?){1,4}$'
+    if p_text ~ e'^([0-9]{1,6}(\\.[0-9]{1,2})? ?'
+                 '(ms|s|secs?|seconds?|m|mins?|minutes?|h|hr|hours?|d|days?|w|weeks?) ?){1,4}$'
     then
         begin
             v_count :=

@@ -41,7 +41,8 @@ as $$
             when sent.key = 'jobHistory'
                 and queen.spread_in_effect_v1(
                     (p_stored ->> 'spread')::int, p_stored ->> 'leaseScope') >= 0
-                then 'option jobHistory applies only to jobs without a partition, which need profile jobs or leaseScope message'
+                then 'option jobHistory applies only to jobs without a partition, '
+                     'which need profile jobs or leaseScope message'
             when spec.is_unused
                 then concat_ws(
                     '; ', format('option %s is stored but has no effect', sent.key), spec.instead)
@@ -50,7 +51,8 @@ as $$
             when sent.key in ('deadLetterQueue', 'dlqAfterMaxRetries')
                 and p_stored -> 'deadLetterQueue' <> p_stored -> 'dlqAfterMaxRetries'
                 then format(
-                    'option %s has no effect until both deadLetterQueue and dlqAfterMaxRetries are false',
+                    'option %s has no effect until both deadLetterQueue and '
+                    'dlqAfterMaxRetries are false',
                     sent.key)
         end as warning
     ) as w

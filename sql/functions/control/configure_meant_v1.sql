@@ -18,7 +18,8 @@ as $$
               and (p_options @> c.sent or queen.profile_defaults_v1(p_profile) ? o.col)
         )
     from (
-        select '{"leaseTime": 300, "retryLimit": 3, "priority": 0, "delayedProcessing": 0, "windowBuffer": 0, "maxSize": 0,
-                   "retentionSeconds": 0, "completedRetentionSeconds": 0, "encryptionEnabled": false}'::jsonb as sent
+        select '{"leaseTime": 300, "retryLimit": 3, "priority": 0, "delayedProcessing": 0,
+                 "windowBuffer": 0, "maxSize": 0, "retentionSeconds": 0,
+                 "completedRetentionSeconds": 0, "encryptionEnabled": false}'::jsonb as sent
     ) as c;
 $$;

@@ -15,7 +15,8 @@ begin
     if p_value in ('false', '0') then
         return 'null';
     elsif jsonb_typeof(p_value) <> 'object' then
-        raise exception '% must be null or an object with %, found %; in JSON, 100 a minute is {"messages":100,"perSeconds":60}',
+        raise exception '% must be null or an object with %, found %; in JSON, '
+            '100 a minute is {"messages":100,"perSeconds":60}',
             p_option, array_to_string(c_names, ' and '), left(p_value::text, 64)
             using errcode = '22023';
     elsif p_value - c_names <> '{}' then

@@ -1,16 +1,15 @@
 -- queue_delete_v2: deletes a queue with everything it holds.
 --
 -- Parameters: p_queue  name
---             p_subject, p_address, p_request_id  for the keeper's audit line; p_request_id NULL =
---                 count nothing
+--             p_subject, p_address, p_request_id  for the keeper's audit line;
+--                 p_request_id NULL = count nothing
 -- Returns:    existed   whether there was something of it; timers or schedules may be all there is,
---             and would create it
+--                 and would create it
 --             messages  how many it stored; NULL = queue_deletion_next_v1 will tell
 --             timers    how many timers and schedules were deleted
 -- Algorithm:  its partitions are out of reach with the queue's row. Deleting them all takes long,
 --             and pushes to this queue would wait for it, and others behind them. So all but a
---             small queue
---             is left to log_deleted_purge_v1.
+--             small queue is left to log_deleted_purge_v1.
 -- Tables:     queues, log_groups, consumer_groups_metadata, log_timers, schedules (delete),
 --             queue_deletions (insert, delete), queue_changes (insert), those of
 --             log_deleted_queue_v1 and log_deleted_attached_v1

@@ -1,18 +1,18 @@
 -- claim_hold_v1: what keeps a group from claiming a partition, and until when.
 --
 -- Parameters: p_pending  messages behind the cursor; p_oldest  when the first of them was pushed
---                 Without the last three, only the cursor is judged. A claim does that before it
---                 locks the row.
+--             Without the last three, only the cursor is judged. A claim does that before it locks
+--             the row.
 -- Returns:    reason    a state of why_advice_v1; NULL = the partition can be claimed
 --             ends_at   when the hold ends, or when the last one ended; claims serve the earliest
---             first
+--                 first
 --             due_upto  a batch takes only messages that were pushed up to this time
 --             leased_until, paused_until, delayed_until  each wait alone; NULL unless it is in
---             force
+--                 force
 -- Algorithm:  a retry pause is a released_at in the future, before a message whose nack began a
 --             pause.
---             A window ends windowBuffer after its first message,
---             so that a busy partition does not starve, or when it has 100 messages.
+--             A window ends windowBuffer after its first message, so that a busy partition does not
+--             starve, or when it has 100 messages.
 --             Other times lie in the future only after the clock was set back, and hold nothing.
 --             A pause of the queue or group has no end, so an hour stands for it. Limits on a whole
 --             group are in claim_room_v1.

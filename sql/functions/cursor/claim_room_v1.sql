@@ -5,7 +5,7 @@
 --             p_leases  how many live leases it holds; p_first_end  when the first of them expires
 -- Returns:    reason         a state of why_advice_v1; NULL = there is room
 --             ends_at        when there may be room without an ack. An hour stands for a pause, as
---             in claim_hold_v1.
+--                 in claim_hold_v1.
 --             limited_until  when the rate allows a message again; NULL unless it is used up
 --             places, messages  the partitions and messages that are left; NULL = no limit
 -- Algorithm:  the rate's window slides. It is used up until the delivery that filled it, counted

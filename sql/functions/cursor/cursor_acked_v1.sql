@@ -1,8 +1,8 @@
 -- cursor_acked_v1: a cursor's columns after the next p_count messages of its lease were completed,
 -- up to p_upto.
 --
--- Parameters: p_next_worker, p_next_seconds  a lease of the message after the batch; NULL seconds =
---                 none
+-- Parameters: p_next_worker, p_next_seconds  a lease of the message after the batch;
+--                 NULL seconds = none
 -- Algorithm:  inside the batch, only the position moves. At its end this is cursor_released_v1,
 --             followed by cursor_leased_v1 for the next lease. The caller grants one only where
 --             that rule changes no further column.

@@ -17,7 +17,8 @@ returns table (
 language sql volatile
 as $$
     select q.name, 'warning',
-           'it is encrypted, but its queue is not; start its worker, or configure encryptionEnabled=true',
+           'it is encrypted, but its queue is not; start its worker, '
+           'or configure encryptionEnabled=true',
            null, null, null::queen.schedules
     from unnest(p_queues, p_options) as u (name, options)
     join queen.queues q on q.name = u.name

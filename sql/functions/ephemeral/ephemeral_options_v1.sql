@@ -7,8 +7,8 @@ returns jsonb
 language plpgsql stable
 as $$
 begin
-    return '{"maxBytes": 16777216, "maxLength": 10000, "policy": "reject", "ttlSeconds": 0, "leaseSeconds": 30,
-             "retryLimit": 5, "windowBuffer": {"ms": 0, "count": 0}}'
+    return '{"maxBytes": 16777216, "maxLength": 10000, "policy": "reject", "ttlSeconds": 0,
+             "leaseSeconds": 30, "retryLimit": 5, "windowBuffer": {"ms": 0, "count": 0}}'
         || coalesce(
             (select d.options from queen.ephemeral_declarations d where d.name = p_name), '{}');
 end

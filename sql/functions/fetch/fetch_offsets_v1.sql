@@ -13,8 +13,8 @@ as $$
         '{"entries":[%s]}',
         string_agg(
             format(
-                '{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s,"logStartOffset":%s'
-                ',"partitionId":%s%s}',
+                '{"queue":%s,"partition":%s,"offset":%s,"ts":%s,"highWatermark":%s'
+                ',"logStartOffset":%s,"partitionId":%s%s}',
                 to_json(queen.name_plain_v1(e.entry ->> 'queue')),
                 e.entry -> 'partition', coalesce(s.base_offset::text, 'null'),
                 queen.time_text_v1(s.created_at), b.high, b.log_start,

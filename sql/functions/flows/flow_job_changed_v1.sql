@@ -56,7 +56,8 @@ begin
 end
 $$;
 
--- The counts of flow_keys are exact only if the trigger and the record of all older rows commit together.
+-- The counts of flow_keys are exact only if the trigger and the record of all older rows commit
+-- together.
 do $$
 begin
     if exists (select from pg_trigger t
@@ -67,9 +68,11 @@ begin
     execute function queen.flow_job_changed_v1();
     delete from queen.flow_changes;
     delete from queen.flow_keys;
-    insert into queen.flow_changes (key, open, cooling, resting, delayed, held_kind, due_at, message_id, rests_since)
+    insert into queen.flow_changes (
+        key, open, cooling, resting, delayed, held_kind, due_at, message_id, rests_since)
     select f.key, count(*) filter (where f.state = 'open'), count(f.cools_until),
-           count(*) filter (where f.watch = 'rest'), count(*) filter (where f.state = 'held' and f.kind = 0),
+           count(*) filter (where f.watch = 'rest'),
+           count(*) filter (where f.state = 'held' and f.kind = 0),
            f.kind, '-infinity', '00000000-0000-0000-0000-000000000000', '-infinity'
     from queen.flow_jobs f group by f.key, f.kind;
     insert into queen.flow_changes (key, message_id, check_at, queue)

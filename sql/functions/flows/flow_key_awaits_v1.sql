@@ -2,7 +2,7 @@
 --
 -- Returns:    any   a job waits for a place
 --             last  an `after` job waits, and all open jobs are in the list `rest`. One of them is
---             enough.
+--                 enough.
 --             NULL  none
 create or replace function queen.flow_key_awaits_v1(p_key queen.flow_keys, p_now timestamptz)
 returns text

@@ -17,7 +17,8 @@ begin
         then
             return;
         end if;
-        raise exception 'flow needs a job queue, and "%" is none: configure it with the profile "jobs" first',
+        raise exception 'flow needs a job queue, and "%" is none: '
+            'configure it with the profile "jobs" first',
             queen.name_plain_v1(p_queue)
             using errcode = '22023';
     end if;

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_key  with every change that the caller's statement can see
 -- Returns:    again_at  NULL for at most p_most jobs that may go now. A last row may say when to
---             ask again instead.
+--                 ask again instead.
 -- Tables:     flow_jobs (read), those of flow_awaits_outbox_v1
 -- Locks:      none
 create or replace function queen.flow_ready_v2(p_key queen.flow_keys, p_most int, p_now timestamptz)

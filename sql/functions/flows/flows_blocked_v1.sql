@@ -3,7 +3,7 @@
 --
 -- Returns:    no row if there is none. keys  their number, up to 100
 --             flow_key, since  the plain name of the one among them that failed first, and when it
---             did
+--                 did
 -- Algorithm:  it alternates between the keys that have such a job and those that have a failure,
 --             and skips to the next that could have both. So the shorter list decides the cost. It
 --             gives up after 10,000 steps.

@@ -3,7 +3,7 @@
 --
 -- Parameters: p_paced  look for ended jobs at most every 50 ms, however often other timers begin a
 --                 round.
---                      A hurry shortens that time.
+--                 A hurry shortens that time.
 -- Returns:    when the next step is due, unless flows_hurry_at_v1 is sooner; NULL = there are no
 --             flows
 -- Tables:     system_state (read), those of the functions called

@@ -1,8 +1,8 @@
 -- job_late_success_v1: completes a job that has ended as a failure, because an ack says that it
 -- succeeded.
 --
--- Parameters: p_worker  the ack's lease id; '' = none, which completes nothing. p_hash  of its
---                 transaction id; NULL = any
+-- Parameters: p_worker  the ack's lease id; '' = none, which completes nothing.
+--             p_hash  of its transaction id; NULL = any
 -- Algorithm:  some consumers ack every job after their handler, also one that it has nacked. So the
 --             job must have had a lease that counts for maxDeliveries as expired, and the ack must
 --             not come from the lease whose nack has ended it.

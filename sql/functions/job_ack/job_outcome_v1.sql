@@ -5,8 +5,8 @@
 --             postponed           it waits for its next delivery
 --             dying               it stays as it is until job_dead_letters_v1 has filed it
 --             repeat, ignored     nothing changes, because the lease's nack is stored already, or
---             the row is cancelled invalid, unresolved the ack is refused for its lease id, or for
---             its transaction id
+--                 the row is cancelled
+--             invalid, unresolved  the ack is refused for its lease id, or for its transaction id
 create or replace function queen.job_outcome_v1(
     p_queue queen.queues,
     p_job queen.log_jobs,

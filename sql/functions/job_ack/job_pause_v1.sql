@@ -1,7 +1,7 @@
 -- job_pause_v1: how long a nacked row waits.
 --
--- Parameters: p_failures  before this nack; p_delay_ms  what the nack asks for; NULL = the queue
---                 decides
+-- Parameters: p_failures  before this nack
+--             p_delay_ms  what the nack asks for; NULL = the queue decides
 -- Algorithm:  under retryMode "later" the pause is up to a quarter longer, so that jobs which
 --             failed together do not return together.
 create or replace function queen.job_pause_v1(

@@ -3,8 +3,8 @@
 -- Parameters: p_source, p_id, p_number  its place, with any source
 --             p_hash  of its transaction id. A cancelled row that lacks it gets it, so that the id
 --                 finds the job's record.
--- Returns:    changed, fired  as of job_change_v1; state  the job's state afterwards, or NULL if it
---             has left that place
+-- Returns:    changed, fired  as of job_change_v1
+--             state  the job's state afterwards, or NULL if it has left that place
 --             ordered  it is in a partition that the group reads in order
 -- Tables, Locks: those of job_change_v1
 create or replace function queen.job_act_v1(

@@ -2,10 +2,10 @@
 -- instead.
 --
 -- Parameters: p_action  cancel or run; p_group  NULL = the queue has none
---             p_state, p_running  as of job_cancel_v1; p_source, p_ids, p_numbers  the places, with
---                 the source timer or log
+--             p_state, p_running  as of job_cancel_v1
+--             p_source, p_ids, p_numbers  the places, with the source timer or log
 -- Returns:    changed, fired  as of job_timers_change_v1. changed is NULL if the queue's groups are
---             no longer what the caller saw, and nothing was done.
+--                 no longer what the caller saw, and nothing was done.
 -- Raises:     as jobs_early_check_v1
 -- Algorithm:  in a queue without a group, a named group is subscribed as by a first pop. Otherwise
 --             group 0 gets the rows.

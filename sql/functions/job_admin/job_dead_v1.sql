@@ -1,7 +1,7 @@
 -- job_dead_v1: a group's dead letters that are not rewound, in a row for each partition.
 --
--- Returns:    letters, and the unreadable among them; stored  their messages that would otherwise
---             count as completed
+-- Returns:    letters, and the unreadable among them
+--             stored  their messages that would otherwise count as completed
 --             marked  those that would count as cancelled (job_is_filed_v1)
 -- Algorithm:  as in dlq_matching_v1, the order selects the index.
 -- Tables:     log_dlq, log_jobs, those of job_position_v1 (read)

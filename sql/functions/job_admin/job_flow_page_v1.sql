@@ -1,7 +1,8 @@
 -- job_flow_page_v1: the counts of a flow key, and a page of its jobs.
 --
--- Parameters: p_key  a stored name; p_state  '' = all; p_after  the next_after of the page before,
---                 or ''
+-- Parameters: p_key  a stored name
+--             p_state  '' = all
+--             p_after  the next_after of the page before, or ''
 -- Returns:    a row whose status is flow_counts_v1, and then rows as of job_page_v1
 -- Raises:     22023 for a bad p_state or p_after
 -- Tables:     flow_jobs, those of flow_counts_v1 and job_of_flow_v1 (read)

@@ -1,8 +1,9 @@
 -- job_latest_v1: the offset of the latest job with a transaction id, if an entry of the history
 -- spares the search through all finished jobs.
 --
--- Parameters: p_group  of job_group_v1; p_partition_id  the job partition; p_txn, p_hash  the id
---                 and its hash
+-- Parameters: p_group  of job_group_v1
+--             p_partition_id  the job partition
+--             p_txn, p_hash  the id and its hash
 -- Returns:    NULL if there is no such entry, or the hashes are purged. The caller has looked for a
 --             running job.
 -- Algorithm:  a later job with that id has no entry. So it has a row or a dead letter, a seek has

@@ -1,8 +1,8 @@
 -- job_letters_v1: the dead letters that one step of running dead jobs replays, for
 -- dlq_retry_step_v1.
 --
--- Parameters: p_partition_id, p_offset  where the step starts; p_one  it takes only the letters of
---                 that job
+-- Parameters: p_partition_id, p_offset  where the step starts
+--             p_one  it takes only the letters of that job
 --             p_before  only those filed up to this time, as in a job's place; NULL = now
 --             p_cause  of dlq_cause_v1; '' = all
 -- Returns:    at most 500 letters or 4 MiB, in push order. before: the time that was applied.

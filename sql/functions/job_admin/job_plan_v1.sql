@@ -3,8 +3,8 @@
 -- Parameters: p_cause  of dlq_cause_v1, for dead jobs; '' = all
 -- Returns:    jobs  how many it would change
 --             skipped  the others: dead letters without a payload, ready messages that the group
---             reads in order, or jobs that delayedProcessing holds and that the action cannot
---             change
+--                 reads in order, or jobs that delayedProcessing holds and that the action cannot
+--                 change
 -- Tables:     those of job_counts_v1
 -- Locks:      none
 create or replace function queen.job_plan_v1(

@@ -2,8 +2,9 @@
 --
 -- Parameters: p_group  '' = the only one
 -- Returns:    no row for an unknown queue. consumer_group: NULL = the queue has none, or several.
---             obstacle: spread, ordered (the queue has no jobs), unknown_group, several_groups, or
---             NULL groups: their names as JSON, at most 1,000; named: the first ten, for a message
+--             obstacle: spread, ordered (the queue has no jobs), unknown_group,
+--                 several_groups, or NULL
+--             groups: their names as JSON, at most 1,000; named: the first ten, for a message
 -- Tables:     queues, those of job_groups_v1 (read)
 -- Locks:      none
 create or replace function queen.job_queue_v1(p_queue text, p_group text)

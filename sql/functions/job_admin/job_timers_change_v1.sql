@@ -3,8 +3,8 @@
 -- Parameters: p_ids, p_numbers  their places, in the order in which they are due
 --             p_state  of an action on all jobs in a state. Running all scheduled jobs does not
 --                 pass their flows.
--- Returns:    changed  how many still waited; fired  timers of the queue that this call has fired.
---             The keeper fires any others.
+-- Returns:    changed  how many still waited
+--             fired  timers of the queue that this call has fired. The keeper fires any others.
 -- Algorithm:  a cancelled timer is kept for reports. Its id is free again, except as of
 --             flow_jobs_drop_v1.
 -- Tables:     log_timers (update, delete), flow_jobs (update), cancelled_timers (insert), queues

@@ -8,8 +8,8 @@ declare
     c_most constant int := 100000;
 begin
     if p_rows > c_most then
-        raise exception 'consumerGroup is required: at most % jobs can be cancelled for groups that do not exist yet. '
-            'Name the group that will read the queue, or clear the queue.',
+        raise exception 'consumerGroup is required: at most % jobs can be cancelled for groups '
+            'that do not exist yet. Name the group that will read the queue, or clear the queue.',
             c_most
             using errcode = '22023';
     end if;

@@ -5,8 +5,8 @@
 --                 gone.
 --             p_max_kept, p_max_rows  it stops after passing so many jobs that stay, or deleting so
 --                 many entries
--- Returns:    p_next  where the next step goes on; NULL = the round is over. kept  how many jobs it
---                 has passed
+-- Returns:    p_next  where the next step goes on; NULL = the round is over.
+--             kept  how many jobs it has passed
 -- Algorithm:  pages grow with what was deleted, so the cost follows the work.
 --             One statement judges and deletes, so it sees a replay as either its dead letter or
 --             its row.

@@ -3,7 +3,7 @@
 --
 -- Returns:    waiting  it can, because it will start in every group and is due in time
 --             apart    it will start in every group, but can only stand for a push with another
---             time
+--                 time
 --             missing  it is not stored
 --             passed   it can stand for no push
 -- Algorithm:  an age limit counts from the job's entry into the log. The job must leave a push nine

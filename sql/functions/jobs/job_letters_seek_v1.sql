@@ -1,8 +1,8 @@
 -- job_letters_seek_v1: what a move of a cursor does to the dead letters of jobs. Call it before the
 -- move, and before jobs_seek_v1.
 --
--- Parameters: p_from, p_target  the committed offset before and after; p_drops  the open rows go,
---                 as in a seek to the end
+-- Parameters: p_from, p_target  the committed offset before and after
+--             p_drops  the open rows go, as in a seek to the end
 -- Algorithm:  those that the cursor will deliver again become rewound. Rewound ones that it skips
 --             count again.
 --             A conflating group skips messages, so its cursor does not tell whether a job has run,

@@ -1,8 +1,9 @@
 -- jobs_counted_v1: the rows of a cursor that change its figures: the open ones, and the cancelled
 -- ones that it has not passed.
 --
--- Parameters: p_floor  the cursor's jobs_floor; p_head  the first stored offset that it has not
---                 passed; p_until  as of jobs_open_v1
+-- Parameters: p_floor  the cursor's jobs_floor
+--             p_head  the first stored offset that it has not passed
+--             p_until  as of jobs_open_v1
 -- Algorithm:  the caller turns off sorts, so that the index of due times finds both kinds. The
 --             second branch is as in jobs_cancelled_v1.
 -- Tables:     log_jobs (read)

@@ -1,7 +1,7 @@
 -- jobs_delete_v1: deletes a group's rows in a range of offsets, inclusive.
 --
--- Parameters: p_copies  also the open rows that have a segment of their own; p_cancelled  also the
---                 cancelled rows
+-- Parameters: p_copies  also the open rows that have a segment of their own
+--             p_cancelled  also the cancelled rows
 -- Returns:    how many of them were open
 -- Algorithm:  the cursor's floor stays, because a lower one is always right.
 -- Tables:     log_jobs (delete)

@@ -16,7 +16,8 @@ declare
     v_parts text[] := string_to_array(
         regexp_replace(
             queen.dlq_line_v1(p_error) collate "C",
-            e'\\m(?:(?:HTTP|HTTP Error|HTTPError:|status|status code|exit code|by signal) [0-9]{1,3}|[A-Z]\\w*(?:Error|Exception))\\M',
+            e'\\m(?:(?:HTTP|HTTP Error|HTTPError:|status|status code|exit code|by signal) '
+             '[0-9]{1,3}|[A-Z]\\w*(?:Error|Exception))\\M',
             E'\n\\&\n', 'g'),
         E'\n');
 begin

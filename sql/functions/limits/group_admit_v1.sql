@@ -3,7 +3,7 @@
 --
 -- Returns:    usage  of group_usage_take_v1
 --             places, messages  what is left; NULL = no limit. Both are 0 if either is, or if it is
---             another call's turn.
+--                 another call's turn.
 -- Tables, Locks: those of group_usage_take_v1: never waits
 create or replace function queen.group_admit_v1(
     p_queue queen.queues,

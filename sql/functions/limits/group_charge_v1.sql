@@ -1,7 +1,7 @@
 -- group_charge_v1: stores a group's usage with a delivery added.
 --
--- Parameters: p_leased  the partitions or jobs that it has leased; p_messages  how many it has
---                 delivered
+-- Parameters: p_leased  the partitions or jobs that it has leased
+--             p_messages  how many it has delivered
 -- Algorithm:  deliveries in the same sixtieth of the rate's window share an entry, which keeps the
 --             row small. It gets the time of the last, so no message leaves the window early.
 -- Tables:     group_usage (insert, update)

@@ -26,7 +26,8 @@ begin
         perform queen.await_standby_v1();
         return false;
     elsif p_paused and cardinality(v_groups) >= c_most then
-        raise exception 'consumerGroup cannot be paused: the queue has % paused groups, which is the limit',
+        raise exception 'consumerGroup cannot be paused: the queue has % paused groups, '
+            'which is the limit',
             c_most
             using errcode = '22023';
     end if;

@@ -1,8 +1,8 @@
 -- job_outcomes_v1: what has become of the jobs that a group took last.
 --
 -- Parameters: p_partition_id  the queue's job partition
--- Returns:    failed  dead, dropped, or open after a failure or an expired lease; completed  with
---             neither a row nor a dead letter.
+-- Returns:    failed  dead, dropped, or open after a failure or an expired lease
+--             completed  with neither a row nor a dead letter.
 --             Cancelled jobs, and open ones that have not failed, count as neither.
 -- Algorithm:  the sample is a range of offsets, so it needs no counter and suits any rate of jobs
 --             and any retry pause.

@@ -4,7 +4,7 @@
 --             group:
 --             follows  it has a position in every partition (cursors_from)
 --             pending, partitions_pending  where it has no cursor, unless such a cursor would be at
---             the end
+--                 the end
 -- Algorithm:  every cursor in a resting partition is at the end. So messages are pending only for a
 --             group that is not subscribed, or that wants everything and is still being seeded.
 --             While the queue is being cleared, resting partitions hold only cleared messages

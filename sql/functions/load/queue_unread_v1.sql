@@ -3,11 +3,11 @@
 --
 -- Returns:    no row if there are none, if the queue is paused, or if a fetch has read it in the
 --             last week. A fetch runs no job, so it does not count in a job queue.
---             oldest  when the first was pushed; ready_at  when the queue's own delays ended for
---             it, or will end
+--             oldest  when the first was pushed
+--             ready_at  when the queue's own delays ended for it, or will end
 --             is_late  it has been ready for queue_patience_v1, so its consumer is not just
---             starting Messages that an age limit has lately deleted unread still count, and are
---             late.
+--                 starting
+--             Messages that an age limit has lately deleted unread still count, and are late.
 -- Tables:     queue_fetches, group_losses, log_groups, those of queue_idle_v1,
 --             queue_idle_oldest_v1 and partition_unread_v1 (read)
 -- Locks:      none

@@ -1,8 +1,8 @@
 -- dlq_hold_v1: replays the dead letter of a strict job as a held job of its flow (flows/README.md).
 --
 -- Parameters: p_hash, p_blob  of the copy
---             p_for_group  with onlyFailedGroup; p_queue  the job queue that gets the copy; NULL =
---                 its own
+--             p_for_group  with onlyFailedGroup
+--             p_queue  the job queue that gets the copy; NULL = its own
 -- Algorithm:  an `after` job keeps its turn.
 --             A copy for all groups of its own queue serves all their dead letters.
 -- Tables:     log_timers, flow_jobs (insert), those of dlq_delete_v1, flow_offsets_settle_v1 and

@@ -12,9 +12,8 @@
 --             The copies of strict jobs come last, each as a segment of its own, and wait for their
 --             flows.
 -- Tables:     log_dlq (delete); those of log_allocate_v1 and dlq_copies_add_v1
--- Locks, in order: those of dlq_flows_lock_v1,
---             log_partitions FOR NO KEY UPDATE ascending by id, the log_dlq rows, those of
---             dlq_copies_add_v1
+-- Locks, in order: those of dlq_flows_lock_v1, log_partitions FOR NO KEY UPDATE ascending by id,
+--             the log_dlq rows, those of dlq_copies_add_v1
 create or replace function queen.dlq_replay_step_v2(
     p_ids uuid[],
     p_message_ids uuid[],
@@ -60,7 +59,8 @@ begin
             or v_segments < 0
             or 1 < any (p_counts[v_segments + 1:])
         then
-            raise exception 'this host cannot replay a job with flow.strict among others: upgrade it, or use limit 1'
+            raise exception 'this host cannot replay a job with flow.strict among others: '
+                'upgrade it, or use limit 1'
                 using errcode = '22023';
         end if;
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)

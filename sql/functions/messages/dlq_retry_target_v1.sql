@@ -29,7 +29,8 @@ begin
       and g.consumer_group = v_letter.consumer_group
       and g.cursors_from is not null;
     if not found then
-        raise exception '%: the group "%" does not read the queue now. Start its consumer first, or select other dead letters.',
+        raise exception '%: the group "%" does not read the queue now. Start its consumer first, '
+            'or select other dead letters.',
             case
                 when queen.dlq_keeps_id_v1(p_id)
                     then 'a job with a receipt returns only to its group'

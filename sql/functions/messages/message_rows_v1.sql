@@ -2,11 +2,11 @@
 --
 -- Parameters: the last three from log_progress_v1
 -- Returns:    status      for message_status_v1; NULL = the cursors decide. It is cancelled once no
---             group that counts awaits it.
+--                 group that counts awaits it.
 --             unconsumed  named groups that have passed it without consuming it
 --             lease_expires_at  of the queue mode
 --             failures, last_error, facts  of the open row with the most deliveries. facts: JSON
---             members for the answer
+--                 members for the answer
 -- Tables:     log_jobs (read)
 -- Locks:      none
 create or replace function queen.message_rows_v1(

@@ -20,7 +20,8 @@ declare
         when c_flow is null then 'flow must be an object with a key'
         when c_unknown is not null
             then format(
-                'flow.%s is unknown; a flow has key, concurrency, cooldownSeconds, after and strict',
+                'flow.%s is unknown; a flow has key, concurrency, cooldownSeconds, '
+                'after and strict',
                 left(c_unknown, 64))
         when jsonb_typeof(c_flow -> 'key') is distinct from 'string'
             then 'flow.key must be a string of 1 to 512 bytes'

@@ -1,8 +1,8 @@
 -- outbox_headers_v1: checks the option headers. app/worker/core/payload.c has the same rules.
 --
 -- Parameters: p_headers  an object without nulls, or NULL
--- Returns:    headers  as they are stored, or NULL if there are none; unique_key  the header
---             queen-unique-key
+-- Returns:    headers  as they are stored, or NULL if there are none
+--             unique_key  the header queen-unique-key
 -- Raises:     SQLSTATE 22023, with the header and its limit
 create or replace function queen.outbox_headers_v1(
     p_headers jsonb, out headers text, out unique_key text

@@ -3,8 +3,8 @@
 -- Parameters: p_queues .. p_tell  as log_push_multi_v1: the packed rows
 --             p_ids      those rows
 --             p_repeats  rows left out because they repeat the transaction id of one of those
---             p_spread_to  aligned with p_ids: the partition that each row was packed for; NULL =
---                 its own
+--             p_spread_to  aligned with p_ids: the partition that each row was packed for;
+--                 NULL = its own
 -- Returns:    as log_push_multi_v1; no rows if another keeper or an earlier try has moved any of
 --             them
 -- Algorithm:  a segment with duplicates is not stored. Only its duplicates are deleted, and the

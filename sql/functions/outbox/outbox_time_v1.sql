@@ -15,8 +15,8 @@ begin
     end if;
     return p_text::timestamptz;
 exception when data_exception then
-    raise exception 'deliverAt must be a time such as 2030-01-31T09:00:00Z, or seconds or milliseconds since 1970, '
-        'found "%"',
+    raise exception 'deliverAt must be a time such as 2030-01-31T09:00:00Z, '
+        'or seconds or milliseconds since 1970, found "%"',
         left(p_text, 64)
         using errcode = '22023';
 end

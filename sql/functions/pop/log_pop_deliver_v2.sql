@@ -1,8 +1,8 @@
 -- log_pop_deliver_v2: serves the partitions that a pop has chosen, each by its group's policy.
 --
 -- Parameters: p_claims, p_partition_ids, p_caps  as of log_pop_serve_v1
---             p_newest_claims, p_newest_ids      as of log_pop_serve_newest_v1; p_newest_ids NULL =
---                 none conflates
+--             p_newest_claims, p_newest_ids      as of log_pop_serve_newest_v1;
+--                 p_newest_ids NULL = none conflates
 --             p_groups  by claim number
 -- Returns:    as log_pop_serve_newest_v1, and more as of log_pop_serve_v1. conflated is NULL in the
 --             latter's rows. If a limit applies, the caller passes the rows to log_pop_charge_v1:

@@ -2,9 +2,9 @@
 --
 -- Parameters: p_restricted  whether it is in any of them (claim_is_restricted_v1)
 -- Returns:    ms       as log_pop_wait_v1; a queue without room counts with the time at which it
---             may have some
+--                 may have some
 --             blocked  only pauses and limits are in the way, and no push to those queues can
---             change that
+--                 change that
 -- Algorithm:  a count of leases that had to read the work list is stored, so that the next empty
 --             claim need not.
 -- Tables:     queues, those of group_room_v1 and log_pop_wait_v1, group_usage (insert, update)

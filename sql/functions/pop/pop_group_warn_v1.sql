@@ -27,7 +27,8 @@ begin
               and g.cursors_from is not null
         )
     then
-        raise info 'this pop added a consumer group, which runs %; to share the work, use the existing group of "%"',
+        raise info 'this pop added a consumer group, which runs %; to share the work, '
+            'use the existing group of "%"',
             case p_mode
                 when 'new' then 'every new job once more'
                 else 'jobs once more, and finished jobs too'

@@ -1,8 +1,8 @@
 -- pop_if_labelled_v1: disarms the claims whose queue has lost the labels by which a host has found
 -- it.
 --
--- Parameters: p_values, p_queues, p_namespaces, p_tasks  by claim; '' = any label; a NULL namespace
---                 = the claim has named its queue
+-- Parameters: p_values, p_queues, p_namespaces, p_tasks  by claim; '' = any label;
+--                 a NULL namespace = the claim has named its queue
 -- Returns:    p_values, with p_otherwise for those claims
 -- Tables:     queues (read)
 -- Locks:      none

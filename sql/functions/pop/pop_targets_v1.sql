@@ -3,7 +3,7 @@
 --
 -- Parameters: by claim, as of log_pop_multi_v1; p_ids  the queues; p_holds  of log_pop_hold_v1
 -- Returns:    claim_targets  by claim; NULL if it is held, or its group is not registered. The
---             others are by target.
+--                 others are by target.
 create or replace function queen.pop_targets_v1(
     p_ids uuid[], p_partitions text[], p_groups text[], p_registered boolean[], p_holds int[]
 )

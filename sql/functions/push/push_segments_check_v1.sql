@@ -35,7 +35,8 @@ begin
                         and length(p_hashes[i]) % 16 = 0
                 end) is not true
         then
-            raise exception 'QPUSH bad segment %: queue "%", partition "%", % messages, % bytes of hashes, % bytes',
+            raise exception 'QPUSH bad segment %: queue "%", partition "%", % messages, '
+                '% bytes of hashes, % bytes',
                 i, p_queues[i], p_partitions[i], p_counts[i], length(p_hashes[i]),
                 length(p_blobs[i])
                 using errcode = '22023';

@@ -1,8 +1,10 @@
 -- spool_queues_v1: what the drain of the spool must know about these queues, which need not exist
 -- yet.
 --
--- Returns:    a row for each element, in their order. needs_key: some host encrypts it; dedups: it
---             has a dedup window is_ordered: it exists, and is no job queue
+-- Returns:    a row for each element, in their order.
+--             needs_key: some host encrypts it
+--             dedups: it has a dedup window
+--             is_ordered: it exists, and is no job queue
 -- Tables:     system_state, queues (read)
 -- Locks:      none
 create or replace function queen.spool_queues_v1(p_queues text[])

@@ -43,7 +43,8 @@ begin
         true,
         p_literal => true);
     if v_old.protected and not p_override and v_result.changed <> '{}' then
-        raise exception 'queue "%" is protected, and the file differs in %; an admin can apply it with override',
+        raise exception 'queue "%" is protected, and the file differs in %; '
+            'an admin can apply it with override',
             left(queen.name_plain_v1(p_queue), 64), array_to_string(v_result.changed, ', ')
             using errcode = '42710';
     end if;

@@ -13,12 +13,14 @@ create or replace function queen.queue_file_omissions_v1(
 returns setof text
 language sql stable
 as $$
-    select 'the file omits profile, which ends the job profile and resets its defaults; to keep it, list "profile": "jobs"'
+    select 'the file omits profile, which ends the job profile and resets its defaults; '
+           'to keep it, list "profile": "jobs"'
     where p_old.profile = 'jobs'
       and p_new.profile is distinct from 'jobs'
       and not p_options ? 'profile'
     union all
-    select 'the file omits leaseScope, so messages are no longer separate jobs; to keep them so, list "leaseScope": "message"'
+    select 'the file omits leaseScope, so messages are no longer separate jobs; to keep them so, '
+           'list "leaseScope": "message"'
     where p_old.lease_scope = 'message'
       and p_new.lease_scope is distinct from 'message'
       and not p_options ? 'leaseScope'
@@ -26,7 +28,8 @@ as $$
       and not p_options ? 'spread'
     union all
     select format(
-        'the file omits %s, which removes all that this option holds; to keep it, copy it from an export',
+        'the file omits %s, which removes all that this option holds; to keep it, '
+        'copy it from an export',
         o.option)
     from queen.queue_options_v1() as o
     where o.type = 'object' and to_jsonb(p_old) -> o.col <> 'null' and not p_options ? o.option

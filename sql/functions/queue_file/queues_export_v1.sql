@@ -29,7 +29,8 @@ begin
         from queen.schedules s
         where s.queue = queue_name;
         if v_rows > c_max_rows or v_bytes > c_max_mib << 20 then
-            raise exception 'the limit is % queues and schedules, with % MiB of payloads; name fewer queues',
+            raise exception 'the limit is % queues and schedules, with % MiB of payloads; '
+                'name fewer queues',
                 c_max_rows, c_max_mib
                 using errcode = '54000';
         end if;

@@ -16,5 +16,6 @@ begin
 end
 $$;
 
-create or replace trigger log_partition_deleted after delete on queen.log_partitions referencing old table as deleted
+create or replace trigger log_partition_deleted after delete on queen.log_partitions
+referencing old table as deleted
 execute function queen.log_partition_deleted_v1();

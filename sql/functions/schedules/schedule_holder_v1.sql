@@ -2,8 +2,9 @@
 -- comes first.
 --
 -- Parameters: p_job_id  the partitionId of that job
--- Returns:    no row if the job has ended in every group. consumer_group: NULL = no group reads the
---             queue blocks: the job could start there, so nothing but a consumer is missing
+-- Returns:    no row if the job has ended in every group.
+--             consumer_group: NULL = no group reads the queue
+--             blocks: the job could start there, so nothing but a consumer is missing
 -- Tables:     queues, log_catalog, those of job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.schedule_holder_v1(p_job_id uuid)

@@ -3,9 +3,9 @@
 -- Parameters: p_from, p_ahead_ms  as for log_timers_fire_v2
 --             p_has_key, p_cron_syntax  as for schedules_due_v1
 -- Returns:    first_at  the earliest visible_at, or next_at of a schedule that awaits a keeper with
---             a key
+--                 a key
 --             wait_us   microseconds until then; 0 = now. Both are NULL if there is none, or firing
---             is switched off.
+--                 is switched off.
 -- Tables:     schedules, system_state (read)
 -- Locks:      none
 create or replace function queen.schedules_next_v1(

@@ -3,9 +3,9 @@
 -- Parameters: as for search_step_v1. The count has a position of its own, and p_started is NULL in
 --             its first step.
 -- Returns:    started   the time at which the search began. It is after all stored messages, even
---             if the clock was set back.
+--                 if the clock was set back.
 --             messages  of this step. For dead letters that have outlasted their messages it has an
---             estimate.
+--                 estimate.
 --             queue_id, partition  where to continue; NULL = all are counted
 -- Tables:     log_partitions, log_catalog, those of search_partitions_v1 and log_cursor_start_v1
 --             (read)

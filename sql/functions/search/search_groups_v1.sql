@@ -4,7 +4,7 @@
 --             p_limit       most groups
 --             p_scheduled   a message that delayedProcessing holds is scheduled, not pending
 -- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed
---             since, then by name
+--                 since, then by name
 --             more    there are others
 -- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of log_cursors_v1 and
 --             job_due_upto_v1 (read)

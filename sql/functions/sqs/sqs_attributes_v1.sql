@@ -1,7 +1,7 @@
 -- sqs_attributes_v1: the one table of the queue attributes that a client of SQS can set.
 --
 -- Returns:    type        integer, choice, text, json or redrive. An empty value removes an
---             attribute of the last three.
+--                 attribute of the last three.
 --             low, high   the range of an integer, or of the bytes of another value
 --             usual       what applies while it is not set
 --             is_fifo     only a FIFO queue has it

@@ -1,7 +1,7 @@
 -- sqs_cursors_lock_v1: locks the cursors that receipt handles name.
 --
--- Parameters: p_queue  a stored name; p_ids, p_offsets  by handle: the partitionId and offset of
---                 its message
+-- Parameters: p_queue  a stored name
+--             p_ids, p_offsets  by handle: the partitionId and offset of its message
 -- Returns:    a row for each handle whose cursor is of this queue, if the caller may see that. They
 --             come in the lock order of log_jobs.
 -- Tables:     queues, log_groups, log_catalog, log_consumers (read)

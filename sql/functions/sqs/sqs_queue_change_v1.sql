@@ -48,7 +48,8 @@ begin
             where o.value <> coalesce(answer -> 'options' -> o.key, 'null')
         )
     then
-        raise exception 'the queue is protected; an admin can change it with queenctl configure --override'
+        raise exception 'the queue is protected; an admin can change it with queenctl '
+            'configure --override'
             using errcode = '22Q04';
     end if;
     perform queen.queue_change_add_v1(p_queue)

@@ -14,7 +14,8 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     c_counts constant text[] :=
-        '{ApproximateNumberOfMessages,ApproximateNumberOfMessagesNotVisible,ApproximateNumberOfMessagesDelayed}';
+        '{ApproximateNumberOfMessages,ApproximateNumberOfMessagesNotVisible,'
+        'ApproximateNumberOfMessagesDelayed}';
     c_unknown constant text :=
         (p_names - c_counts - '{All,QueueArn,CreatedTimestamp,LastModifiedTimestamp}'::text[]
              - array(select a.name from queen.sqs_attributes_v1() as a)) ->> 0;

@@ -35,7 +35,8 @@ begin
         and c_stored ->> 'FifoThroughputLimit' = 'perMessageGroupId'
         and c_stored ->> 'DeduplicationScope' is distinct from 'messageGroup'
     then
-        raise exception 'FifoThroughputLimit perMessageGroupId needs DeduplicationScope messageGroup'
+        raise exception 'FifoThroughputLimit perMessageGroupId needs DeduplicationScope '
+            'messageGroup'
             using errcode = '22Q02';
     end if;
     if p_given ->> 'RedrivePolicy' is not null then

@@ -44,7 +44,8 @@ begin
                 where k.queue_id = p_queue.id and k.oldest_live_at < c_cutoff
             )
         then
-            raise exception 'the queue "%" exists with messages that this MessageRetentionPeriod would delete',
+            raise exception 'the queue "%" exists with messages that this MessageRetentionPeriod '
+                'would delete',
                 left(queen.name_plain_v1(p_queue.name), 80)
                 using errcode = '22Q06';
         end if;

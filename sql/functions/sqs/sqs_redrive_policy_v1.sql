@@ -2,7 +2,7 @@
 -- a policy.
 --
 -- Returns:    target  the dead-letter queue, as its tenant knows it. An ARN has the name
---             percent-encoded.
+--                 percent-encoded.
 create or replace function queen.sqs_redrive_policy_v1(p_policy text)
 returns table (target text, max_receive_count text)
 language sql stable

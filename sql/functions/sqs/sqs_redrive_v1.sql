@@ -7,7 +7,7 @@
 --             p_label   the copy's partition, unless the target is a job queue
 --             p_partition_id, p_offset, p_lease  as the pop has delivered them
 -- Returns:    outcome   moved, missing (there is no such target), full (by its maxSize) or lost
---             (the lease has ended)
+--                 (the lease has ended)
 --             copy_partition, copy_partition_id, copy_offset  if it has moved
 -- Algorithm:  the copy skips deduplication. The ack ends the lease, so a repeat of the call stores
 --             nothing.

@@ -3,8 +3,8 @@
 -- Parameters: p_from, p_to  '' = the last hour
 --             p_queue       '' = all
 --             p_limit, p_offset
---             p_hosts       the caller may see hosts and workers; otherwise they are summed. NULL =
---                 only without a scope
+--             p_hosts       the caller may see hosts and workers; otherwise they are summed.
+--                 NULL = only without a scope
 -- Returns:    the answer of GET /api/v1/analytics/queue-parked-replicas, as text
 -- Tables:     queues, parked_minute (read)
 -- Locks:      none

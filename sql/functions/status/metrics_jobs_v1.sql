@@ -3,8 +3,9 @@
 --
 -- Parameters: p_groups  how many are kept: in turn those with the most recent failures, ready jobs
 --                 and waiting time
--- Returns:    {omitted, groups: [{queue: its id, group: null if the queue has none, age: in
---             seconds, states: of job_counts_v1 and job_held_json_v1, outcomes: of job_outcomes_v1,
+-- Returns:    {omitted, groups: [{queue: its id, group: null if the queue has none,
+--             age: in seconds,
+--             states: of job_counts_v1 and job_held_json_v1, outcomes: of job_outcomes_v1,
 --             noWorker: the seconds of why_no_worker_v1, or null}], flows: of metrics_flows_v1}
 -- Tables:     queues, log_catalog, those of the functions called (read)
 -- Locks:      none

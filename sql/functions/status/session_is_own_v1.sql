@@ -7,5 +7,6 @@ create or replace function queen.session_is_own_v1(p_application_name text)
 returns boolean
 language sql immutable
 as $$
-    select p_application_name ~ '^queen-(push|pop|ack|admin|kv|transaction|streams|report|flusher|keeper|hosts|timers|spool|dedup|reclaim)$';
+    select p_application_name ~ '^queen-(push|pop|ack|admin|kv|transaction|streams|report|'
+                                'flusher|keeper|hosts|timers|spool|dedup|reclaim)$';
 $$;

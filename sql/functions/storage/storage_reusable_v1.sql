@@ -36,7 +36,9 @@ begin
             $sql$
         select coalesce(sum(%s(r.oid, page) / 2000 * 2000 * s.stride), 0)
         from pg_class c, unnest(array[c.oid, c.reltoastrelid]) as r (oid),
-             lateral (select pg_relation_size(r.oid) / current_setting('block_size')::int) as n (pages),
+             lateral (
+                 select pg_relation_size(r.oid) / current_setting('block_size')::int
+             ) as n (pages),
              lateral (select n.pages / 20000 + 1) as s (stride),
              generate_series(0, n.pages - 1, s.stride) as page
         where c.oid = 'queen.log_segments'::regclass$sql$,

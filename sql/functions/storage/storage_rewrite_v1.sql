@@ -64,7 +64,8 @@ begin
         -- The block releases its locks unless it succeeds.
         begin
             execute format(
-                    'select exists (select from (select sum(%s + $1) over (order by %s rows unbounded preceding) as bytes
+                    'select exists (select from (select sum(%s + $1) '
+                    'over (order by %s rows unbounded preceding) as bytes
                                                         from %s t) as w where w.bytes > $2)',
                     v_table.width, v_table.key, v_table.id) into v_too_large
                 using v_table.overhead,

@@ -1,8 +1,8 @@
 -- push_receipts_add_v1: records that delayed messages were delivered, so that a repeat of one is a
 -- duplicate.
 --
--- Parameters: p_queues, p_digests (from push_digest_v1), p_message_ids, p_undelayed_hashes
---                 aligned; the queues exist
+-- Parameters: p_queues, p_digests (from push_digest_v1), p_message_ids,
+--                 p_undelayed_hashes  aligned; the queues exist
 -- Algorithm:  a receipt is kept for at least 10 minutes, so that a worker's retry finds its own
 --             message without a dedup window.
 -- Tables:     queues (read), push_receipts (insert, update)

@@ -3,7 +3,7 @@
 -- Parameters: p_key    only this one; '' = all
 --             p_after  exclusive; '' = from the first
 -- Returns:    frame  the message's place in blob. For a retry, txn and message_id are NULL, because
---             only that frame has them.
+--                 only that frame has them.
 --             blob costs a retry a look-up, and only when it is asked for.
 -- Tables:     log_timers, log_catalog, log_segments, those of retry_timers_v1 (read)
 -- Locks:      none

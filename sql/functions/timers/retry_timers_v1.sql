@@ -41,7 +41,8 @@ as $$
         from regexp_match(
                  p_key collate "C",
                  '^retry:' || g.id
-                     || ':([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):(0|[1-9][0-9]{0,17})$') as m,
+                     || ':([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
+                        ':(0|[1-9][0-9]{0,17})$') as m,
              queen.job_row_v1(g.id, m[1]::uuid, m[2]::bigint) as o
         where starts_with(p_key, 'retry:')
           and queen.job_state_v1(o, statement_timestamp()) = 'retrying'

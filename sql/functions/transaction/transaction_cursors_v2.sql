@@ -1,8 +1,8 @@
 -- transaction_cursors_v2: locks the cursors that a transaction acks.
 --
 -- Parameters: as of log_transaction_acks_v2; p_jobs  by place: whether it names a job
--- Returns:    by place: p_cursors  as they were when they were locked; p_named  its holder, live or
---             not, is one of p_leases
+-- Returns:    by place: p_cursors  as they were when they were locked
+--             p_named  its holder, live or not, is one of p_leases
 --             p_repeats  this call may repeat the last one of a named lease
 -- Raises:     QT002, as of log_transaction_acks_v2
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group), of a job only

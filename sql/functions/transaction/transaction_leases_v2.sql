@@ -1,7 +1,7 @@
 -- transaction_leases_v2: under which lease a transaction acks each of its cursors.
 --
--- Parameters: as of log_transaction_acks_v2 and transaction_cursors_v2; p_now  when the cursors
---             were locked
+-- Parameters: as of log_transaction_acks_v2 and transaction_cursors_v2
+--             p_now  when the cursors were locked
 -- Returns:    p_holders  by place: the acks' own lease; else the cursor's live holder, if the
 --                 request names it; else the lease whose last call this one may repeat; else ''.
 --                 NULL = a job, or all of its acks were in log_passed.

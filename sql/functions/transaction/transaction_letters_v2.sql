@@ -1,8 +1,8 @@
 -- transaction_letters_v2: files the dead letters that the acks of one lease and cursor have left as
 -- rows.
 --
--- Parameters: p_place    of the cursor among the transaction's; p_letters  of job_dying_v1, where a
---                 job has a "place" of its own
+-- Parameters: p_place    of the cursor among the transaction's
+--             p_letters  of job_dying_v1, where a job has a "place" of its own
 -- Returns:    the letters whose snapshot was not given, for QT003. Unless there is none, nothing is
 --             filed.
 -- Tables, Locks: those of job_dead_letters_v1

@@ -11,25 +11,33 @@ as $$
             'Turn pop maintenance off.'),
            ('leased',
             'A consumer holds the head message and has not acknowledged it.',
-            'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
+            'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
+            'an admin can end the lease.'),
            ('leased/slow',
-            'The batch is being done again, because a consumer needed longer than its lease and its ack was refused.',
+            'The batch is being done again, because a consumer needed longer than its lease and '
+            'its ack was refused.',
             'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
            ('leased/retry',
             'A consumer holds a retry of this partition, which runs one message at a time.',
-            'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, an admin can end the lease.'),
+            'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
+            'an admin can end the lease.'),
            ('crash_loop/head',
-            'Leases of the head message keep expiring: it crashes its consumer, or takes longer than leaseTime.',
-            'Set maxDeliveries, for example to 2, or dead-letter the head message. If the consumer is only slow, raise leaseTime.'),
+            'Leases of the head message keep expiring: it crashes its consumer, '
+            'or takes longer than leaseTime.',
+            'Set maxDeliveries, for example to 2, or dead-letter the head message. '
+            'If the consumer is only slow, raise leaseTime.'),
            ('crash_loop/batch',
-            'Leases of this batch keep expiring: one of its messages crashes the consumer, or the batch '
-            'takes longer than leaseTime. The cause can be any message of the lease, not only the head.',
-            'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a time, and dead-letters only '
-            'the one that keeps crashing, or drops it if dead letters are off. If the consumer is only slow, raise leaseTime.'),
+            'Leases of this batch keep expiring: one of its messages crashes the consumer, or the '
+            'batch takes longer than leaseTime. The cause can be any message of the lease, '
+            'not only the head.',
+            'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a '
+            'time, and dead-letters only the one that keeps crashing, '
+            'or drops it if dead letters are off. If the consumer is only slow, raise leaseTime.'),
            ('crash_loop/limited',
-            'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages one '
-            'at a time and set aside the one that keeps crashing the consumer.',
-            'Keep the consumer running. To speed this up, lower maxDeliveries, or end each lease once its consumer has died.'),
+            'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages '
+            'one at a time and set aside the one that keeps crashing the consumer.',
+            'Keep the consumer running. To speed this up, lower maxDeliveries, '
+            'or end each lease once its consumer has died.'),
            ('crash_loop/conflated',
             'Leases keep expiring: the newest message crashes its consumer, or takes longer than '
             'leaseTime. This group conflates, so maxDeliveries does not apply.',
@@ -38,8 +46,8 @@ as $$
             'The consumer runs, but its transaction is rolled back: it pushes a '
             'transactionId that is stored already. This happens when a seek makes '
             'a step with fixed ids run again.',
-            'Let the consumer ack the message alone when its transaction is a duplicate, or seek past '
-            'the messages whose results are stored. To store them again, push with new ids.'),
+            'Let the consumer ack the message alone when its transaction is a duplicate, or seek '
+            'past the messages whose results are stored. To store them again, push with new ids.'),
            ('paused',
             'The queue is paused, so nothing is delivered. Pushes and acks continue.',
             'Resume the queue: set the option paused to false.'),
@@ -54,7 +62,8 @@ as $$
             'Wait, or raise rateLimit. More consumers do not help.'),
            ('retry_pause',
             'The head message failed and is waiting out its retry delay.',
-            'Fix the cause of the failure and wait for the pause to end, or dead-letter the message.'),
+            'Fix the cause of the failure and wait for the pause to end, '
+            'or dead-letter the message.'),
            ('delayed',
             'The head message is younger than the queue''s delayedProcessing.',
             'Wait, or lower delayedProcessing.'),
@@ -63,31 +72,38 @@ as $$
             'Wait, or lower windowBuffer.'),
            ('lease_expired',
             'The last lease expired without an ack: the consumer crashed or was too slow.',
-            'Restart the consumer or raise leaseTime. Set maxDeliveries to dead-letter a message that keeps crashing it.'),
+            'Restart the consumer or raise leaseTime. '
+            'Set maxDeliveries to dead-letter a message that keeps crashing it.'),
            ('lease_expired/slow',
-            'The consumer is alive, but needs longer than its lease. Its acks arrive too late and are refused.',
+            'The consumer is alive, but needs longer than its lease. '
+            'Its acks arrive too late and are refused.',
             'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
            ('retrying',
             'The head message was delivered but not completed, and is ready for another attempt.',
-            'Fix the cause of the failure and check that a consumer is running, or dead-letter the message.'),
+            'Fix the cause of the failure and check that a consumer is running, '
+            'or dead-letter the message.'),
            ('waiting',
             'Messages are ready, but no consumer of this group has taken them.',
             'Start or add consumers.'),
            ('waiting/idle',
-            'Messages have been ready for over an hour, and no consumer of this group has been active in that time.',
-            'Start its consumers. If the group is no longer used, remove it. Check first how many messages a consumer that '
-            'returns would receive again or miss.'),
+            'Messages have been ready for over an hour, '
+            'and no consumer of this group has been active in that time.',
+            'Start its consumers. If the group is no longer used, remove it. '
+            'Check first how many messages a consumer that returns would receive again or miss.'),
            ('full',
-            'The queue holds as many pending messages as maxSize allows, so pushes are refused with 429.',
+            'The queue holds as many pending messages as maxSize allows, '
+            'so pushes are refused with 429.',
             'Get the group that holds the queue back moving, or raise maxSize.'),
            ('no_consumer',
             'Messages are overdue or were deleted unread by an age limit, '
             'and no consumer is subscribed to this queue.',
-            'Start a consumer. If one is running, check that it and the producer use the same queue name and tenant. '
-            'If the queue was created by mistake, push its messages to the right one and delete it.'),
+            'Start a consumer. If one is running, check that it and the producer use the same '
+            'queue name and tenant. If the queue was created by mistake, '
+            'push its messages to the right one and delete it.'),
            ('retries_waiting',
             'Failed or postponed messages have stepped aside, and return when their pause ends.',
-            'Fix the cause of the failures and wait. They are listed as timers, and cancelling one drops its message.'),
+            'Fix the cause of the failures and wait. They are listed as timers, '
+            'and cancelling one drops its message.'),
            ('schedules_overdue',
             'A schedule of this queue is overdue: its tick has not been pushed.',
             'Check that a keeper runs, that timersFireEnabled is on and that the disk is not full. '

@@ -39,7 +39,8 @@ begin
                     when g.name = '__QUEUE_MODE__' then 'whose default group'
                     else coalesce('whose group ' || g.name, 'where a group')
                 end),
-            'remedy', 'Resume it, or cancel those jobs. They keep their places in the flow during a pause.')
+            'remedy', 'Resume it, or cancel those jobs. They keep their places in the '
+                      'flow during a pause.')
         into finding
         from (
             select f.key, f.state, f.partition_id, f."offset"

@@ -14,8 +14,9 @@ as $$
                    'Held jobs, which wait for their flow key and do not count as pending: %s%s.',
                    h.jobs,
                    case when h.jobs = queen.flow_count_limit_v1() then ' or more' end),
-               'remedy', 'They are released as other jobs of their key end. Check that those have a consumer in every queue '
-               'and group, that a keeper runs and that timersFireEnabled is on.')
+               'remedy', 'They are released as other jobs of their key end. Check that those have '
+                         'a consumer in every queue and group, '
+                         'that a keeper runs and that timersFireEnabled is on.')
     from queen.job_held_v1(p_queue, queen.flow_count_limit_v1()) as h (jobs)
     where h.jobs > 0
     union all
@@ -25,7 +26,8 @@ as $$
                'count', b.keys,
                'flowKey', b.flow_key,
                'explanation', format(
-                   'A job of the flow %s has failed, so a job with after: "completed" stays held.%s',
+                   'A job of the flow %s has failed, so a job with after: '
+                   '"completed" stays held.%s',
                    to_json(b.flow_key),
                    case when b.keys > 1 then ' Other flows are blocked too.' end),
                'remedy', 'Run the dead jobs of the flow again, or run or cancel the held job. '

@@ -47,7 +47,8 @@ begin
     if v_keys is not null then
         v_remedy := v_remedy
             || format(
-                ' If the task was removed from the code, delete its %s %s with queenctl schedule delete.',
+                ' If the task was removed from the code, '
+                'delete its %s %s with queenctl schedule delete.',
                 case cardinality(v_keys) when 1 then 'schedule' else 'schedules' end,
                 (select string_agg(to_json(k)::text, ', ') from unnest(v_keys) as k));
     end if;

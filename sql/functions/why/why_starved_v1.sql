@@ -66,7 +66,8 @@ begin
                    'Jobs are ready, but the workers%s are busy with %s, which they serve first.',
                    ' of the group ' || string_agg(nullif(w.name, '__QUEUE_MODE__'), ' and '),
                    o.words),
-               'remedy', 'Start a worker for this queue alone, or add workers until the other queue runs empty.')
+               'remedy', 'Start a worker for this queue alone, '
+                         'or add workers until the other queue runs empty.')
     from waiting w, queen.why_queue_words_v1(w.preferred) as o
     where w.preferred is not null
     group by o.name, o.words;

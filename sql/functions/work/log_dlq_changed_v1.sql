@@ -22,7 +22,9 @@ begin
 end
 $$;
 
-create or replace trigger log_dlq_inserted after insert on queen.log_dlq referencing new table as changed
+create or replace trigger log_dlq_inserted after insert on queen.log_dlq
+referencing new table as changed
 execute function queen.log_dlq_changed_v1();
-create or replace trigger log_dlq_deleted after delete on queen.log_dlq referencing old table as changed
+create or replace trigger log_dlq_deleted after delete on queen.log_dlq
+referencing old table as changed
 execute function queen.log_dlq_changed_v1();

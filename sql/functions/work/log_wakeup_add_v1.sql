@@ -19,5 +19,5 @@ $$;
 
 create or replace trigger queue_changed after insert or update on queen.queues for each row
 execute function queen.log_wakeup_add_v1();
-create or replace trigger group_changed after delete or update of id, sought_at on queen.log_groups for each row
-execute function queen.log_wakeup_add_v1();
+create or replace trigger group_changed after delete or update of id, sought_at on queen.log_groups
+for each row execute function queen.log_wakeup_add_v1();
