@@ -16,6 +16,7 @@ describe('checks', () => {
     after(() => fs.rmSync(directory, { recursive: true }));
 
     function write(name, text) {
+        fs.mkdirSync(path.dirname(path.join(directory, name)), { recursive: true });
         fs.writeFileSync(path.join(directory, name), text);
         return path.join(directory, name);
     }
@@ -28,6 +29,7 @@ describe('checks', () => {
         ['weak.test.mjs', "import assert from 'node:assert';\nassert.ok(process.x >= 0);\n", /null >= 0 is true/],
         ['undefined.py', 'print(missing)\n', /F821/],
         ['long.py', `x = '${'x'.repeat(135)}'\n`, /E501 line too long \(141 > 140/],
+        ['sql/functions/long.sql', `${'-'.repeat(100)}\n${'-'.repeat(101)}\n`, /^(?![^]*long\.sql:1:)[^]*long\.sql:2: longer than 100 columns/],
         ['syntax.php', '<?php\n\necho (;\n', /Errors parsing/],
         ['loose.php', '<?php\n\necho 1;\n', /RequireStrictTypes/, withoutPhpcs],
         ['untyped.php', '<?php\n\nfunction f($x)\n{\n}\n\nclass C\n{\n    public $y;\n}\n', /Declared\.Return[^]*Declared\.Parameter[^]*Declared\.Property/, withoutPhpcs],

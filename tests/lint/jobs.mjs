@@ -29,6 +29,8 @@ const PYTHON_CONFIG = `${PYTHON_PACKAGE}/pyproject.toml`;
 const PYTHON_LINTERS = 'tests/clients/requirements/lint.txt';
 const PROGRAM_FOLDERS = ['tests/node_modules/.bin', 'tests/lint/node_modules/.bin', 'build/python-linters'];
 const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
+const SQL_WIDTH = 100;
+const AWK_LONG_LINES = `length($0) > ${SQL_WIDTH} { print FILENAME ":" FNR ": longer than ${SQL_WIDTH} columns"; found = 1 } END { exit found }`;
 const C_FLAGS = process.env.QUEEN_TEST_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
 const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
 
@@ -117,6 +119,12 @@ function linters(exempt) {
         checks: named(/\.php$/),
         options: (files) => ['-q', '-s', '--report=emacs', `--standard=${PHPCS_CONFIG}`, ...files],
         inputs: (file) => [file, PHPCS_CONFIG, ...filesBelow('tests/lint/Queen')],
+    }, {
+        program: 'awk',
+        name: 'SQL width',
+        checks: named(/(^|\/)sql\/functions\/.*\.sql$/),
+        options: (files) => [AWK_LONG_LINES, ...files],
+        inputs: (file) => [file],
     }, {
         program: 'clang-tidy',
         checks: named(/\.c$/),
