@@ -55,9 +55,10 @@ describe('the selection of tests', () => {
         assert.deepEqual(missing(extended, short), ['generated', 'openapi', 'rust'].map((name) => `tests/clients/${name}.test.mjs`));
     });
 
-    it('gives the other versions of PostgreSQL only SQL tests of plans and row counts', () => {
+    it('gives the other versions of PostgreSQL only SQL tests of bodies, plans and row counts', () => {
         assert.deepEqual(missing(plans, filesIn('tests/sql', '.sql')), []);
-        assert.deepEqual(missing(['01_push', '10_plans', '72_flat', '92_waiting_timers'].map((name) => `tests/sql/${name}.sql`), plans), ['tests/sql/01_push.sql']);
+        assert.deepEqual(missing(['00_bodies', '01_push', '10_plans', '72_flat', '92_waiting_timers'].map((name) => `tests/sql/${name}.sql`), plans),
+            ['tests/sql/01_push.sql']);
     });
 
     it('runs in test exactly the listed files', () => {

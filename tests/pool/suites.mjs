@@ -13,6 +13,8 @@ const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|ret
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
 /** SHORT=1 leaves these out, to keep CI under an hour. */
 const SLOWEST_CLIENTS = /\/(generated|openapi|rust)\.test\.mjs$/;
+/** What compiles depends on the version of PostgreSQL, as plans do. */
+const COMPILES_BODIES = 'tests/sql/00_bodies.sql';
 const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
@@ -119,7 +121,7 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || job.readsPlans),
+    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || job.readsPlans || job.name === COMPILES_BODIES),
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.
