@@ -6,6 +6,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
+import { BODY_BEGIN, patchFunction } from '../lib/internals/patches.mjs';
 import { RELEASES } from '../lib/release.mjs';
 
 describe('checks', () => {
@@ -106,6 +107,12 @@ describe('checks', () => {
             await assert.rejects(inTree('.ci/run'), new RegExp(`FAILED: .*upgrade[^]*${cause}`));
         });
     }
+
+    it('the patch of an SQL function fails unless its pattern matches once', async () => {
+        const patch = (text) => patchFunction({ psql: async () => text }, 'f', BODY_BEGIN, () => '');
+        await assert.rejects(patch('-- begin\n'), /cannot patch queen\.f: .* matches 0 times/);
+        await assert.rejects(patch('begin\nbegin\n'), /matches 2 times/);
+    });
 
     it('undefined behaviour ends a sanitized program', async () => {
         const source = write('overflow.c', 'int main(void) { volatile int n = 2147483647; n = n + 1; return 0; }\n');

@@ -27,6 +27,11 @@ it('tests/lib/internals needs no other helper, because it also runs beside those
     assert.deepEqual(linesWith(/from '\.\.\//, filesIn('tests/lib/internals', '.mjs')), []);
 });
 
+it('only patchFunction() reads the text of a function to change it, because it fails without a match', () => {
+    const files = filesIn('tests/lib', '.mjs').filter((file) => !file.endsWith('/patches.mjs'));
+    assert.deepEqual(linesWith(/pg_get_functiondef|prosrc/, files), []);
+});
+
 it('a sleep gives its reason', () => {
     const files = ['e2e', 'chaos', 'dashboard', 'deploy'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
     assert.deepEqual(linesWith(/(?<![\w.])(sleep|setTimeout)\((?!.* \/\/ \S)|\.waitForTimeout\(/, files), []);

@@ -27,6 +27,7 @@ end $$;
 
 -- A whole request waits for the queue's lock for as long as the test holds it.
 select replace(pg_get_functiondef('queen.queue_limits_lock_v1'::regproc), $$DEFAULT '1s'$$, $$DEFAULT '300s'$$) \gexec
+select matches(pg_get_function_arguments('queen.queue_limits_lock_v1'::regproc), '300s', 'the test has lengthened the wait');
 
 select pg_temp.limited(q, 30) from unnest('{q,r,wait,lost,groups,dropped,rest}'::text[]) as q \g /dev/null
 select is(pg_temp.on('c', pg_temp.allocate(array[pg_temp.pid('q')], '{1}', p_limited => false)), 'none', 'an older host is turned back');

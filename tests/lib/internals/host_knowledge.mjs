@@ -1,4 +1,5 @@
 // Faults in what hosts learn about queues from the database.
+import { BODY_BEGIN, patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 import { WRITES, beforeWrites } from './write_hooks.mjs';
 
@@ -25,11 +26,8 @@ export async function hideFunctions(instance, question) {
 }
 
 /* Polls for the option spread sleep while this advisory lock is held. Those that begin after a call of the result do not. */
-export async function stallSpreadPolls(instance, lock) {
-    const original = await instance.psql("select pg_get_functiondef('queen.queues_spread_v1'::regproc)");
-    await instance.psql(original.replace('begin', `begin while not pg_try_advisory_xact_lock_shared(${lock}) loop perform pg_sleep(0.05); end loop;`));
-    return () => instance.psql(original);
-}
+export const stallSpreadPolls = (instance, lock) => patchFunction(instance, 'queues_spread_v1', BODY_BEGIN,
+    () => `begin while not pg_try_advisory_xact_lock_shared(${lock}) loop perform pg_sleep(0.05); end loop;`);
 
 /* Until the result is called, each append takes a while and raises the queue's maxSize by one. */
 export const makeRoomSlowly = (instance, queue) =>

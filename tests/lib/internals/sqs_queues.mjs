@@ -1,4 +1,5 @@
 // The look-ups and deletions of queues by the SQS endpoint.
+import { BODY_BEGIN, patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 
 /* Their statements, as countLoad() names them. */
@@ -12,22 +13,20 @@ export const closeSqsQueue = (server, queue, seconds) =>
 
 /* A VisibilityTimeout of 0 is stored with a lease of one second, which a slow receive can outlast. This queue keeps the 0 with a lease of an hour. */
 export async function lengthenZeroVisibilityLease(server, queue) {
-    const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_attributes_v1'::regproc)");
-    await server.psql(definition.replace('p_queue.lease_time = 1', `($& or p_queue.name = ${literal(queue)})`));
+    await patchFunction(server, 'sqs_queue_attributes_v1', /p_queue\.lease_time\s+=\s+1\b/, (isOne) => `(${isOne} or p_queue.name = ${literal(queue)})`);
     await server.psql(`update queen.queues set lease_time = 3600 where name = ${literal(queue)}`);
 }
 
 /* A look-up stops after it has taken its snapshot, until release(). */
 export async function holdSqsLookups(server) {
-    const definition = await server.psql("select pg_get_functiondef('queen.sqs_queue_find_v1'::regproc)");
     await server.psql('drop sequence if exists queen.released; create sequence queen.released');
-    await server.psql(definition.replace('\nbegin\n', `\nbegin
-        while pg_sequence_last_value('queen.released') is null loop perform pg_sleep(0.05); end loop;\n`));
+    const restore = await patchFunction(server, SQS_LOOKUP, BODY_BEGIN,
+        () => "begin while pg_sequence_last_value('queen.released') is null loop perform pg_sleep(0.05); end loop;");
     return {
         isReached: async () => await server.psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'") !== '0',
         async release() {
             await server.psql("select nextval('queen.released')");
-            await server.psql(definition);
+            await restore();
         },
     };
 }

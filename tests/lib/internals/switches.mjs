@@ -1,4 +1,5 @@
 // Turns parts of the broker off in the database, without telling any host.
+import { replaceFunction } from './patches.mjs';
 
 const KEYS = {
     pushMaintenance: 'maintenance_mode', popMaintenance: 'pop_maintenance_mode', kv: 'kv_enabled', timersSchedule: 'timers_schedule_enabled', timersFire: 'timers_fire_enabled',
@@ -14,4 +15,5 @@ export const beginMaintenance = (instance, name) => instance.psql(`select from q
 export const forgetSwitch = (instance, name) => instance.psql(`delete from queen.system_state where key = '${KEYS[name]}'`);
 
 /* No keeper sweeps this database again. */
-export const stopSweeps = (instance) => instance.psql("create or replace function queen.log_sweep_turn_v1() returns boolean language sql as 'select false'");
+export const stopSweeps = (instance) => replaceFunction(instance, 'log_sweep_turn_v1()',
+    "create or replace function queen.log_sweep_turn_v1() returns boolean language sql as 'select false'");
