@@ -7,14 +7,14 @@ import { flowKey } from '../lib/flow_key.mjs';
 import { run, startInstance } from '../lib/instance.mjs';
 import { databaseUrl, postgresBin, startPostgres } from '../lib/postgres.mjs';
 import { Queen } from '../lib/queen.mjs';
-import { importRelease, skipWithout } from '../lib/release.mjs';
+import { importRelease, skipUnlessBuilt } from '../lib/release.mjs';
 import { refuseMd5 } from '../lib/without_md5.mjs';
 import { runScript } from './lib/script.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
 const WITH_MD5 = '9f7c862c';
 
-describe('the dead letters, traces and failed jobs of 1.0.0', { skip: skipWithout(WITH_MD5, 'the upgrade without MD5') }, () => {
+describe('the dead letters, traces and failed jobs of 1.0.0', { skip: skipUnlessBuilt(WITH_MD5, 'the upgrade without MD5') }, () => {
     let dir, server, instance, queen, partitionId, flow;
 
     before(async () => {

@@ -5,7 +5,7 @@ import { run } from '../lib/instance.mjs';
 import { startPgRelay } from '../lib/pg_relay.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
-import { buildRelease, skipWithout } from '../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../lib/release.mjs';
 
 const RELEASE = '535af11d'; // its upgrade locks every table
 const STEP_ROUND_TRIPS = 25; // without those of its migrations, which take two each
@@ -36,7 +36,7 @@ it('replaces all functions in as many round trips as one', async () => {
     assert.ok(all.roundTrips > 2 && all.roundTrips <= STEP_ROUND_TRIPS, `${all.roundTrips} round trips`);
 });
 
-it(`holds the tables of ${RELEASE} for few round trips`, { skip: skipWithout(RELEASE, 'the count of round trips') }, async (t) => {
+it(`holds the tables of ${RELEASE} for few round trips`, { skip: skipUnlessBuilt(RELEASE, 'the count of round trips') }, async (t) => {
     await server.psql('create database released');
     await run(`${await buildRelease(RELEASE)}/build/bin/queenctl`, ['migrate'], { env: { QUEEN_DATABASE_URL: databaseUrl([server], { database: 'released' }) } });
     const { roundTrips, migrations, files } = await migrateCounting('released');

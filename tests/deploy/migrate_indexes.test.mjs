@@ -6,11 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { run } from '../lib/instance.mjs';
 import { databaseUrl, psql, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
 import { queenctl, startQueenctl } from '../lib/queenctl.mjs';
-import { buildRelease, skipWithout } from '../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
 
 const WITH_MD5 = '9f7c862c', BEFORE_FLOWS = '0d308695';
-const skip = skipWithout(BEFORE_FLOWS, 'the test of concurrent indexes');
+const skip = [BEFORE_FLOWS, WITH_MD5].map((commit) => skipUnlessBuilt(commit, 'the test of concurrent indexes')).find(Boolean);
 const PARTITION = '00000000-0000-0000-0000-000000000007';
 const addTraces = (count) => `insert into queen.message_traces (id, partition_id, transaction_id, consumer_group, event_type, data, created_at)
     select gen_random_uuid(), '${PARTITION}', n::text::bytea, 'g', 'info', '1', now() from generate_series(1, ${count}) as n`;

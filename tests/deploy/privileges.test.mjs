@@ -6,14 +6,14 @@ import { run, startInstance } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
-import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { buildRelease, RELEASES, skipUnlessBuilt } from '../lib/release.mjs';
 import { sized } from '../lib/soak.mjs';
 import { runScript } from './lib/script.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
 const [WITH_OLD_PUSH, BEFORE_UNIQUE, WITH_HOLE] = ['6ce9280', '535af11d', 'b02cbabf'];
 const PUSHES = ['push', 'push_as', 'push_unique', 'push_unique_as'];
-const skip = skipWithout(RELEASES[0], 'the test of privileges');
+const skipFor = (...commits) => commits.map((commit) => skipUnlessBuilt(commit, 'the test of privileges')).find(Boolean);
 const dir = scratchDirectory();
 let server, instance, databases = 0;
 
@@ -103,7 +103,7 @@ for (const granted of [false, true]) {
         // The quick form has the longest and the shortest upgrade, and with a grant also the way through the hole.
         const quick = granted ? [[RELEASES[1]], [RELEASES.at(-1)], [BEFORE_UNIQUE, WITH_HOLE]] : [[RELEASES[0]], [RELEASES.at(-1)]];
         for (const commits of sized(quick, [...RELEASES.map((commit) => [commit]), [BEFORE_UNIQUE, WITH_HOLE]])) {
-            it(`an upgrade from ${commits.join(' through ')} has the same privileges`, { skip }, async () => {
+            it(`an upgrade from ${commits.join(' through ')} has the same privileges`, { skip: skipFor(...commits) }, async () => {
                 const db = await database(), hasGrant = commits[0] !== RELEASES[0];
                 await db.released(commits[0], 'migrate');
                 if (granted && hasGrant) await db.released(commits[0], 'grant', 'broker');
@@ -116,7 +116,7 @@ for (const granted of [false, true]) {
     });
 }
 
-describe(`a database that ${WITH_HOLE} has left open`, { skip }, () => {
+describe(`a database that ${WITH_HOLE} has left open`, { skip: skipFor(BEFORE_UNIQUE, WITH_HOLE) }, () => {
     let older, open;
     before(async () => {
         older = await database();
@@ -208,7 +208,7 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip }, () => {
     });
 });
 
-describe("an operator's grant to PUBLIC stays", { skip }, () => {
+describe("an operator's grant to PUBLIC stays", { skip: skipFor(WITH_OLD_PUSH, WITH_HOLE) }, () => {
     for (const [commit, name] of [[WITH_OLD_PUSH, 'push'], [WITH_HOLE, 'push_unique_as']]) {
         it(`on ${name} of ${commit}, and on the operator's own function`, async () => {
             const db = await database();

@@ -5,12 +5,13 @@ import { after, before, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../lib/postgres.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
-import { buildRelease, skipWithout } from '../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../lib/release.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
 const [BEFORE_WIDE_GRANTS, WITH_WIDE_GRANTS] = ['0d308695', '6036d3ea'], LAST_WITH_GRANT = 700;
 const RIGHTS = { 'Only Adds': 'insert', appender: 'insert, select', by_hand: 'delete, insert, select, update' };
-const skip = skipWithout(BEFORE_WIDE_GRANTS, 'the test of rights on tables');
+const skip = skipUnlessBuilt(BEFORE_WIDE_GRANTS, 'the test of rights on tables');
+const skipWidened = skip || skipUnlessBuilt(WITH_WIDE_GRANTS, 'the test of wide grants');
 const dir = scratchDirectory();
 let server;
 
@@ -60,7 +61,7 @@ it('an upgrade copies each right by itself to new tables and sequences', { skip 
     assert.deepEqual(await findings('direct'), []);
 });
 
-it('doctor names the roles that 0.8.0 has given too much, and its statements take that back', { skip }, async () => {
+it('doctor names the roles that 0.8.0 has given too much, and its statements take that back', { skip: skipWidened }, async () => {
     await migrateTo(WITH_WIDE_GRANTS, 'widened');
     assert.equal((await queenctl(url('widened'), ['migrate'])).code, 0);
     const found = await findings('widened');

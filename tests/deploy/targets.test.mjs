@@ -8,6 +8,7 @@ import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
+import { RELEASES, RUNNING_RELEASES } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
 import { QUICK_FILES } from '../pool/quick.mjs';
 import { SUITES } from '../pool/suites.mjs';
@@ -48,11 +49,29 @@ describe('the selection of tests', () => {
         assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
     });
 
-    it('leaves only the Rust library, the generated clients and schemathesis out of the short test-extended', (t) => {
+    it('leaves only the slowest tests with third-party clients and frameworks out of the short test-extended', (t) => {
         process.env.QUEEN_TEST_SHORT = '1';
         t.after(() => delete process.env.QUEEN_TEST_SHORT);
         const short = SUITES['test-extended']('').map(({ name }) => name);
-        assert.deepEqual(missing(extended, short), ['generated', 'openapi', 'rust'].map((name) => `tests/clients/${name}.test.mjs`));
+        assert.deepEqual(missing(extended, short).map((name) => name.replace(/^tests\/clients\/|\.test\.mjs$/g, '')).sort(),
+            ['applications', 'generated', 'library_monitoring', 'node_frameworks', 'openapi', 'python', 'python_package', 'rust', 'sqs_frameworks']);
+    });
+
+    it('builds every release, but in the short form only the oldest, the oldest that may keep running and the latest', () => {
+        const script = "console.log((await import('./tests/lib/release.mjs')).BUILT_RELEASES.join(' '))";
+        const built = (env) => spawnSync(process.execPath, ['--input-type=module', '-e', script], { env, encoding: 'utf8' }).stdout.trim().split(' ');
+        assert.deepEqual(built({}), RELEASES);
+        assert.deepEqual(built({ QUEEN_TEST_SHORT: '1', QUEEN_TEST_SOAK: '1' }), RELEASES);
+        assert.deepEqual(built({ QUEEN_TEST_SHORT: '1' }), [...new Set([RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)])]);
+    });
+
+    it('has no test that builds a release of its own choice without skipUnlessBuilt()', () => {
+        const choosesOne = new RegExp(`'(${RELEASES.join('|')})'`);
+        const files = ['e2e', 'deploy'].flatMap((folder) => filesIn(`tests/${folder}`, '.test.mjs'));
+        assert.deepEqual(files.filter((file) => {
+            const text = fs.readFileSync(file, 'utf8');
+            return /(import|build)Release\(/.test(text) && choosesOne.test(text) && !text.includes('skipUnlessBuilt(');
+        }), []);
     });
 
     it('gives the other versions of PostgreSQL only SQL tests of bodies, plans and row counts', () => {

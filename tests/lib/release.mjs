@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { checkout, run } from './instance.mjs';
+import { SOAK } from './soak.mjs';
 
 /* Oldest first. */
 export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c'];
@@ -11,6 +12,8 @@ export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d'
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('0d308695'));
 /* Its upgrade is tested under load. */
 export const ROLLING_RELEASE = RELEASES.at(-1);
+/* Those that tests may build. SHORT=1 leaves out the others, which take minutes to build. */
+export const BUILT_RELEASES = process.env.QUEEN_TEST_SHORT && !SOAK ? [...new Set([RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)])] : RELEASES;
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
 export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker)\.test\.mjs$|\/upgrade_data\//;
@@ -32,6 +35,9 @@ export function skipWithout(commit, what) {
     if (process.env.QUEEN_TEST_SKIPPED) fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: ${reason}\n`);
     return reason;
 }
+
+/* As skipWithout(), for a test that builds the release. */
+export const skipUnlessBuilt = (commit, what) => (BUILT_RELEASES.includes(commit) ? skipWithout(commit, what) : `SHORT=1 does not build ${commit}`);
 
 export const instanceModule = (tree) => ['tests/lib/instance.mjs', 'tests/e2e/lib/instance.mjs'].map((file) => path.join(tree, file)).find(fs.existsSync);
 

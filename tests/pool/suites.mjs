@@ -12,7 +12,8 @@ import { testFileJob } from './test_files.mjs';
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
 /** SHORT=1 leaves these out, to keep CI under an hour. */
-const SLOWEST_CLIENTS = /\/(generated|openapi|rust)\.test\.mjs$/;
+const SLOWEST_CLIENTS = ['applications', 'generated', 'library_monitoring', 'node_frameworks', 'openapi', 'python', 'python_package', 'rust', 'sqs_frameworks']
+    .map((name) => `tests/clients/${name}.test.mjs`);
 /** What compiles depends on the version of PostgreSQL, as plans do. */
 const COMPILES_BODIES = 'tests/sql/00_bodies.sql';
 const SQL_RUNNER = 'tests/sql/run.sh';
@@ -87,7 +88,7 @@ export function fileJobs(file) {
 
 /** @type {() => Job[]} */
 function clientJobs() {
-    const files = testsIn('tests/clients').filter((file) => !process.env.QUEEN_TEST_SHORT || !SLOWEST_CLIENTS.test(file));
+    const files = testsIn('tests/clients').filter((file) => !process.env.QUEEN_TEST_SHORT || !SLOWEST_CLIENTS.includes(file));
     return nodeJobs(files, 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES }));
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the SQL tests and the guards on loads on each version, and then backups and restores between the oldest and the newest.
-# Every part runs, whatever fails.
+# SHORT=1 leaves out the backups. Every part runs, whatever fails.
 set -euo pipefail
 VERSIONS=(14 17 18)
 suites=(test-sql bench-guards)
@@ -14,10 +14,12 @@ for version in "${VERSIONS[@]}"; do
         tests/pool/contained.sh node tests/pool/run.mjs tests/versions/chosen.test.mjs "${suites[@]}" || failed+=("PostgreSQL $version")
 done
 
-QUEEN_TEST_OLDER_POSTGRES=$(tests/versions/install.sh "${VERSIONS[0]}")
-QUEEN_TEST_NEWER_POSTGRES=${QUEEN_TEST_NEWER_POSTGRES:-$(tests/versions/install.sh "${VERSIONS[-1]}")}
-export QUEEN_TEST_OLDER_POSTGRES QUEEN_TEST_NEWER_POSTGRES
-node tests/pool/run.mjs tests/versions/backup.test.mjs || failed+=(backups)
+if [ -z "${QUEEN_TEST_SHORT:-}" ]; then
+    QUEEN_TEST_OLDER_POSTGRES=$(tests/versions/install.sh "${VERSIONS[0]}")
+    QUEEN_TEST_NEWER_POSTGRES=${QUEEN_TEST_NEWER_POSTGRES:-$(tests/versions/install.sh "${VERSIONS[-1]}")}
+    export QUEEN_TEST_OLDER_POSTGRES QUEEN_TEST_NEWER_POSTGRES
+    node tests/pool/run.mjs tests/versions/backup.test.mjs || failed+=(backups)
+fi
 
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'FAILED: %s\n' "${failed[@]}"

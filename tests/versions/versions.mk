@@ -1,4 +1,4 @@
-# What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of plans and row counts, and the backups.
+# What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of bodies, plans and row counts.
 .PHONY: test-postgres-versions
 test-postgres-versions: deps
 	@$(if $(SHORT),,deploy/install-dependencies.sh clients)

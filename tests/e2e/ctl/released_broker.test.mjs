@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { jobIds } from '../../lib/jobs.mjs';
 import { Queen, unique } from '../../lib/queen.mjs';
-import { buildRelease, skipWithout } from '../../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 import { crash, finish } from './program.mjs';
 import { startHandler } from './worker.mjs';
 
@@ -14,7 +14,7 @@ const WITHOUT_NEXT = '3588317c';
 const WITHOUT_JOB_LIST = '535af11d';
 const G = { consumerGroup: 'g', subscriptionMode: 'all', batch: 2 };
 
-describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of queenctl with a released broker') }, () => {
+describe(`queenctl with a broker of ${RELEASE}`, { skip: skipUnlessBuilt(RELEASE, 'the test of queenctl with a released broker') }, () => {
     const c = {}, queue = unique();
     const ctl = (args, options) => finish(c, args, options);
     let batch;
@@ -67,7 +67,7 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipWithout(RELEASE, 't
     });
 });
 
-it('queenctl work pops separately from a broker that ignores next', { skip: skipWithout(WITHOUT_NEXT, 'the test of queenctl work with a released broker') }, async (t) => {
+it('queenctl work pops separately from a broker that ignores next', { skip: skipUnlessBuilt(WITHOUT_NEXT, 'the test of queenctl work with a released broker') }, async (t) => {
     const release = await import(`${await buildRelease(WITHOUT_NEXT)}/tests/lib/instance.mjs`);
     const instance = await release.startInstance(ON_ITS_OWN_SCHEMA), queen = new Queen(instance), ids = jobIds(40), handler = await startHandler(t);
     t.after(() => {
@@ -80,7 +80,7 @@ it('queenctl work pops separately from a broker that ignores next', { skip: skip
     assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
 });
 
-it('queenctl work keeps its jobs with a broker whose renewals list none, and that ignores batchRetries', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl work with a released broker') }, async (t) => {
+it('queenctl work keeps its jobs with a broker whose renewals list none, and that ignores batchRetries', { skip: skipUnlessBuilt(WITHOUT_JOB_LIST, 'the test of queenctl work with a released broker') }, async (t) => {
     const release = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
     const instance = await release.startInstance(ON_ITS_OWN_SCHEMA), queen = new Queen(instance), ids = jobIds(40);
     const handler = await startHandler(t, ({ id }, response) => setTimeout(() => response.end(), id === 'j2' ? 4000 : 0)); // beyond a renewal
@@ -94,7 +94,7 @@ it('queenctl work keeps its jobs with a broker whose renewals list none, and tha
     assert.deepEqual(handler.calls.map(({ id }) => id).sort(), ids.sort());
 });
 
-it('queenctl apply changes nothing on a broker without its route', { skip: skipWithout(WITHOUT_JOB_LIST, 'the test of queenctl apply with a released broker') }, async (t) => {
+it('queenctl apply changes nothing on a broker without its route', { skip: skipUnlessBuilt(WITHOUT_JOB_LIST, 'the test of queenctl apply with a released broker') }, async (t) => {
     const { startInstance } = await import(`${await buildRelease(WITHOUT_JOB_LIST)}/tests/lib/instance.mjs`);
     const c = { instance: await startInstance(ON_ITS_OWN_SCHEMA) };
     t.after(() => c.instance.stop());

@@ -4,7 +4,7 @@ import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
-import { importRelease, skipWithout } from '../../lib/release.mjs';
+import { importRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 import { routeOf, startRelay } from '../docs/relay.mjs';
 import { finish } from './program.mjs';
 import { startHandler, startWorker } from './worker.mjs';
@@ -12,7 +12,7 @@ import { startHandler, startWorker } from './worker.mjs';
 const RELEASE = 'b02cbabf';
 const WITH_LISTS = '0d308695';
 
-describe(`queenctl work with a host of ${RELEASE}`, { concurrency: 4, skip: skipWithout(RELEASE, 'the test of the runner with an older host') }, () => {
+describe(`queenctl work with a host of ${RELEASE}`, { concurrency: 4, skip: skipUnlessBuilt(RELEASE, 'the test of the runner with an older host') }, () => {
     const c = {};
     /** @type {{url: string, stop: () => Promise<unknown>}} */
     let old;

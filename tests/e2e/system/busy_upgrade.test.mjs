@@ -6,7 +6,7 @@ import { run, signal } from '../../lib/instance.mjs';
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { until } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
-import { buildRelease, skipWithout } from '../../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '6ce9280';
 // A try is so brief that a session for each look could miss them all.
@@ -15,7 +15,7 @@ const AWAIT_NEXT_TRY = `set statement_timeout = '120s'; do $$ begin
         perform pg_sleep(0.05); -- the pace of the looks
     end loop; end $$`;
 
-describe(`a busy database of ${RELEASE}`, { skip: skipWithout(RELEASE, 'the test of a busy upgrade'), concurrency: true }, () => {
+describe(`a busy database of ${RELEASE}`, { skip: skipUnlessBuilt(RELEASE, 'the test of a busy upgrade'), concurrency: true }, () => {
     let server;
     const url = (user, database) => databaseUrl([server], { user, database });
 

@@ -4,10 +4,10 @@ import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
-import { importRelease, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '0d308695';
-const skip = RUNNING_RELEASES.includes(RELEASE) ? skipWithout(RELEASE, 'the test of flows during an upgrade') : 'its hosts no longer run on this schema';
+const skip = RUNNING_RELEASES.includes(RELEASE) ? skipUnlessBuilt(RELEASE, 'the test of flows during an upgrade') : 'its hosts no longer run on this schema';
 
 describe('a host of 0.7.0', { skip }, () => {
     let current, old;

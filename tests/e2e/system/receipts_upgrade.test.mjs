@@ -5,11 +5,11 @@ import { consumerOf, deadLetters, replayRequests } from '../../lib/dead_jobs.mjs
 import { startInstance } from '../../lib/instance.mjs';
 import { jobQueue, jobRoutes } from '../../lib/jobs.mjs';
 import { Queen } from '../../lib/queen.mjs';
-import { importRelease, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '0395f1c3';
 const skip = RUNNING_RELEASES.includes(RELEASE)
-    ? skipWithout(RELEASE, 'the test of receipts during an upgrade')
+    ? skipUnlessBuilt(RELEASE, 'the test of receipts during an upgrade')
     : 'its hosts no longer run on this schema';
 
 describe('a host of 0.9.0', { skip }, () => {

@@ -4,12 +4,12 @@ import { after, before, describe, it } from 'node:test';
 import { checkout, Instance, run } from '../../lib/instance.mjs';
 import { Queen } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const [RELEASE, SUCCESSOR] = RELEASES.slice(-RUNNING_RELEASES.length - 1);
 const REFUSAL = /hosts of a release before [\d.]+ are connected.*Nothing was changed.*stop Queen and start it again/;
 
-describe(`a host of ${RELEASE} beside one of ${SUCCESSOR}`, { skip: skipWithout(RELEASE, 'the test of a refused upgrade') }, () => {
+describe(`a host of ${RELEASE} beside one of ${SUCCESSOR}`, { skip: skipUnlessBuilt(RELEASE, 'the test of a refused upgrade') }, () => {
     let old, previous;
     const url = (user = 'queen') => `host=${previous.runDir}/postgres user=${user} dbname=queen`;
     const start = async (commit, env) => (await importRelease(commit)).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '', ...env } });

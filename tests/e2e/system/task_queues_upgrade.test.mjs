@@ -5,11 +5,11 @@ import { describe, it } from 'node:test';
 import { Jobs } from '../../../app/clients/node/index.mjs';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { until, useQueen } from '../../lib/queen.mjs';
-import { importRelease, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '0395f1c3';
 const skip = RUNNING_RELEASES.includes(RELEASE)
-    ? skipWithout(RELEASE, "the test of a task's queue during an upgrade")
+    ? skipUnlessBuilt(RELEASE, "the test of a task's queue during an upgrade")
     : 'its hosts no longer run on this schema';
 
 describe('a host of 0.9.0', { skip }, () => {

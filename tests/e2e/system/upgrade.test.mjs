@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { Instance, run } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, RUNNING_RELEASES, skipWithout } from '../../lib/release.mjs';
+import { importRelease, RELEASES, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 import { assertKept, get, IDS, items, lock, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, succeeded, useClient, WAIT } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
@@ -65,7 +65,7 @@ async function functionsOfNewDatabase() {
 let newFunctions; // the same for every release
 
 for (const commit of RELEASES) {
-    describe(`an upgrade from ${commit} keeps`, { skip: skipWithout(commit, 'the upgrade test') }, () => {
+    describe(`an upgrade from ${commit} keeps`, { skip: skipUnlessBuilt(commit, 'the upgrade test') }, () => {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));

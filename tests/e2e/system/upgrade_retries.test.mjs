@@ -9,7 +9,7 @@ import { conversionIsDue, countLeftovers, damageRetries, dropPartition, groupId,
 import { databaseUrl, startPostgres } from '../../lib/postgres.mjs';
 import { Batch, Queen, until } from '../../lib/queen.mjs';
 import { startQueenctl } from '../../lib/queenctl.mjs';
-import { importRelease, skipWithout } from '../../lib/release.mjs';
+import { importRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const SETTINGS = { QUEEN_ACK_REGISTRY_MB: '8', QUEEN_TENANCY_HEADER: 'true', QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
 const TENANT = { headers: { 'X-Queen-Tenant': '11111111-1111-4111-8111-111111111111' } };
@@ -210,7 +210,7 @@ async function assertNothingFor(host, groups) {
     for (const queue of served) for (const group of groups) await host.nothing(queue, group);
 }
 
-const skip = skipWithout('6ce9280', 'the upgrade test of retries');
+const skip = skipUnlessBuilt('6ce9280', 'the upgrade test of retries');
 const checks = {};
 let server, env, load;
 

@@ -4,12 +4,12 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { Instance } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
-import { buildRelease, skipWithout } from '../../lib/release.mjs';
+import { buildRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '6ce9280';
 const PARTITIONS = 700;
 
-it(`an upgrade from ${RELEASE} finishes seedings and deletions`, { skip: skipWithout(RELEASE, 'the upgrade during a seeding'), timeout: 600000 }, async (t) => {
+it(`an upgrade from ${RELEASE} finishes seedings and deletions`, { skip: skipUnlessBuilt(RELEASE, 'the upgrade during a seeding'), timeout: 600000 }, async (t) => {
     const release = await import(path.join(await buildRelease(RELEASE), 'tests/lib/instance.mjs'));
     const queen = new Queen(await release.startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '' } }));
     t.after(() => {
