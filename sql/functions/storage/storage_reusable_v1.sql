@@ -27,13 +27,11 @@ begin
         if current_setting('is_superuser') = 'off' then
             return 0;
         elsif to_regproc(v_function) is null then
-            create function pg_temp.pg_freespace(
-                    regclass, bigint) returns smallint as '$libdir/pg_freespacemap',
-                'pg_freespace' language c strict;
+            create function pg_temp.pg_freespace(regclass, bigint) returns smallint
+            as '$libdir/pg_freespacemap', 'pg_freespace' language c strict;
         end if;
     end if;
-    execute format(
-            $sql$
+    execute format($sql$
         select coalesce(sum(%s(r.oid, page) / 2000 * 2000 * s.stride), 0)
         from pg_class c, unnest(array[c.oid, c.reltoastrelid]) as r (oid),
              lateral (
@@ -41,8 +39,7 @@ begin
              ) as n (pages),
              lateral (select n.pages / 20000 + 1) as s (stride),
              generate_series(0, n.pages - 1, s.stride) as page
-        where c.oid = 'queen.log_segments'::regclass$sql$,
-            v_function) into v_bytes;
+        where c.oid = 'queen.log_segments'::regclass$sql$, v_function) into v_bytes;
     return v_bytes;
 exception when insufficient_privilege or undefined_file then
     return 0;
