@@ -558,7 +558,8 @@ create index log_work_partition on log_work (partition_id);
 create index log_work_position on log_work ("position") where "position" > 0;
 create index log_work_shelf on log_work (group_id, shelved_until, "position") where group_id > 0 and shelved_until <= 'infinity';
 
--- One row for each recent change, other than a push, that may have made messages ready (log_recent_changes_v1).
+-- One row for each recent change, other than a push, that may have made messages ready (log_recent_changes_v1):
+-- a write to a queue's row, a seek or removal of a group, a stopping worker's heartbeat, or a call of log_work_add_v1.
 create table queen.log_wakeups (
     queue_id uuid not null,              -- or the first 16 bytes of the key of a worker that stops
     group_id bigint not null default 0,  -- log_groups.id; 0 or a removed group = all groups; -1 = that worker

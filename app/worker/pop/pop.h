@@ -113,7 +113,7 @@ struct pop_wait {
     struct loop_timer timer;
     struct waiter stop_waiter; /* for the request's stop_key */
     uint64_t deadline_ms;      /* when the client is answered */
-    uint64_t claim_until_ms;   /* no claim starts later, as the client may be gone by its end */
+    uint64_t claim_until_ms;   /* only a poll's first claim starts later */
     bool has_checked;          /* the call has had a claim, or an answer of the ready board */
     /* For a pop without wait: when a claim first found cursors being made, and first found rows
      * locked; 0 = never. */

@@ -39,7 +39,7 @@ struct pop_params {
     bool of_ack;       /* the answer to an ack waits for it: pop_next.h */
     bool auto_ack, autopilot;
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
-    bool of_sqs;     /* its lease ids show that: lease_is_of_sqs_v1 */
+    bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
     const char *from_error;  /* if set, the pop fails with it unless its groups are registered */
@@ -57,7 +57,7 @@ struct pop_delivery {
 struct pop_message {
     const struct pop_delivery *delivery;
     bool first;        /* of its claim. A pop of several queues may give up a claim for another. */
-    bool new_delivery; /* it may differ from that of the message before */
+    bool new_delivery; /* `delivery` may differ from the previous message's */
     struct uuid id, partition_id;
     struct slice transaction_id;
     const struct payload *payload; /* its content is JSON, decrypted */

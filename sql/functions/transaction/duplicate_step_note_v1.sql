@@ -30,7 +30,7 @@ begin
         into v_job
         from queen.log_catalog_v1(c_partition_id) as partition,
              queen.job_row_v1(
-                 queen.log_group_id_v1(partition .queue_id, p_group),
+                 queen.log_group_id_v1(partition.queue_id, p_group),
                  c_partition_id, queen.job_offset_v1(p_id)) as job;
     end if;
     if v_job.leased_at is not null and (p_leases = '{}' or v_job.worker_id = any (p_leases)) then

@@ -1,7 +1,6 @@
 /* The attempt's own rules. Nothing here sends a statement or changes the call's state. */
 #include "worker/pop/claim/pop_attempt.h"
 
-#include "worker/pop/deliver/pop_encrypted.h"
 #include "worker/pop/wait/pop_set.h"
 #include "worker/wait/wake.h"
 
@@ -24,7 +23,7 @@ void pop_attempt_reset(struct pop_call *call)
         .count = request->kind == POP_OF_LABELS ? 0 : request->count,
         .target = request->entries[0],
         .recheck.after_ms = -1,
-        .commits_late = pop_encrypted_commits_late(call),
+        .commits_late = call->attempt.commits_late, /* once set, it holds for later attempts */
     };
     if (request->uses_board)
         pop_attempt_update_entries(call);
@@ -113,7 +112,8 @@ void pop_attempt_note_empty(struct pop_call *call, struct board_key key, int64_t
     /* Work is pending, probably under a lease. Acks must free its partition for this call. */
     if (!blocked && !pop_call_can_follow_ack(call))
         board_want(call->w->shm, key);
-    /* A blocked entry lets the whole wait set sleep for longer, which this entry must not do. */
+    /* If any queue is blocked, the wait set may sleep for a minute. That must not delay this one.
+     */
     if (!blocked && after_ms > fallback_ms)
         after_ms = fallback_ms;
     if (recheck->after_ms < 0 || after_ms < recheck->after_ms)

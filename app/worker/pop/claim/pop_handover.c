@@ -25,7 +25,7 @@ struct pop_handover {
 };
 
 /* Attaches the set's first parked call, with the queue as its target. NULL: it does not qualify.
- * With autoAck it never does, because a lost result would lose the message. */
+ * A claim that commits at once does not, because a lost result would lose the message. */
 static struct pop_call *handover_attach(struct pop_set *set, struct slice queue,
                                         struct board_key key)
 {

@@ -7,14 +7,15 @@
 #include "worker/pop/wait/pop_wake.h"
 
 enum {
-    PLAN_PLENTY = 4, /* a call takes several partitions if so many times more are ready */
+    PLAN_PLENTY = 4, /* a pop of N partitions uses the board if so many times N are ready */
     PLAN_IDLE_READS = 4,
     PLAN_IDLE_TRUST_MAX_MS = 60000,
 };
 
 /* How long the board's knowledge of an idle queue holds, if the call has so many queues. A host
  * then rereads about PLAN_IDLE_READS of them in a fallback interval, and each at least once a
- * minute. That is safe because the keeper announces every change meanwhile. */
+ * minute. That is safe because the keeper announces every change meanwhile. A queue stays idle
+ * through a push, and through the claim of a job, which brings its own refresh within a second. */
 static uint32_t plan_idle_trust_ms(const struct worker *w, size_t queues)
 {
     uint64_t ms = (uint64_t)w->settings.fallback_poll_ms * queues / PLAN_IDLE_READS;

@@ -12,9 +12,12 @@
  *   anything else                               lets SQL search the queues that have work or
  *                                                 are not known
  *
- * SQL also searches for a group's first pop, most pops of several partitions, jobs, a conflating
- * group, and a group at its limit. A queue that only SQL can search, such as a paused one, is left
- * out while the board remembers that its last search was empty (shm/board_closed.c). */
+ * SQL also searches for a group's first pop, a pop by partition, most pops of several partitions,
+ * jobs, a conflating group, a group at its limit, and a paused or delayed queue. So it does for a
+ * list, labels or autopilot without wait, and for autopilot under a backlog.
+ *
+ * A pop of several queues leaves out one that only SQL can search, while the board remembers that
+ * its last search was empty (shm/board_closed.c). */
 #ifndef WORKER_POP_PLAN_H
 #define WORKER_POP_PLAN_H
 

@@ -123,7 +123,7 @@ static void refresh_done(struct pg_job *job, const struct pg_outcome *outcome)
     for (int row = 0; (request = after) != NULL; row++) {
         if (outcome->status == PG_DONE)
             refresh_enter_row(sent, request, outcome->result, row);
-        else if (outcome->status == PG_REFUSED) /* pops search, and do not each repeat this */
+        else if (outcome->status == PG_REFUSED) /* pops search instead of repeating it */
             refresh_close(engine->w, request->key, sent->asked_us, request->from);
         after = TAILQ_NEXT(request, link);
         engine->refresh->answered++;

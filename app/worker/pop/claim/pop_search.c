@@ -42,7 +42,7 @@ static void search_note_empty(const struct pop_search *search, struct pop_call *
         pop_refresh_close(call->w, key, search->asked_us);
     if (call->attempt.has_job_partition)
         pop_board_note_jobs(call, r, row, search->asked_us);
-    else if (pop_attempt_uses_board(call)) /* stale partitions must not pass for a backlog */
+    else if (pop_attempt_uses_board(call)) /* the board's ready partitions were empty too */
         board_missed_all(shm, key, search->asked_us);
     if (call->request->kind != POP_OF_PARTITION && (row < 0 || !pg_get_bool(r, row, POP_HELD)))
         board_searched(shm, key, &found);
@@ -152,7 +152,7 @@ static void search_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct pop_search *search = TABLE_OWNER(job, struct pop_search, job);
     struct pop_call *first = search->calls[0];
     bool refused = outcome->status == PG_REFUSED;
-    /* That is no call's fault, and they must not wait for the server's return. */
+    /* Class 57P means that the server is stopping, so repeating each call alone would not help. */
     bool server_stops = refused && memcmp(outcome->sqlstate, "57P", 3) == 0;
     if (outcome->status == PG_DONE) {
         WORKER_COUNT(first->w, pop_commits, 1);

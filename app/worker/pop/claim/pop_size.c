@@ -6,8 +6,8 @@
 #include "worker/pop/deliver/pop_rows.h"
 
 enum {
-    SIZE_STATEMENT = 16 << 20, /* of all answers of a statement, except in the large line */
-    SIZE_CROWD = 256 << 20,    /* shared by the calls of the large line */
+    SIZE_STATEMENT = 16 << 20,   /* of all answers of a statement, except in the large line */
+    SIZE_LARGE_LINE = 256 << 20, /* shared by the calls of the large line */
     ROOM_RECHECK_MS = 10,
 };
 
@@ -19,7 +19,7 @@ int32_t pop_size_most(const struct worker *w, size_t calls)
 
 int32_t pop_size_cut(const struct pop_engine *engine)
 {
-    size_t share = SIZE_CROWD / (pop_line_of(engine, POP_LINE_LARGE)->calls + 1);
+    size_t share = SIZE_LARGE_LINE / (pop_line_of(engine, POP_LINE_LARGE)->calls + 1);
     return share > ANSWER_LARGE_BYTES ? (int32_t)share : ANSWER_LARGE_BYTES;
 }
 

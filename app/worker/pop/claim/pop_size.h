@@ -13,8 +13,8 @@
 /* The bytes that each claim of a statement with so many calls may bring. */
 int32_t pop_size_most(const struct worker *w, size_t calls);
 
-/* The bytes after which a claim of the large line ends. A crowd gets shorter answers, so that all
- * of it is served soon. */
+/* The bytes after which a claim of the large line ends. The more calls wait, the lower it is, so
+ * that all are served soon. */
 int32_t pop_size_cut(const struct pop_engine *engine);
 
 /* Whether the call may join a statement that has so many. *largest starts at 0 for a statement. */

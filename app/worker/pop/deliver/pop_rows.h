@@ -1,5 +1,6 @@
-/* The result rows of all claim statements. A row is a run of messages in one segment. A call that
- * got nothing has one row without a partition, which says when to try again. */
+/* The result rows of all claim statements. A row is a run of messages in one segment. A search
+ * that got nothing has one row without a partition, which says when to try again. A claim of named
+ * partitions has no row then. */
 #ifndef WORKER_POP_ROWS_H
 #define WORKER_POP_ROWS_H
 

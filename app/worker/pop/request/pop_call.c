@@ -17,10 +17,10 @@
  *   QUEUED       In a line (claim/pop_line.h), until a database connection is free.
  *   CLAIMING     A statement in PostgreSQL is claiming for it.
  *   PARKED       A long poll that has found nothing, in its wait set (wait/pop_set.h).
- *   BACKING_OFF  A pop without wait that found rows locked or cursors being made. Its timer repeats
- *                the search after a few milliseconds.
+ *   BACKING_OFF  A pop without wait that found its rows locked, or found SQL still creating a new
+ *                group's cursors. Its timer queues it again after a few milliseconds.
  *   RELEASING    It has leased what it cannot deliver. A statement hands that back, or files it as
- *                a dead letter, before the call goes on.
+ *                a dead letter, before the call is queued again or answered.
  *   AWAITING_ACK A new pop of one message, while acks of its group are being committed.
  *
  * Events
@@ -30,7 +30,7 @@
  *   turn       The call is first in its line, and a connection is free. Most calls now ask the
  *              ready board, a cache in shared memory. If that names a partition, the call claims
  *              it. If it knows of no work, a long poll parks. Otherwise the call queues for a
- *              search by SQL. A claim reaches PostgreSQL only here, or by the next event.
+ *              search by SQL. A claim reaches PostgreSQL only here, or through `attached`.
  *   attached   A push or an ack of this worker tries to lease to the call in its own statement.
  *   claimed    The statement has ended. Messages go to the client (deliver/pop_deliver.h). With
  *              none, a long poll parks, and another pop is answered empty. A claim that decided
@@ -46,7 +46,8 @@
  *   left       The client has closed its connection, and the call is freed. But while a statement
  *              runs for it, the call lives on without a client, and hands back the leases that it
  *              gets (deliver/pop_return.h). A lease that was delivered, or whose worker has died,
- *              ends by an ack or by expiring in PostgreSQL.
+ *              ends by an ack or by expiring in PostgreSQL. With autoAck there is no lease, so the
+ *              claimed messages are lost.
  *
  * The sections below go from the smallest transitions to the events that use them. */
 #include "worker/pop/request/pop_call.h"
@@ -72,12 +73,12 @@
 
 enum {
     POP_NO_CONNECTION_MS = 5000, /* the deadline of a pop without wait */
-    POP_MARGIN_MS = 250,         /* no claim starts so close to the deadline */
+    POP_MARGIN_MS = 250,         /* only a poll's first claim starts so close to the deadline */
     POP_GRACE_MS = 2000,         /* a claim may end so long after it; clients allow five seconds */
     POP_SOON_MS = 20,            /* a retry time up to this is worth backing off for */
-    POP_SEEDING_MS = 2000,       /* a pop backs off for so long while cursors are being made */
+    POP_SEEDING_MS = 2000,       /* a pop backs off for so long while SQL creates its cursors */
     POP_LOCKED_MS = 250,         /* and for so long while others have locked its rows */
-    POP_MISSES_MAX = 3,          /* of the ready board in one attempt; then SQL searches */
+    POP_MISSES_MAX = 3,          /* SQL searches after so many empty claims of named partitions */
 };
 
 enum place { AT_BACK, AT_FRONT };
@@ -184,8 +185,9 @@ static void call_end_empty(struct pop_call *call)
 
 /* An attempt has found nothing */
 
-/* A pop without wait must not answer "empty" only because cursors were being made (a retry time of
- * 0) or rows were locked. It backs off, for pauses that double. Returns whether it does. */
+/* A pop without wait must not answer "empty" only because SQL was still creating a new group's
+ * cursors (a retry time of 0), or because rows were locked. It backs off, for pauses that double.
+ * Returns whether it does. */
 static bool call_back_off(struct pop_call *call, int64_t retry_after_ms)
 {
     uint64_t now = loop_now_ms(call->w->loop);
@@ -215,8 +217,9 @@ static void call_found_nothing(struct pop_call *call, int64_t retry_after_ms,
     if (retry_after_ms == 0)
         retry_after_ms = POP_SOON_MS;
     int64_t fallback_ms = w->settings.fallback_poll_ms;
+    /* No wake-up announces that a queue which could not be decrypted may be tried again. */
     if (call->attempt.skips_serial > 0 && (retry_after_ms < 0 || retry_after_ms > fallback_ms))
-        retry_after_ms = fallback_ms; /* the end of a skip sends no wake-up */
+        retry_after_ms = fallback_ms;
 
     bool parks = call->client != NULL && call->request->wait && !w->stopping &&
                  !maintenance_is_on(w->shm, MAINTENANCE_POP) &&
@@ -235,7 +238,7 @@ static void call_found_nothing(struct pop_call *call, int64_t retry_after_ms,
 static void call_failed(struct pop_call *call)
 {
     if (call->request->wait) {
-        pop_call_change_lease(call);
+        pop_call_change_lease(call); /* the failed claim may have committed under the old id */
         call_found_nothing(call, call->w->settings.fallback_poll_ms, POP_NO_WORK);
         return;
     }
@@ -258,11 +261,12 @@ static void call_retry(struct pop_call *call, enum pop_step step)
         call_end_empty(call);
 }
 
+/* The ready board was wrong. The call asks it again, and in the end lets SQL search. */
 static void call_missed(struct pop_call *call)
 {
     if (call_reached(call, call->wait.claim_until_ms) && call->request->wait &&
         call->client != NULL && !call->w->stopping) {
-        call->wait.has_checked = false; /* so a poll with a short timeout still gets its search */
+        call->wait.has_checked = false; /* or on_turn() would park the poll as too late */
         call_queue(call, POP_SEARCH_ALL, AT_FRONT);
         return;
     }
@@ -270,7 +274,7 @@ static void call_missed(struct pop_call *call)
     call_retry(call, gives_up_board ? POP_SEARCH_ALL : pop_attempt_first_step(call));
 }
 
-/* The entries that the call has tried are empty. */
+/* The queues tried so far are empty. The call tries again if others may have work. */
 static void call_empty(struct pop_call *call)
 {
     const struct pop_recheck *recheck = &call->attempt.recheck;
@@ -286,7 +290,7 @@ static void call_too_large(struct pop_call *call, size_t answer_bytes)
     struct worker *w = call->w;
     const struct pop_request *request = call->request;
     call->attempt.answer_bytes = answer_bytes;
-    call->wait.has_checked = false; /* so a poll with a short timeout still gets its claim */
+    call->wait.has_checked = false; /* or on_turn() could park a poll as too late */
 
     /* The short deadline of a pop without wait is meant for an outage, which this is not. */
     uint64_t patient_ms = request->started_ms + (uint64_t)w->settings.request_timeout_ms;
@@ -304,8 +308,8 @@ static void call_too_large(struct pop_call *call, size_t answer_bytes)
         call_end_empty(call);
 }
 
-/* The call claims even if its list of queues is stale again by now. Otherwise a flood of new queues
- * would let no claim through. */
+/* SQL has found the queues of the call's namespace or task. The call claims even if that list is
+ * stale again by now, or a stream of new queues would starve it. */
 static void call_resolved(struct pop_call *call)
 {
     call_queue(call, pop_attempt_uses_board(call) ? POP_ASK_BOARD : POP_SEARCH_ALL, AT_FRONT);
@@ -319,7 +323,8 @@ static void call_resolved(struct pop_call *call)
 /* Ends RELEASING, after the only message of a claim has become a dead letter. */
 static void call_dead_letter_filed(struct pop_call *call)
 {
-    pop_call_change_lease(call); /* or a nack would count as a repeat of the filing */
+    /* It was filed under the old lease id, so a nack with that id would be taken for a repeat. */
+    pop_call_change_lease(call);
     call_retry(call, pop_attempt_search_step(call));
 }
 
@@ -341,7 +346,8 @@ static void call_deliver(struct pop_call *call, const PGresult *r, int first, in
     struct pop_result result = pop_result_make(call, POP_DELIVERED);
     struct pop_fault fault;
     ssize_t messages = pop_deliver(call, r, first, last, &result, &fault);
-    if (messages < 0) { /* a pop of several queues goes on without this one, and others fail */
+    if (messages < 0) {
+        /* A message cannot be decrypted. A pop of several queues skips its queue; others fail. */
         if (!pop_skips_add(call, fault.queue, fault.err.text))
             call->attempt.undecryptable =
                 arena_cstr(request_arena(call->client), slice_of(fault.err.text));
@@ -401,14 +407,15 @@ static bool on_turn(struct pop_call *call)
         call_queue(call, POP_ASK_BOARD, AT_BACK);
         return false;
     }
-    /* Its client may be gone before a claim ends, so another member of the set tries instead. */
+    /* A poll's deadline is too near for another claim, so it parks, and another member tries. */
     if (call->request->wait && call->wait.has_checked &&
         call_reached(call, call->wait.claim_until_ms)) {
         call_park(call, AT_FRONT);
         pop_wake_attempt_cancelled(call->wait.set);
         return false;
     }
-    if (step == POP_RESOLVE && !call->wait.set->labels_stale) { /* another member has done that */
+    if (step == POP_RESOLVE && !call->wait.set->labels_stale) {
+        /* Another member has resolved the labels meanwhile. */
         call_queue(call, pop_attempt_first_step(call), AT_FRONT);
         return false;
     }

@@ -13,7 +13,7 @@ void pop_lane_idle(void *worker);
  * has no database connection, this wakes all waiters (waiters.h) instead. */
 void pop_watch_keeper(struct worker *w);
 
-/* Gives an empty answer to every long poll that has no claim in flight. */
+/* Gives an empty answer to every long poll that is parked, or waits for a connection. */
 void pop_answer_parked(struct worker *w);
 
 #endif

@@ -175,8 +175,9 @@ static bool next_may_overtake(const struct pop_call *call, enum pop_next_acks ac
     return false;
 }
 
-/* A pop of several partitions or jobs could come back short. A partition that the acks release
- * would take its turn after those that are ready. */
+/* Whether the pop may start before the acks commit. It must not if it takes several partitions or
+ * jobs, because it could come back short. It may if another partition is ready, because one that
+ * the acks release would come after that anyway. */
 static bool next_may_overlap(const struct pop_call *call, enum pop_next_acks acks)
 {
     for (size_t i = 0; i < call->request->count; i++)
