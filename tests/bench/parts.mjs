@@ -1,4 +1,5 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
+import { autopilot } from './autopilot_cost.mjs';
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
 import { django } from './django.mjs';
@@ -32,6 +33,7 @@ const DETAILS = { queen: queenLoads, delay: delayedLoads, ...nextParts, standby,
 export const PARTS = {
   ...DETAILS,
   ...peers,
+  autopilot,
   django,
   children,
   endurance,
