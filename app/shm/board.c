@@ -6,9 +6,10 @@
 #include "log/job_id.h"
 
 enum {
-    BOARD_LIST_MOST = 4, /* pushes fill at most one part in four of a shard with one list */
-    BOARD_FEW = 1000,    /* ready partitions: with fewer, the next part of a queue is asked for */
-    BOARD_REST = 16,     /* a complete answer counts for so many times what it took PostgreSQL */
+    BOARD_LIST_MOST = 4,  /* pushes fill at most one part in four of a shard with one list */
+    BOARD_FEW = 1000,     /* ready partitions: with fewer, the next part of a queue is asked for */
+    BOARD_REST = 16,      /* a complete answer counts for so many times what it took PostgreSQL */
+    BOARD_BUSY_MOST = 32, /* leases that count as consumers */
 };
 
 #define MS       UINT64_C(1000)
@@ -108,6 +109,35 @@ static bool list_claims_uncounted_jobs(const struct board_visit *v, const struct
     return e != NULL && (e->last == BOARD_END || list->uncounted_push);
 }
 
+/* The consumers that work on a batch, as far as this host has seen. Another host may have acked a
+ * lease unnoticed, so only recent ones count, and only a few. */
+static uint32_t list_count_busy(const struct board_visit *v, const struct board_list *list,
+                                uint64_t trust, uint64_t now)
+{
+    uint32_t busy = 0;
+    uint64_t counted = BOARD_NEVER;
+    for (const struct board_entry *e = board_entry_at(v, list->queues[ENTRY_LEASED].last);
+         e != NULL && now - e->since < trust && busy < BOARD_BUSY_MOST;
+         e = board_entry_at(v, e->before)) {
+        busy += e->since != counted;
+        counted = e->since;
+    }
+    return busy;
+}
+
+/* Whether so few partitions are ready that a search would choose no more than the board gives. For
+ * a pop of one partition, that holds below two for each consumer (log_pop_autopilot_v1). */
+static bool list_has_few(const struct board_visit *v, const struct board_list *list, uint64_t trust,
+                         struct board_terms terms, uint64_t now)
+{
+    uint32_t ready = list->queues[ENTRY_READY].length;
+    if (terms.few == 0 || terms.all)
+        return ready <= terms.few;
+    uint32_t share = ready / 2;
+    return share < terms.few || (share < terms.few + BOARD_BUSY_MOST &&
+                                 share < terms.few + list_count_busy(v, list, trust, now));
+}
+
 static void list_take(const struct board_visit *v, struct board_list *list, struct board_head *head,
                       uint64_t trust, struct board_terms terms, struct board_turn *turn)
 {
@@ -134,7 +164,8 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
         e = board_entry_at(v, e->after);
     bool jobs = e != NULL && job_id_is(&e->partition);
     turn->known = list->looked != 0;
-    if (e != NULL && !jobs && terms.least == UINT32_MAX && ready->length > terms.few)
+    bool few = terms.least > 1 && list_has_few(v, list, trust, terms, now);
+    if (e != NULL && !jobs && terms.least == UINT32_MAX && !few)
         return; /* PostgreSQL could only add to a backlog, which this pop searches anyway */
     turn->ask = !sure && list_is_stale(list, trust, now);
     turn->ask |= terms.early && sure && list_is_ageing(list, counts, now);
@@ -143,7 +174,7 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
     if (!serves && terms.believes)
         list_believe(v, list, head, trust, terms, turn);
-    bool keeps_up = terms.few > 0 && ready->length <= (sure || !terms.all ? terms.few : 0);
+    bool keeps_up = terms.few > 0 && few && (sure || !terms.all || ready->length == 0);
     if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;
     if (e != NULL) {
@@ -306,6 +337,16 @@ void board_served(struct shm *shm, struct board_key key, const struct uuid *part
         board_list_stir(list);
     else if (list != NULL)
         list_served(&v, list, partition, lease_ms * MS, batch_end, more);
+    board_leave(&v);
+}
+
+void board_served_further(struct shm *shm, struct board_key key, const struct uuid *partition)
+{
+    struct board_visit v = board_enter(shm, key.queue);
+    struct board_list *list = board_list_find(&v, key);
+    struct board_entry *e = list == NULL ? NULL : board_entry_find(&v, list, partition);
+    if (e != NULL && e->state == ENTRY_LEASED && e->before != 0)
+        e->since = board_entry_at(&v, e->before)->since;
     board_leave(&v);
 }
 

@@ -46,13 +46,15 @@ struct board_turn {
 /* When a pop lets the board name its partitions. Otherwise it gets BOARD_CLOSED. */
 struct board_terms {
     uint32_t least; /* if so many are ready; 1 = always, UINT32_MAX = never */
-    uint32_t few;   /* or if at most so many are; 0 = no such exception */
-    uint32_t jobs;  /* how many jobs it takes; 0 = all */
-    bool all;       /* it takes several, so the board must be sure that it knows of those few */
-    bool peek;      /* the partition stays ready, and nothing follows the answer */
-    bool further;   /* for a pop that has a partition already, so a job partition is passed over */
-    bool believes;  /* a closed key is BOARD_EMPTY while its last empty search holds */
-    bool early;     /* PostgreSQL is asked anyway, so also if the last answer runs out soon */
+    /* Or if at most so many are, which is the number of its polls; 0 = no such exception. A pop of
+     * one partition also does while each consumer's share is less than two partitions. */
+    uint32_t few;
+    uint32_t jobs; /* how many jobs it takes; 0 = all */
+    bool all;      /* it takes several, so the board must be sure that it knows of those few */
+    bool peek;     /* the partition stays ready, and nothing follows the answer */
+    bool further;  /* for a pop that has a partition already, so a job partition is passed over */
+    bool believes; /* a closed key is BOARD_EMPTY while its last empty search holds */
+    bool early;    /* PostgreSQL is asked anyway, so also if the last answer runs out soon */
     /* Replaces a shorter trust_ms for a key without pending work, while the keeper watches for
      * pushes (board_watched()). */
     uint32_t idle_trust_ms;
@@ -93,6 +95,9 @@ void board_want(struct shm *shm, struct board_key key);
  * delivery. more: something is left behind it. */
 void board_served(struct shm *shm, struct board_key key, const struct uuid *partition,
                   uint64_t lease_ms, int64_t batch_end, bool more);
+/* Follows board_served() for each further partition of a lease, so that it counts as one consumer.
+ */
+void board_served_further(struct shm *shm, struct board_key key, const struct uuid *partition);
 /* What a claim has found in a job partition. */
 struct board_jobs_claim {
     struct uuid partition;

@@ -3,7 +3,7 @@
  *
  * A partition of a list is ready, or claimed (the claim is on its way), or leased, or not there at
  * all. The ready ones stand in the order in which they became claimable. Times are clock_mono_us(),
- * so that no two events share one. */
+ * so that no two events share one. Only the partitions of one lease do. */
 #ifndef SHM_BOARD_TABLES_H
 #define SHM_BOARD_TABLES_H
 

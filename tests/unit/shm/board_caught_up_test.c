@@ -47,6 +47,26 @@ static void test_a_backlog_is_left_to_autopilot(void **state)
     assert_int_equal(take_few(2, false), BOARD_TAKEN);
 }
 
+static void test_busy_consumers_count_once_and_while_their_leases_are_recent(void **state)
+{
+    (void)state;
+    struct uuid further = uuid_number(3);
+    open_list(A);
+    for (uint64_t partition = 1; partition <= 3; partition++)
+        served(A, partition, 0, false);
+    board_served_further(shm, A, &further);
+    for (uint64_t partition = 11; partition <= 16; partition++)
+        push(partition, 0);
+    assert_int_equal(take_few(1, false), BOARD_CLOSED); /* six for three consumers */
+    assert_int_equal(take(A), 11);
+    assert_int_equal(take_few(0, false), BOARD_CLOSED);
+    assert_int_equal(take_few(1, true), BOARD_CLOSED);
+    assert_int_equal(take_few(1, false), BOARD_TAKEN);
+    pass_ms(TRUST_MS);
+    assert_int_equal(take_few(3, false), BOARD_CLOSED);
+    assert_int_equal(take_few(4, false), BOARD_TAKEN);
+}
+
 static void test_autopilot_does_not_have_a_backlog_listed(void **state)
 {
     (void)state;
@@ -305,6 +325,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_backlog_is_left_to_autopilot),
+        TEST(busy_consumers_count_once_and_while_their_leases_are_recent),
         TEST(autopilot_does_not_have_a_backlog_listed),
         TEST(jobs_that_were_served_before_the_first_answer_go_second),
         TEST(stale_partitions_go_unless_they_were_pushed_to_since),
