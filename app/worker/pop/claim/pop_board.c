@@ -41,6 +41,8 @@ void pop_board_note_search(struct pop_call *call, const PGresult *r, int first, 
             continue;
         previous = id;
         pop_board_note_batch(call, r, row, pop_row_retry_ms(r, row) == 0);
+        if (row > first)
+            board_served_further(call->w->shm, row_key(call, r, row), &id);
     }
 }
 
