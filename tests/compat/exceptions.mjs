@@ -488,6 +488,14 @@ const SCRIPTED_DEFINITIONS = [{
     corrects: "A running worker undid a deploy script's definition, which is the same request as that of a package of 0.9.0 before its first heartbeat.",
 }];
 
+const FIRST_BATCHES = [
+    ['never overrides what is sent', '[ { + batch: 100, - batch: 120, partitions: 2, waitMs: 100 }, + 100 - 120 ]'],
+    ['is bounded: 64 partitions, 1000 messages', '[ { + batch: 100, - batch: 1000, partitions: 1, waitMs: 100 }, + 100 - 1000 ]'],
+].map(([test, error]) => ({
+    releases: [...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'pop/autopilot', test, error,
+    corrects: "A new group's first batch had up to 1,000 messages, so a slow handler lost its lease and handled them twice.",
+}));
+
 // A walk shows such a nack only by a later answer, so the error may be about any step.
 const SINCE_FLOWS = ['6036d3ea', '0395f1c3', '9f7c862c'];
 const UNHELD_NACKS = MODEL_SETTINGS.flatMap((settings) => [
@@ -526,4 +534,5 @@ const ENDLESS_CUTS = [
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
+    ...FIRST_BATCHES,
 ];

@@ -111,9 +111,11 @@ select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(a
 select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(auto_batch) from queen.log_pop_multi_v1('{auto}', '{null}', '{h}', '{70}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$),
           '(1,60,1,)', 'what is sent is not overridden: the batch');
 select is(pg_temp.rows($$select count(*), sum(take), min(auto_partitions), min(auto_batch) from queen.log_pop_multi_v1('{auto}', '{null}', '{i}', '{0}', '{2}', '{0}', '{w}', '{f}', '{all}', '{""}')$$),
-          '(2,120,,120)', 'the partitions');
+          '(2,100,,100)', 'the partitions');
 select is(pg_temp.rows($$select partition_id, auto_partitions, auto_batch from queen.log_pop_multi_v1('{empty}', '{null}', '{g}', '{0}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$), '(,1,100)', 'nothing there');
 select pg_temp.push('big', 'p', array(select 'm' || j from generate_series(1, 1500) j));
+select is(pg_temp.rows($$select sum(take), min(auto_batch) from queen.log_pop_multi_v1('{big}', '{null}', '{g}', '{0}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$), '(100,100)', 'the first batch');
+select count(*) from queen.log_ack_multi_v1(array[pg_temp.pid('big')], '{g}', '{99}', '{w}', '{100}');
 select is(pg_temp.rows($$select sum(take), min(auto_batch) from queen.log_pop_multi_v1('{big}', '{null}', '{g}', '{0}', '{0}', '{0}', '{w}', '{f}', '{all}', '{""}')$$), '(1000,1000)', 'bounded');
 
 -- Discovery

@@ -110,6 +110,9 @@ begin
                 offset 0
             ) as autopilot
             where not queen.lease_sizing_isolates_v1(autopilot.sizing)
+              and (autopilot.sizing is null
+                   or part.upto = locked.wanted
+                   or part.upto - locked.wanted < queen.paced_batch_v1(locked.sized))
             offset 0
         ) as batch
         -- 5. Lease the batches that are left.

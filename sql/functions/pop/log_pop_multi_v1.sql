@@ -118,7 +118,7 @@ begin
     if 0 = any (v_budgets) or 0 = any (v_max_partitions) then
         select * into v_budgets, v_max_partitions, v_known_claims, v_known_ids
         from queen.log_pop_autopilot_v1(v_ids, p_partitions, p_groups, v_budgets, v_max_partitions) as a;
-        p_chosen := array(select case when u.budget = 0 then 'batch' when u.max_partitions = 0 then 'partitions' else u.chosen end
+        p_chosen := array(select case when u.budget = 0 then 'paced' when u.max_partitions = 0 then 'partitions' else u.chosen end
                           from unnest(p_budgets, p_max_partitions, p_chosen) with ordinality as u (budget, max_partitions, chosen, ord)
                           order by u.ord);
     end if;

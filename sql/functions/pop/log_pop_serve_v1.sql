@@ -8,7 +8,9 @@
 --             p_most_bytes  the largest answer that a claim may have; NULL = any
 --             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
 --             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
---             p_chosen  by claim number, what the client left to the broker: 'batch', or only 'partitions'; NULL = nothing
+--             p_chosen  by claim number, what the client left to the broker: 'batch', or only 'partitions'; NULL = nothing.
+--                       A batch follows its partitions' pace (paced_batch_v1). 'paced' is a batch
+--                       whose budget follows the group's pace instead.
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch, or retries wait; last_error: NULL unless it is a retry. A row that another call holds or has leased, or with nothing pending, gives none.
 --             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
@@ -67,6 +69,9 @@ begin
     with cursors as materialized (
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, c.jobs_floor < 'infinity' as retries,
                p_budgets[u.claim]::bigint as budget, least(p_budgets[u.claim], p_caps[u.rank])::bigint as cap,
+               least(p_budgets[u.claim],
+                     case when p_chosen[u.claim] = 'batch'
+                          then queen.paced_batch_v1(locked.cursor) end)::bigint as paced,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
@@ -108,9 +113,9 @@ begin
         cross join lateral (
             select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
                    case when (k.expiries).single_upto is not null then 1
-                        when p_chosen[k.claim] is distinct from 'batch' then k.cap
+                        when coalesce(p_chosen[k.claim], 'partitions') = 'partitions' then k.cap
                         when (k.sizing).alone_upto is not null then 1
-                        else least(k.cap, (k.sizing).batch_limit) end as cap
+                        else least(k.cap, k.paced, (k.sizing).batch_limit) end as cap
             offset 0) as i
         cross join lateral ( -- limit: a range of the index, not a join that reads the whole partition
             select x.base_offset, x.end_offset, x.created_at, x.blob, queen.log_segment_size_v1(x.blob) as size
@@ -128,8 +133,8 @@ begin
         select c.*, t.take, max(c.low + t.take - 1) over (partition by c.claim, c.rank) as batch_end,
                sum(queen.log_answer_size_v1(c.size, t.take)) over (partition by c.claim) as answer
         from counted c
-        cross join lateral (select least(c.frames, c.budget - c.before) as take) as t
-        where c.before < c.budget and c.bytes < c_bytes and (not c.alone or c.before <= c.low - c.wanted)
+        cross join lateral (select least(c.frames, c.paced - c.before) as take) as t
+        where c.before < c.paced and c.bytes < c_bytes and (not c.alone or c.before <= c.low - c.wanted)
     ), claimed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,

@@ -12,7 +12,7 @@
 --             Jobs that job_deal_v2 hands out have rows of their own, without an ordinal.
 -- Algorithm:  leased is what a claim right after the commit would lease, if the cursor is free, and the claim is
 --             undelayed and has room. A batch must begin with the segment. Anything else is left to the next claim,
---             and so are due rows and a batch that autopilot may have to shorten.
+--             and so are due rows and a batch that autopilot may have to isolate.
 --             Rows are read in a later statement than the one that locks the cursor, or the floor could pass a nacked job.
 --             Most of the time goes to starting plans. Small statements start sooner than one with a locked join or a CTE.
 -- Tables:     as log_allocate_v1; log_consumers (update), log_jobs (insert), log_groups, log_partitions, those of log_undelayed_claim_v1 (read),
@@ -76,6 +76,9 @@ begin
         if v_free and not s.jobs then
             v_sizing := case when p_chosen[s.call] is not null
                              then queen.lease_sizing_v1(k.cursor, v_now, s.i, s.base_offset, q.lease_seconds, q.dies_whole) end;
+            if p_chosen[s.call] = 'batch' and q.take > 1 then
+                q.take := least(q.take, queen.paced_batch_v1(k.cursor));
+            end if;
             return query
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,

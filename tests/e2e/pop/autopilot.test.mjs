@@ -32,7 +32,7 @@ describe('autopilot', { concurrency: 4 }, () => {
         const batch = await c.queen.pop(queue, { ...auto, batch: 50 });
         assert.deepEqual([batch.json.autopilot, batch.json.partitionsClaimed, batch.json.messages.length], [{ partitions: 1, batch: 50, waitMs: 100 }, 1, 50]);
         const partitions = await c.queen.pop(queue, { ...auto, consumerGroup: 'h', partitions: 2 });
-        assert.deepEqual([partitions.json.autopilot, partitions.json.messages.length], [{ partitions: 2, batch: 120, waitMs: 100 }, 120]);
+        assert.deepEqual([partitions.json.autopilot, partitions.json.messages.length], [{ partitions: 2, batch: 100, waitMs: 100 }, 100]);
         const both = await c.queen.pop(queue, { ...auto, consumerGroup: 'i', partitions: 1, batch: 3 });
         assert.deepEqual([both.json.autopilot, both.json.messages.length], [undefined, 3]);
     });
@@ -59,6 +59,7 @@ describe('autopilot', { concurrency: 4 }, () => {
         assert.deepEqual([many.json.autopilot, many.json.partitionsClaimed], [{ partitions: 64, batch: 100, waitMs: 100 }, 64]);
         const deep = unique();
         await backlog(deep, 1, 1200);
+        await new Batch(c.queen, (await c.queen.pop(deep, auto)).json).complete();
         const long = await c.queen.pop(deep, auto);
         assert.deepEqual([long.json.autopilot, long.json.messages.length], [{ partitions: 1, batch: 1000, waitMs: 100 }, 1000]);
     });
@@ -76,7 +77,7 @@ describe('autopilot', { concurrency: 4 }, () => {
         assert.equal((await c.queen.pop(unique(), auto)).status, 204);
     });
 
-    it('is accepted and ignored without a group, on the other routes, and by a conflating group', async () => {
+    it('reports no choice without a group, on the other routes, and for a conflating group', async () => {
         const queue = unique();
         await c.queen.configure(queue, {}, { namespace: queue });
         await backlog(queue, 3, 2);
