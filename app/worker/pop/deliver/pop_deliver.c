@@ -171,6 +171,8 @@ static void note_autopilot(const struct unpacking *p, int row, struct pop_result
     const struct pop_entry *at = &p->call->attempt.target;
     if (at->partitions > 0 && at->batch > 0 && !at->chose_partitions)
         return;
+    if (slice_is(at->group, QUEUE_MODE_GROUP)) /* only a named group's answer has the field */
+        return;
     result->chosen_batch = at->batch > 0 ? at->batch : chosen_batch(p, row);
     result->chosen_partitions = at->partitions > 0 ? at->partitions : 1;
     if (!pg_is_null(p->r, row, POP_AUTO_PARTITIONS))

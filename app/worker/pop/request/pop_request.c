@@ -32,8 +32,7 @@ static void entry_set_sizes(struct pop_entry *e, const struct pop_queue_params *
     e->lacks_partitions = q->batch > 1 && no_partitions;
     int32_t width = no_partitions ? e->batch : e->partitions;
     e->width = width < POP_MAX_WIDTH ? width : POP_MAX_WIDTH;
-    if (!p->autopilot || p->kind == POP_OF_PARTITION || p->kind == POP_OF_LABELS ||
-        slice_is(q->group, QUEUE_MODE_GROUP))
+    if (!p->autopilot || p->kind == POP_OF_PARTITION || p->kind == POP_OF_LABELS)
         return;
     if (no_batch)
         e->batch = 0;
