@@ -658,7 +658,9 @@ paths:
 
         | When | The broker |
         |---|---|
-        | A group starts, or has caught up | Gives each pop one partition, with up to 1,000 of its messages |
+        | A group starts, or has caught up | Gives each pop one partition |
+        | The consumer's pace is unknown | Delivers up to 100 messages |
+        | A batch has ended | Delivers up to what fits in two thirds of the lease at that pace, between 100 and 1,000 messages |
         | Batches take less than a second | Doubles the partitions, up to 64, but never beyond the consumer's share of those that are ready |
         | Batches take longer | Gives the next pop about a second of work, and at least one partition |
         | The consumer acks | Renews the lease in all its partitions. It expires `leaseTime` after the last ack, or up to a second later. |
@@ -667,7 +669,8 @@ paths:
 
         - A `batch` or `partitions` that the pop sets is kept. With both set, none of these rules applies.
         - A pop with `autoAck` does not show when its work ends, so it counts as quick.
-        - Pops without a group, of a named partition, or by namespace or task get one partition and up to 200 messages. The last three rules apply to them if they leave out `batch`.
+        - The pace is that of the last batch, in the group or in the partition. So a new partition may start with 100 messages again.
+        - Pops of a named partition, or by namespace or task, get one partition and up to 200 messages. If they leave out `batch`, they also start with 100, and the last three rules apply.
         - A group with `maxConcurrency` or `rateLimit` usually gets one partition for each pop. Autopilot does not apply to a conflating group.
       tags: [Messaging]
       x-access: read-write
