@@ -80,9 +80,9 @@ static int64_t idle_pause_ms(uint64_t age, uint64_t trust, uint64_t idle_trust)
     return age >= trust && age < idle_trust ? (int64_t)((idle_trust - age) / MS) + 1 : -1;
 }
 
-static void list_believe(const struct board_visit *v, const struct board_list *list,
-                         struct board_head *head, uint64_t trust, struct board_terms terms,
-                         struct board_turn *turn)
+static void list_trust_search(const struct board_visit *v, const struct board_list *list,
+                              struct board_head *head, uint64_t trust, struct board_terms terms,
+                              struct board_turn *turn)
 {
     uint64_t now = clock_mono_us();
     const struct board_entry *e = board_list_search(v, list, atomic_load(&head->doubted), now);
@@ -144,7 +144,7 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     uint64_t now = clock_mono_us();
     struct board_entry *e;
     list->used = now;
-    if (terms.believes)
+    if (terms.trusts_search)
         atomic_store_explicit(&head->lists_served, now, memory_order_relaxed);
     if (now >= list->due) {
         list->doubted = now;
@@ -172,8 +172,8 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     if (turn->ask) /* the others go on with what is there */
         list->asked = now;
     turn->from = list->reached != BOARD_END ? list->reached : BOARD_START;
-    if (!serves && terms.believes)
-        list_believe(v, list, head, trust, terms, turn);
+    if (!serves && terms.trusts_search)
+        list_trust_search(v, list, head, trust, terms, turn);
     bool keeps_up = terms.few > 0 && few && (sure || !terms.all || ready->length == 0);
     if (terms.least > 1 && ready->length < terms.least && !keeps_up && !jobs)
         return;

@@ -53,8 +53,8 @@ struct board_terms {
     bool all;      /* it takes several, so the board must be sure that it knows of those few */
     bool peek;     /* the partition stays ready, and nothing follows the answer */
     bool further;  /* for a pop that has a partition already, so a job partition is passed over */
-    bool believes; /* a closed key is BOARD_EMPTY while its last empty search holds */
-    bool early;    /* PostgreSQL is asked anyway, so also if the last answer runs out soon */
+    bool trusts_search; /* a closed key is BOARD_EMPTY while its last empty search holds */
+    bool early;         /* PostgreSQL is asked anyway, so also if the last answer runs out soon */
     /* Replaces a shorter trust_ms for a key without pending work, while the keeper watches for
      * pushes (board_watched()). */
     uint32_t idle_trust_ms;

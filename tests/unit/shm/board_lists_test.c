@@ -15,7 +15,7 @@ static struct board_turn peek(struct board_key key, uint32_t trust_ms, uint32_t 
     return board_take(
         shm, key, trust_ms,
         (struct board_terms){
-            .least = 1, .peek = true, .believes = true, .idle_trust_ms = idle_trust_ms});
+            .least = 1, .peek = true, .trusts_search = true, .idle_trust_ms = idle_trust_ms});
 }
 
 static void later(void)

@@ -29,7 +29,7 @@ static struct board_turn plan_ask(const struct pop_call *call, const struct pop_
     const struct worker *w = call->w;
     const struct pop_request *request = call->request;
     terms.idle_trust_ms = plan_idle_trust_ms(w, call->attempt.count);
-    terms.believes = request->kind != POP_OF_QUEUE && request->trusts_board;
+    terms.trusts_search = request->kind != POP_OF_QUEUE && request->trusts_board;
     struct board_turn turn =
         board_take(w->shm, entry->key, (uint32_t)w->settings.fallback_poll_ms, terms);
     if (turn.ask) {
