@@ -496,6 +496,19 @@ const FIRST_BATCHES = [
     corrects: "A new group's first batch had up to 1,000 messages, so a slow handler lost its lease and handled them twice.",
 }));
 
+const WAITING_PIGGYBACKS = [
+    'gets the answer that a claim gives, with the requests of a client that leaves the partitions to the broker',
+    'is held for the next ack if it arrives while one is in flight',
+    'takes no notice of a poll for another partition',
+    "gets the message once, as a first attempt, if the flusher loses PostgreSQL's answer",
+    'keeps no other poll waiting while the flusher is stopped',
+].map((test) => ({
+    releases: [...(test.startsWith('takes no notice') ? [] : FOURTH), ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'],
+    file: 'pop/piggyback', test,
+    error: 'did not happen within 30000 ms: a pop follows an ack',
+    corrects: "The test waits until an ack's statement has leased to another request's pop. Such a pop claims for itself, and gets the same answer.",
+}));
+
 // A walk shows such a nack only by a later answer, so the error may be about any step.
 const SINCE_FLOWS = ['6036d3ea', '0395f1c3', '9f7c862c'];
 const UNHELD_NACKS = MODEL_SETTINGS.flatMap((settings) => [
@@ -534,5 +547,5 @@ const ENDLESS_CUTS = [
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
-    ...FIRST_BATCHES,
+    ...FIRST_BATCHES, ...WAITING_PIGGYBACKS,
 ];

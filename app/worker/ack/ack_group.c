@@ -39,7 +39,7 @@ void ack_group_committed(struct ack_group *g, bool released)
     ack_group_done(g);
 }
 
-/* The ack is answered first, so that its client's next pop is held in time for the next ack. */
+/* The ack ends first, so that the pop's result completes the answer and need not be held. */
 void ack_group_granted(struct ack_group *g, struct slice grant)
 {
     struct piggyback piggyback = g->piggyback; /* the answer may free the group */

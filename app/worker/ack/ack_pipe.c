@@ -176,9 +176,13 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
     return true;
 }
 
-static struct pop_call *ack_own_pop(const struct ack_call *ack)
+/* Only a request with one group of acks can lease to its `next` in the same statement. */
+static void ack_offer_next(struct ack_group *g)
 {
-    return ack->groups->next == NULL ? ack->next_pop : NULL;
+    const struct ack_call *ack = g->call;
+    if (g->single && ack->next_pop != NULL && ack->groups->next == NULL)
+        pop_piggyback_offer(&g->piggyback, ack->next_pop, g->queue, ack->consumer_group,
+                            &g->partition_id, g->part.upto + 1);
 }
 
 /* A group that starts late in a large call must not make the call outlast its deadline. */
@@ -198,9 +202,7 @@ bool ack_pipe_send(struct ack_group *g)
     size_t length;
     if (!ack_pipe_open(pipe))
         return false;
-    if (g->single)
-        pop_piggyback_offer(&g->piggyback, w, g->queue, g->call->consumer_group, &g->partition_id,
-                            g->part.upto + 1, ack_own_pop(g->call));
+    ack_offer_next(g);
     g->ticket = ++pipe->next_ticket;
     enum fifo_result result = ack_record_write(g, message, &length)
                                   ? fifo_write(pipe->out_fd, message, length)

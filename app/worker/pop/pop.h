@@ -76,8 +76,7 @@ struct pop_recheck {
  * may take several statements. claim/pop_attempt.h resets and changes it. */
 struct pop_attempt {
     enum pop_step step;
-    unsigned misses; /* claims that the ready board suggested, and that found nothing */
-    uint64_t arrival;
+    unsigned misses;         /* claims that the ready board suggested, and that found nothing */
     uint64_t refresh_serial; /* the board refresh that it has waited for; 0 = none */
     size_t answer_bytes;     /* set if SQL declined the claim as too large: claim/pop_size.h */
 
@@ -130,7 +129,6 @@ enum pop_state {
     POP_PARKED,
     POP_BACKING_OFF,
     POP_RELEASING,
-    POP_AWAITING_ACK,
 };
 
 struct pop_call {
@@ -176,7 +174,7 @@ struct pop_events {
     /* The call is first in its line, which may send a statement. It leaves the line. True: it is
      * claiming, and must be added to that statement. False: it may have been freed. */
     bool (*turn)(struct pop_call *call);
-    /* The statement of a push or an ack will try to lease to this parked or idle call. */
+    /* A push will try to lease to this parked call, or an ack to the idle call of its `next`. */
     void (*attached)(struct pop_call *call);
     /* The call's statement has ended. The call may be freed. */
     void (*claimed)(struct pop_call *call, struct pop_claim claim);
@@ -188,9 +186,8 @@ struct pop_events {
 struct pop_engine {
     struct worker *w;
     const struct pop_events *events;
-    struct pop_lines *lines;     /* claim/pop_line.c */
-    struct pop_refresh *refresh; /* claim/pop_refresh.c */
-    struct fair_queue piggybacks;
+    struct pop_lines *lines;             /* claim/pop_line.c */
+    struct pop_refresh *refresh;         /* claim/pop_refresh.c */
     struct table skips;                  /* claim/pop_skips.c */
     struct table sets;                   /* wait/pop_set.c */
     uint64_t long_polls;                 /* wait/pop_wake.c: the members of all sets */

@@ -2,7 +2,7 @@
 -- in the same update.
 --
 -- Parameters: as of log_ack_multi_v2, and aligned with them:
---             p_next_workers, p_next_queues, p_next_seconds  a waiting pop's lease id, queue and
+--             p_next_workers, p_next_queues, p_next_seconds  the next pop's lease id, queue and
 --                 leaseSeconds; NULL id = none
 --             p_most_bytes  of the next message's blob and partition name together
 -- Returns:    a row for each ack that advanced its cursor. The other columns are NULL unless the

@@ -1,10 +1,8 @@
 """First programs: consume() with its default settings, and handlers that are slow or fail."""
 import asyncio
-import re
 from collections import Counter
 
-import httpx
-from scenario import TOKENS, URL, Scenario, data, items, patiently, until
+from scenario import Scenario, data, items, patiently, until
 
 
 class Consuming(Scenario):
@@ -30,19 +28,13 @@ class Consuming(Scenario):
 
 
 class FirstPrograms(Consuming):
-    async def test_consumers_of_single_messages_get_them_from_acks_and_in_order(self):
-        async def from_acks():
-            async with httpx.AsyncClient(headers={"Authorization": f"Bearer {TOKENS['admin']}"}) as http:
-                return int(re.search(r"^queen_pop_piggybacks_total\S* (\d+)", (await http.get(f"{URL}/metrics/prometheus")).text, re.M)[1])
-
+    async def test_consumers_of_single_messages_get_them_in_order(self):
         async def handle(message):
             self.runs.append(message["data"])
 
-        before = await from_acks()
         await self.queue().push(items(range(100)))
         await self.consume(self.group("g").batch(1).concurrency(4).each(), handle)
         self.assertEqual(self.runs, list(range(100)))
-        self.assertGreater(await from_acks(), before)
 
     async def test_ten_consumers_do_slow_jobs_ten_at_a_time(self):
         for job in range(50):

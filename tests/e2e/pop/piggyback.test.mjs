@@ -1,24 +1,23 @@
-// An ack that ends a lease grants the next one to a pop that waits, in the same write.
+// An ack that ends a lease grants the next one to its own `next`, in the same write, unless another pop waits for the partition.
+// ack/next_faults.test.mjs has its faults.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { signal, startInstance } from '../../lib/instance.mjs';
+import { startInstance } from '../../lib/instance.mjs';
 import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
-import { startPgRelay } from '../../lib/pg_relay.mjs';
+import { ackNext, idsOf } from '../../lib/next.mjs';
 import { Batch, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { sendTogether } from '../../lib/together.mjs';
 
 const GROUP = { consumerGroup: 'g', subscriptionMode: 'all' };
 const SINGLE = { ...GROUP, batch: 1 };
 const WAIT = { wait: true, timeout: 60000 };
 
-describe('a pop that follows an ack', () => {
+describe("the next of an ack, in that ack's statement", () => {
     const database = useQueen();
-    let relay, instance, queen;
+    let instance, queen;
     before(async () => {
-        relay = await startPgRelay(`${database.instance.runDir}/postgres/.s.PGSQL.5432`);
-        const QUEEN_DATABASE_URL = `host=127.0.0.1 port=${relay.port} user=queen dbname=queen sslmode=disable`;
+        const QUEEN_DATABASE_URL = `host=${database.instance.runDir}/postgres user=queen dbname=queen`;
         // No clock makes the board ask again, which a pop must then wait for.
         instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL, QUEEN_FALLBACK_POLL_MS: '60000' } });
         queen = new Queen(instance);
@@ -26,12 +25,9 @@ describe('a pop that follows an ack', () => {
     after(async () => {
         queen?.close();
         await instance?.stop();
-        await relay?.close();
     });
 
-    const counter = async (name) => Number(new RegExp(`^queen_${name}(?:\\{.*\\})? (\\d+)$`, 'm').exec((await queen.get('/metrics/prometheus')).text)[1]);
-    const piggybacks = () => counter('pop_piggybacks_total');
-    const ackOf = ({ messages: [{ transactionId, partitionId }], leaseId }) => ({ transactionId, partitionId, leaseId, consumerGroup: 'g' });
+    const piggybacks = async () => (await queen.servedCounters()).pop_piggybacks;
     const cursor = async ({ partitionId }) => (await storedCursors(database.instance, { partitionId })).find(({ group }) => group === 'g');
 
     /* Resolves once the worker has no statement open for its polls. */
@@ -51,26 +47,32 @@ describe('a pop that follows an ack', () => {
         return queue;
     }
 
-    /* Leases a of a, b and c, and parks a poll. */
-    async function leaseAndWait(parameters = SINGLE, { payload = 2, signal: abort } = {}) {
+    /* Leases a of a, b and c. */
+    async function leaseFirst(parameters = SINGLE, payload = 2) {
         const queue = await subscribedQueue();
         await queen.push(queue, ['a']);
         await queen.pushItems(['b', 'c'].map((transactionId) => ({ queue, transactionId, payload })));
-        const first = await queen.take(queue, ['a'], { ...parameters, ...WAIT, batch: 1, autoAck: undefined });
-        const poll = queen.pop(queue, { ...parameters, ...WAIT }, { signal: abort });
-        poll.catch(() => {}); // the caller awaits it
-        await parked(1);
-        return { queue, first, poll, before: await piggybacks() };
+        const first = await queen.take(queue, ['a'], { ...parameters, ...WAIT });
+        await parked(0);
+        return { queue, first };
+    }
+
+    /* Resolves to the answer, and to whether the ack's statement has leased its next. */
+    async function ackWithNext(first, next) {
+        const count = await piggybacks();
+        const { json } = await ackNext(queen, first.json, next);
+        return { ...json, followed: await piggybacks() > count };
     }
 
     /* The board asks PostgreSQL now and then, and no pop follows an ack meanwhile. So the attempt is repeated until one has. */
-    const untilOneFollows = (attempt) => until(async () => (await attempt()) < await piggybacks(), 'a pop follows an ack');
+    const untilOneFollows = (attempt) => until(attempt, 'a pop follows an ack');
 
     it('gets the answer that a claim gives, with the requests of a client that leaves the partitions to the broker', () => untilOneFollows(async () => {
-        const parameters = { ...SINGLE, autopilot: true, leaseSeconds: 77 };
-        const { queue, first, poll, before: count } = await leaseAndWait(parameters);
-        assert.equal((await first.complete())[0].leaseReleased, true);
-        const second = new Batch(queen, (await poll).json);
+        const sizes = { batch: 1, autopilot: true, leaseSeconds: 77 }, parameters = { ...GROUP, ...sizes };
+        const { queue, first } = await leaseFirst(parameters);
+        const { results, next, followed } = await ackWithNext(first, { queue, ...sizes });
+        assert.equal(results[0].leaseReleased, true);
+        const second = new Batch(queen, next);
         assert.equal(Math.round((await cursor(first)).leaseSeconds), 77);
         assert.equal((await first.complete())[0].leaseReleased, true, 'a repeat of the ack');
         assert.equal((await queen.extend(second.leaseId)).status, 200);
@@ -79,51 +81,37 @@ describe('a pop that follows an ack', () => {
         const comparable = ({ json }) => JSON.stringify(json).replaceAll(json.leaseId, '');
         assert.equal(comparable(second), comparable(claimed).replace('"deliveryAttempt":2', '"deliveryAttempt":1'));
         assert.deepEqual(second.json.autopilot, { partitions: 1, batch: 1, waitMs: 100 });
-        return count;
+        return followed;
     }));
 
-    it('is held for the next ack if it arrives while one is in flight', () => untilOneFollows(async () => {
-        const queue = await subscribedQueue(), count = await piggybacks();
-        for (const partition of ['x', 'y']) await queen.push(queue, [1, 2, 3].map((n) => partition + n), partition);
-        const batches = [];
-        for (let i = 0; i < 2; i++) batches.push((await queen.pop(queue, SINGLE)).json);
-        const [one, other] = batches.map((batch) => ({ target: '/api/v1/ack', body: ackOf(batch) }));
-        const [[acked], popped, [ackedToo]] = await sendTogether(instance, [one, { target: `/api/v1/pop/queue/${queue}?consumerGroup=g&batch=1&wait=true` }, other]);
-        assert.deepEqual([acked.success, ackedToo.success], [true, true]);
-        assert.match(popped.messages[0].transactionId, /^[xy]2$/);
-        return count;
-    }));
-
-    for (const [name, parameters, payload, expected] of [
-        ['wants a larger batch', { ...GROUP, batch: 2 }, 2, ['b', 'c']],
-        ['has autoAck', { ...SINGLE, autoAck: true }, 2, ['b']],
-        ['would get a large segment', SINGLE, Array.from({ length: 2000 }, () => unique()).join(), ['b']],
+    for (const [name, sizes, payload, expected] of [
+        ['wants a larger batch', { batch: 2 }, 2, ['b', 'c']],
+        ['has autoAck', { batch: 1, autoAck: true }, 2, ['b']],
+        ['would get a large segment', { batch: 1 }, Array.from({ length: 2000 }, () => unique()).join(), ['b']],
     ]) {
         it(`claims for itself if it ${name}`, async () => {
-            const { first, poll, before: count } = await leaseAndWait(parameters, { payload });
-            await first.complete();
-            assert.deepEqual((await poll).json.messages.map((m) => [m.transactionId, m.data]), expected.map((id) => [id, payload]));
-            assert.equal(await piggybacks(), count);
+            const { queue, first } = await leaseFirst(SINGLE, payload);
+            const { next, followed } = await ackWithNext(first, { queue, ...sizes });
+            assert.deepEqual(next.messages.map((m) => [m.transactionId, m.data]), expected.map((id) => [id, payload]));
+            assert.equal(followed, false);
         });
     }
 
-    /* Leases a message, and parks a poll that could follow its ack. Resolves to whether it did, with `rival` waiting too. */
+    /* Resolves to whether the next of an ack follows it while `rival` waits. */
     async function followsBeside(rival) {
         const leaving = new AbortController();
-        const { queue, first, poll, before: count } = await leaseAndWait(SINGLE, { signal: leaving.signal });
-        const { waits } = await rival(queue, { signal: leaving.signal });
-        await first.complete();
-        await Promise.race([poll, waits]);
+        const { queue, first } = await leaseFirst();
+        await rival(queue, { signal: leaving.signal });
+        const { followed } = await ackWithNext(first, { queue, batch: 1 });
         leaving.abort();
         await parked(0);
-        return await piggybacks() > count;
+        return followed;
     }
     const localRival = (start) => async (queue, options) => {
         assert.equal((await start(queue, SINGLE)).status, 204); // a poll counts as parked before its first look has ended
         const waits = start(queue, { ...SINGLE, ...WAIT }, options);
         waits.catch(() => {}); // it may be aborted
-        await parked(2);
-        return { waits };
+        await parked(1);
     };
 
     /* Twice, because no pop follows an ack while the board asks PostgreSQL. */
@@ -131,72 +119,21 @@ describe('a pop that follows an ack', () => {
         for (let i = 0; i < 2; i++) assert.equal(await followsBeside(rival), false);
     }
 
+    it('leaves a chance to a poll of the same queue', () => assertYieldsTo(localRival((...pop) => queen.pop(...pop))));
+
     it('leaves a chance to a poll that names the partition', () =>
         assertYieldsTo(localRival((queue, ...rest) => queen.popPartition(queue, 'Default', ...rest))));
 
-    it('takes no notice of a poll for another partition', () => until(() =>
-        followsBeside(localRival((queue, ...rest) => queen.popPartition(queue, 'empty', ...rest))), 'a pop follows an ack'));
+    it('takes no notice of a poll for another partition', () => untilOneFollows(() =>
+        followsBeside(localRival((queue, ...rest) => queen.popPartition(queue, 'empty', ...rest)))));
 
     it('gets nothing from a queue that another host has just paused', async () => {
-        const { queue, first, poll } = await leaseAndWait();
+        const { queue, first } = await leaseFirst();
         await storeOptions(database.instance, queue, { paused: true });
-        await first.complete();
+        assert.equal(idsOf((await ackWithNext(first, { queue, batch: 1 })).next), undefined);
         assert.equal((await cursor(first)).leaseId, null);
         await queen.configure(queue, { paused: false }, { mode: 'merge' });
-        assert.equal((await poll).json.messages[0].transactionId, 'b');
-    });
-
-    it("gets the message once, as a first attempt, if the flusher loses PostgreSQL's answer", () => until(async () => {
-        const { first, poll } = await leaseAndWait();
-        relay.cut('ack_lease', 'after');
-        await first.complete();
-        const second = new Batch(queen, (await poll).json);
-        assert.deepEqual([second.messages[0].transactionId, second.messages[0].deliveryAttempt], ['b', 1]);
-        await second.complete();
-        return relay.hits === 1;
-    }, 'a pop follows an ack'));
-
-    /* Sends the ack to a stopped flusher. Resolves to {acked}, the promise of its answer. */
-    async function ackIntoStoppedFlusher(t, first) {
-        const { flusher } = instance.pids(), sent = await counter('ack_fused_total');
-        signal(flusher, 'SIGSTOP');
-        t.after(() => signal(flusher, 'SIGCONT'));
-        const acked = first.complete();
-        await until(async () => await counter('ack_fused_total') > sent, 'the ack is sent');
-        return { acked, flusher };
-    }
-
-    it('hands its lease back if its client has left', async (t) => {
-        const leaving = new AbortController();
-        const { queue, first } = await leaseAndWait(SINGLE, { signal: leaving.signal });
-        const { acked, flusher } = await ackIntoStoppedFlusher(t, first), gone = await counter('pop_client_gone_total');
-        leaving.abort();
-        await until(async () => await counter('pop_client_gone_total') > gone, 'the worker notices');
-        signal(flusher, 'SIGCONT');
-        await acked;
-        assert.equal((await queen.take(queue, ['b'], { ...SINGLE, ...WAIT })).messages[0].deliveryAttempt, 1);
-    });
-
-    it('keeps no other poll waiting while the flusher is stopped', (t) => untilOneFollows(async () => {
-        const { queue, first, poll, before: count } = await leaseAndWait();
-        const other = queen.pop(queue, { ...SINGLE, ...WAIT });
-        await parked(2);
-        const { acked, flusher } = await ackIntoStoppedFlusher(t, first);
-        await queen.push(queue, ['x'], 'other');
-        const answers = Promise.all([poll, other]);
-        await Promise.race([poll, other]); // if that takes until the worker gives up the flusher, no pop follows the ack
-        signal(flusher, 'SIGCONT');
-        await acked;
-        assert.deepEqual((await answers).map(({ json }) => json.messages[0].transactionId).sort(), ['b', 'x']);
-        return count;
-    }));
-
-    it('is served if the flusher is killed', async (t) => {
-        const { first, poll } = await leaseAndWait();
-        const { acked, flusher } = await ackIntoStoppedFlusher(t, first);
-        signal(flusher, 'SIGKILL');
-        await acked;
-        assert.equal((await poll).json.messages[0].transactionId, 'b');
+        await queen.take(queue, ['b'], SINGLE);
     });
 
     // These two come last, because the host remembers such polls for all queues.
@@ -210,7 +147,6 @@ describe('a pop that follows an ack', () => {
             const waits = database.queen.pop(queue, { ...SINGLE, ...WAIT }, options);
             waits.catch(() => {}); // it may be aborted
             await until(async () => (await queen.counters()).hosts_waiting > 0, 'the hosts know of each other');
-            return { waits };
         });
     });
 });

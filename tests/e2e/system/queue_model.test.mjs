@@ -29,7 +29,7 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
             const counters = await Promise.all(hosts.map((host) => host.counters()));
             const used = ['ack_fused', 'ack_in_order'].map((name) => counters.some((host) => host[name] > 0));
             assert.deepEqual(used, used.map(() => env.QUEEN_ACK_FUSION === '1'), 'the paths that were taken');
-            // A pop seldom rides on an ack here, because both hosts have polls.
+            // An ack seldom leases the next message here, because both hosts have polls.
             if (env.QUEEN_ACK_FUSION !== '1') assert.ok(counters.every((host) => host.pop_piggybacks === 0));
         });
     }

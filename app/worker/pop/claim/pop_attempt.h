@@ -54,12 +54,12 @@ static inline bool pop_call_is_relaxed(const struct pop_call *call)
     return call->w->settings.consume_fast && !call->request->auto_ack;
 }
 
-/* Whether the statement of an ack can serve the call (pop_piggyback.h). */
+/* Whether the call is the `next` of an ack whose statement could serve it (pop_piggyback.h). */
 static inline bool pop_call_can_follow_ack(const struct pop_call *call)
 {
     const struct pop_request *request = call->request;
-    return request->single && request->uses_board && request->entries[0].batch == 1 &&
-           !pop_call_auto_commits(call) && !pop_call_is_relaxed(call);
+    return request->of_ack && request->single && request->uses_board &&
+           request->entries[0].batch == 1 && !request->auto_ack && !pop_call_is_relaxed(call);
 }
 
 #endif

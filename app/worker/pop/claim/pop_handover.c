@@ -40,7 +40,6 @@ static struct pop_call *handover_attach(struct pop_set *set, struct slice queue,
         if (entries[i].key.queue == key.queue && entries[i].key.group == key.group &&
             slice_equal(entries[i].queue, queue)) {
             set->engine->events->attached(call);
-            pop_wake_attempt_started(set);
             pop_attempt_select(call, i);
             return call;
         }

@@ -1,34 +1,31 @@
-/* A pop of one message that rides on an ack: the update that ends the ack's lease grants the pop
- * the partition's next message (log_ack_lease_v1). That saves a statement and a write of the
- * cursor.
+/* Piggybacking: the update that ends an ack's lease also leases the partition's next message to
+ * that ack's `next` (log_ack_lease_v1). That saves a statement, a commit and a write of the cursor.
  *
- * The pop must be waiting when the ack leaves for the flusher. Either it is parked, or it has
- * arrived while such acks of its group were in flight, and is held for the next one. A held pop
- * claims for itself when none is in flight any more, or when one that was sent after its arrival
- * has ended. An ack may also bring its own pop (pop_next.h), which gives way only to a parked one.
- */
+ * The pop must want one message of one queue, with a lease. SQL grants it if the claim is plain and
+ * the segment fits into a record of the verdict FIFO. Otherwise the pop claims for itself.
+ *
+ * The partition is never free during a run of such acks, so the ready board ends the run
+ * (board_may_continue()): when another partition has been ready for 250 ms, when it needs a
+ * refresh, which is about once a second, and when another pop may be waiting for this partition.
+ * Another host's polls count for all queues, because its keeper does not name them. Behind a
+ * pooler, which may lose that notice, it is enough that another host exists. */
 #ifndef WORKER_POP_PIGGYBACK_H
 #define WORKER_POP_PIGGYBACK_H
 
 #include "worker/pop/pop.h"
 
-/* The pops' side of an ack in flight. Zero at first. */
+/* The pop's side of an ack in flight. Zero at first. */
 struct piggyback {
-    struct piggyback_group *group; /* NULL: no pop is held for the ack */
-    struct pop_call *call;         /* NULL: none was waiting */
-    uint64_t arrivals;             /* of the group, when the ack was sent */
+    struct pop_call *call; /* NULL: no pop is attached */
     struct uuid partition;
     int64_t offset;          /* of the message to be leased */
     struct pop_return *back; /* see pop_piggyback_lost() */
 };
 
-/* Holds a new call if an ack is likely to serve it. */
-MUST_CHECK bool pop_piggyback_hold(struct pop_call *call);
-
-/* An ack is about to end a lease before `offset`. Sets p->call if a pop is to follow it.
- * own: the idle call of the ack's request, or NULL. */
-void pop_piggyback_offer(struct piggyback *p, struct worker *w, uint64_t queue, struct slice group,
-                         const struct uuid *partition, int64_t offset, struct pop_call *own);
+/* An ack is about to end a lease before `offset`. Attaches the idle call of its `next`, and sets
+ * p->call, if the rules above allow it. `queue` is a hash. */
+void pop_piggyback_offer(struct piggyback *p, struct pop_call *call, uint64_t queue,
+                         struct slice group, const struct uuid *partition, int64_t offset);
 
 /* The ack was decided. grant: as in struct verdict_record; if it is empty, the pop claims for
  * itself. */

@@ -9,7 +9,7 @@
  *     |        |  '------------'  | '--> RELEASING, BACKING_OFF --> QUEUED
  *     |  woken |     try again    |
  *     '---> PARKED <--------------' claimed: empty
- *              '--> CLAIMING, if a push or an ack attaches it to its own statement
+ *              '--> CLAIMING, if a push attaches it to its own statement
  *
  * States
  *
@@ -21,7 +21,6 @@
  *                group's cursors. Its timer queues it again after a few milliseconds.
  *   RELEASING    It has leased what it cannot deliver. A statement hands that back, or files it as
  *                a dead letter, before the call is queued again or answered.
- *   AWAITING_ACK A new pop of one message, while acks of its group are being committed.
  *
  * Events
  *
@@ -31,7 +30,8 @@
  *              ready board, a cache in shared memory. If that names a partition, the call claims
  *              it. If it knows of no work, a long poll parks. Otherwise the call queues for a
  *              search by SQL. A claim reaches PostgreSQL only here, or through `attached`.
- *   attached   A push or an ack of this worker tries to lease to the call in its own statement.
+ *   attached   A push of this worker tries to lease to a parked call in its own statement. An ack
+ *              does the same for the idle call of its `next`.
  *   claimed    The statement has ended. Messages go to the client (deliver/pop_deliver.h). With
  *              none, a long poll parks, and another pop is answered empty. A claim that decided
  *              nothing is repeated from the front of a line.
@@ -57,7 +57,6 @@
 #include "worker/admission/answer_room.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_line.h"
-#include "worker/pop/claim/pop_piggyback.h"
 #include "worker/pop/claim/pop_plan.h"
 #include "worker/pop/claim/pop_skips.h"
 #include "worker/pop/deliver/pop_deliver.h"
@@ -105,7 +104,7 @@ static void call_move(struct pop_call *call, enum pop_state state)
 {
     if (call->state == POP_QUEUED)
         pop_line_remove(call);
-    else if (call->state == POP_PARKED || call->state == POP_AWAITING_ACK)
+    else if (call->state == POP_PARKED)
         fair_remove(&call->entry);
     call->state = state;
     if (call->client != NULL && state != POP_IDLE)
@@ -429,7 +428,7 @@ static bool on_turn(struct pop_call *call)
 static void on_attached(struct pop_call *call)
 {
     call_move(call, POP_CLAIMING);
-    pop_attempt_reset(call);
+    call_begin_attempt(call);
 }
 
 static void on_claimed(struct pop_call *call, struct pop_claim claim)
@@ -587,8 +586,6 @@ static void on_start(struct pop_call *call, const struct pop_result *refusal)
     } else {
         request_park_with_body(call->client, on_left);
     }
-    if (call->state == POP_IDLE && pop_piggyback_hold(call))
-        call_move(call, POP_AWAITING_ACK);
     pop_call_run(call);
 }
 

@@ -15,7 +15,7 @@ void pop_call_start(struct worker *w, struct request *client, const struct pop_p
 struct pop_call *pop_call_new(struct worker *w, struct request *client,
                               const struct pop_params *params, struct pop_caller *caller);
 
-/* Arms the call's deadline, and starts an attempt unless an ack has taken the call. */
+/* Arms the call's deadline, and starts an attempt if the call is still idle. */
 void pop_call_run(struct pop_call *call);
 
 /* Ends a call that no statement refers to, without an answer. */
