@@ -25,6 +25,8 @@ describe('a backlog before busy consumers', () => {
             await add(queue, 1);
             const { batch, named } = await pop(queue);
             await batch.complete();
+            // A refresh that raced with the claim may have left its partition on the board. An empty pop removes it.
+            await c.queen.nothing(queue, { consumerGroup: 'g', batch: 1 });
             return named;
         }, 'the board serves the group');
         return queue;
