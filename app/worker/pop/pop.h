@@ -98,6 +98,7 @@ struct pop_attempt {
     /* What it has found. */
     struct pop_recheck recheck;
     enum pop_policy policy;
+    uint64_t leased_queue;     /* the hash of the queue of its last batch; 0 = none yet */
     bool leaves_more;          /* messages may follow those that it has claimed */
     bool commits_late;         /* autoAck by way of a lease: deliver/pop_encrypted.h */
     const char *undecryptable; /* the error for the client; in the client's arena */
@@ -205,7 +206,7 @@ static inline void pop_report(struct pop_call *call, struct pop_claim claim)
 
 /* What claim/ and deliver/ both need to know of a call */
 
-/* The bounds of a batch that autopilot chooses, as in log_pop_autopilot_v1. */
+/* The bounds of a batch that autopilot chooses, as in paced_batch_v1. */
 enum { POP_AUTO_BATCH_MIN = 100, POP_AUTO_BATCH_MAX = 1000 };
 
 /* The most messages of a claim without a search. */

@@ -9,8 +9,8 @@
 --             p_cut_bytes   a claim ends once it has so many bytes of messages; NULL = only the limit below
 --             p_caps  aligned with the rows: messages at most (log_pop_admit_v1); NULL = the budget
 --             p_chosen  by claim number, what the client left to the broker: 'batch', or only 'partitions'; NULL = nothing.
---                       A batch follows its partitions' pace (paced_batch_v1). 'paced' is a batch
---                       whose budget follows the group's pace instead.
+--                       A 'batch' is limited by the pace of its slowest partition (paced_batch_v1).
+--                       'paced' is the same choice, after the caller has applied the group's pace.
 -- Returns:    per segment served one row; rank orders the partitions of a claim; more: messages are left
 --             behind the batch, or retries wait; last_error: NULL unless it is a retry. A row that another call holds or has leased, or with nothing pending, gives none.
 --             A claim above p_most_bytes changes nothing, and gives one row without a blob. Its take is minus the
@@ -126,15 +126,16 @@ begin
         where s.created_at <= k.due_upto
     ), counted as (
         select o.*, coalesce(sum(case when o.alone and o.last then o.budget else o.frames end) over w, 0)::bigint as before,
-               coalesce(sum(o.size) over w, 0) as bytes
+               coalesce(sum(o.size) over w, 0) as bytes,
+               least(o.paced, min(o.paced) over w) as slowest
         from offered o
         window w as (partition by o.claim order by o.rank, o.base_offset rows between unbounded preceding and 1 preceding)
     ), served as materialized (
         select c.*, t.take, max(c.low + t.take - 1) over (partition by c.claim, c.rank) as batch_end,
                sum(queen.log_answer_size_v1(c.size, t.take)) over (partition by c.claim) as answer
         from counted c
-        cross join lateral (select least(c.frames, c.paced - c.before) as take) as t
-        where c.before < c.paced and c.bytes < c_bytes and (not c.alone or c.before <= c.low - c.wanted)
+        cross join lateral (select least(c.frames, c.slowest - c.before) as take) as t
+        where c.before < c.slowest and c.bytes < c_bytes and (not c.alone or c.before <= c.low - c.wanted)
     ), claimed as (
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,

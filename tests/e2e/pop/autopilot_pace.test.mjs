@@ -68,6 +68,13 @@ describe("autopilot's pace", { concurrency: 4 }, () => {
         assert.deepEqual(await drain(await filled(2, 500), 1000, byName({ ...AUTO, partitions: 2 })), [100, 900]);
     });
 
+    it('a quick partition does not raise the limit of a claim that has a new one', async () => {
+        const queue = await filled(1, 100), pop = (namespace) => c.queen.popDiscover({ ...AUTO, namespace, partitions: 2 });
+        await drain(queue, 100, pop);
+        for (const partition of ['new', 'p0']) await c.queen.push(queue, jobIds(60), partition);
+        assert.equal((await pop(queue)).json.messages.length, 100);
+    });
+
     for (const [name, parameters] of Object.entries({ chosen: {}, set: { partitions: 10 } })) {
         it(`the limit holds for all partitions together, if their number is ${name}`, async () => {
             const sizes = await drain(await filled(10, 90), 900, byName({ ...AUTO, ...WAIT, ...parameters }), LEASE_SECONDS / 300);

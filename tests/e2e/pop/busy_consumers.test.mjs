@@ -1,6 +1,7 @@
 // The ready board serves autopilot until each consumer's share of the backlog is two partitions.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { jobIds } from '../../lib/jobs.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
@@ -50,4 +51,23 @@ describe('a backlog before busy consumers', () => {
         assert.equal((await pop(queue, { partitions: 10 })).batch.messages.length, 10);
         assert.deepEqual([(await pop(queue)).named, (await pop(queue)).named], [false, true]);
     });
+
+    it('does so too if the board has named them', async () => {
+        const queue = await caughtUp();
+        await add(queue, 10);
+        for (let busy = 0; busy < 2; busy++) assert.equal((await pop(queue, { partitions: 2, batch: 2 })).named, true);
+        assert.deepEqual([(await pop(queue)).named, (await pop(queue)).named], [false, true]);
+    });
+
+    it("keeps a partition on the board if autopilot's batch ends before it", () => until(async () => {
+        const queue = await caughtUp(), parameters = { ...POLL, namespace: queue, partitions: 2 };
+        await c.queen.configure(queue, {}, { namespace: queue });
+        assert.equal((await c.queen.popDiscover({ ...parameters, timeout: 1 })).status, 204);
+        for (let p = 0; p < 9; p++) await c.queen.push(queue, jobIds(101), `p${p}`);
+        await quiet(c.instance);
+        const before = (await c.queen.status()).board, { json } = await c.queen.popDiscover(parameters);
+        const after = (await c.queen.status()).board;
+        assert.deepEqual([json.messages.length, after.missed], [100, before.missed]);
+        return after.taken === before.taken + 2;
+    }, 'the board names two partitions'));
 });

@@ -17,6 +17,9 @@ void pop_board_note_batch(struct pop_call *call, const PGresult *r, int row, boo
     uint64_t lease_ms =
         pop_call_auto_commits(call) ? 0 : (uint64_t)pg_get_int4(r, row, POP_LEASE_SECONDS) * 1000;
     board_served(call->w->shm, key, &partition, lease_ms, pg_get_int8(r, row, POP_BATCH_END), more);
+    if (call->attempt.leased_queue == key.queue)
+        board_served_further(call->w->shm, key, &partition);
+    call->attempt.leased_queue = key.queue;
     call->attempt.leaves_more |= more;
 }
 
@@ -41,8 +44,6 @@ void pop_board_note_search(struct pop_call *call, const PGresult *r, int first, 
             continue;
         previous = id;
         pop_board_note_batch(call, r, row, pop_row_retry_ms(r, row) == 0);
-        if (row > first)
-            board_served_further(call->w->shm, row_key(call, r, row), &id);
     }
 }
 

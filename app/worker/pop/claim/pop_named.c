@@ -58,6 +58,8 @@ static void named_note_board(const struct named_claim *claim, size_t i, const PG
     struct pop_call *call = claim->calls[i];
     struct board_key key = call->attempt.target.key;
     int64_t budget_left = pop_call_ordered_budget(call);
+    if (call->attempt.target.default_batch && budget_left > POP_AUTO_BATCH_MIN)
+        budget_left = POP_AUTO_BATCH_MIN;    /* SQL may have lowered it so far */
     for (int row = first; row < last; row++) /* a retried message uses up the budget */
         budget_left -=
             pg_is_null(r, row, POP_LAST_ERROR) ? pg_get_int4(r, row, POP_TAKE) : budget_left;

@@ -78,7 +78,7 @@ static struct board_terms plan_terms(const struct pop_call *call)
         .all = want > 1,
     };
     if (target->partitions == 0 || (target->batch == 0 && want > 1))
-        terms.least = UINT32_MAX; /* under a backlog, autopilot has something to choose */
+        terms.least = UINT32_MAX; /* autopilot has something to choose, unless few are ready */
     return terms;
 }
 
