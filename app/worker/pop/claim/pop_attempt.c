@@ -31,8 +31,9 @@ void pop_attempt_reset(struct pop_call *call)
 
 bool pop_attempt_uses_board(const struct pop_call *call)
 {
+    const struct pop_set *set = call->wait.set;
     return call->request->uses_board &&
-           (call->request->kind != POP_OF_LABELS || call->wait.set->labelled != NULL);
+           (call->request->kind != POP_OF_LABELS || (set != NULL && set->labelled != NULL));
 }
 
 enum pop_step pop_attempt_first_step(const struct pop_call *call)
