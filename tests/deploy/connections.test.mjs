@@ -120,7 +120,8 @@ describe('max_connections = 25', () => {
         // Twelve are just enough for one worker, so the flusher gets one only if all extra ones are closed.
         t.after(() => server.psql('alter role app connection limit -1'));
         await server.psql('alter role app connection limit 12');
-        await endOne('flusher');
+        // The flusher may have opened a second connection, and with that one left it would lack nothing.
+        await server.psql("select pg_terminate_backend(pid, 10000) from pg_stat_activity where application_name = 'queen-flusher'");
         await until(async () => await sessions("application_name = 'queen-flusher'") === 1, 'the flusher is connected');
         assert.equal(await sessions("application_name = 'queen-push'"), 1);
         await health(instance, 200);
