@@ -158,7 +158,7 @@ struct push_result {
 static inline struct push_result push_call_result(const struct push_call *push, size_t i)
 {
     const struct push_item *item = &push->items[i];
-    const struct push_item *first = item->leader != NULL ? item->leader : item;
+    const struct push_item *first = push_item_original(item);
     return (struct push_result){
         .status = first != item && first->status == PUSH_QUEUED ? PUSH_DUPLICATE : first->status,
         .message = &first->message,

@@ -157,11 +157,14 @@ static void delay_probed(const struct delay_call *call, const PGresult *r, int r
     for (size_t i = 0; i < count; i++) {
         struct push_item *item =
             push_segment_item(probe, (size_t)pg_array_int(r, row, STORE_DUP_INDEX, i));
+        int64_t offset = pg_array_int(r, row, STORE_DUP_OFFSET, i);
+        if (item != NULL && item->status == PUSH_DUPLICATE) /* of a timer that may have fired */
+            push_item_locate(item, offset);
         if (item == NULL || item->status != PUSH_DELAYED)
             continue;
         if (originals == NULL)
             originals = push_originals_new(w, &partition_id, count);
-        push_originals_add(originals, item, pg_array_int(r, row, STORE_DUP_OFFSET, i));
+        push_originals_add(originals, item, offset);
     }
     if (originals != NULL)
         push_originals_read(originals);

@@ -202,6 +202,7 @@ static void push_segment_stored(struct worker *w, struct push_segment *s,
 {
     const struct push_partition *p = s->partition;
     WORKER_COUNT(w, push_segments, 1);
+    push_items_locate(s->items, s->count, base);
     wake_pushed(w, p->queue, p->partition, partition_id, base, s->count);
     push_segment_landed(w, s);
 }

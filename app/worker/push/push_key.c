@@ -11,11 +11,11 @@
 enum { FIRST_PAUSE_MS = 2, LONGEST_PAUSE_MS = 128 };
 
 PG_STATEMENT(claim_statement, "push_keys",
-             "select ordinal, leader, digest, message_id, txn"
+             "select ordinal, leader, digest, message_id, txn, log_offset"
              " from queen.job_keys_claim_v1($1, $2, $3, $4, $5, $6, $7)",
              PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
              PG_INT8_ARRAY, PG_BOOL);
-enum { CLAIM_ORDINAL, CLAIM_LEADER, CLAIM_DIGEST, CLAIM_MESSAGE_ID, CLAIM_TXN };
+enum { CLAIM_ORDINAL, CLAIM_LEADER, CLAIM_DIGEST, CLAIM_MESSAGE_ID, CLAIM_TXN, CLAIM_OFFSET };
 
 /* In the request's arena. */
 struct key_claim {
@@ -64,6 +64,8 @@ static void claim_note(const struct key_claim *claim, const PGresult *r, int row
     *item->key->holder = (struct push_item){.status = PUSH_QUEUED,
                                             .message = {.id = pg_get_uuid(r, row, CLAIM_MESSAGE_ID),
                                                         .transaction_id = arena_copy(arena, txn)}};
+    if (!pg_is_null(r, row, CLAIM_OFFSET))
+        push_item_locate(item->key->holder, pg_get_int8(r, row, CLAIM_OFFSET));
 }
 
 static void claim_done(struct pg_job *job, const struct pg_outcome *outcome)

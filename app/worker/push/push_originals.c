@@ -142,6 +142,7 @@ struct push_originals *push_originals_new(struct worker *w, const struct uuid *p
 
 void push_originals_add(struct push_originals *o, struct push_item *item, int64_t offset)
 {
+    push_item_locate(item, offset);
     o->entries[o->count++] = (struct push_original){item, offset};
 }
 

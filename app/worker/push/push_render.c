@@ -9,6 +9,15 @@
 #include "worker/core/refusal.h"
 #include "worker/push/flow_params.h"
 
+void push_write_offset(struct buf *out, const struct push_item *item)
+{
+    const struct push_item *original = push_item_original(item);
+    if (!original->logged)
+        return;
+    BUF_PUT_LITERAL(out, ",\"offset\":");
+    buf_put_int(out, original->offset);
+}
+
 static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
 {
     static const char *const words[] = {[PUSH_QUEUED] = "queued",
@@ -27,6 +36,7 @@ static void push_write_item(struct buf *out, const struct push_call *push, size_
     BUF_PUT_LITERAL(out, ",\"status\":\"");
     buf_put_slice(out, slice_of(words[result.status]));
     buf_putc(out, '"');
+    push_write_offset(out, &push->items[index]);
     flow_write_echo(out, &push->items[index]);
     if (result.status == PUSH_FAILED) {
         BUF_PUT_LITERAL(out, ",\"error\":");
@@ -45,7 +55,7 @@ static void push_write_counts(struct buf *out, size_t count, const size_t *tally
 
 static void push_write_items(struct buf *out, const struct push_call *push)
 {
-    buf_reserve(out, push->count * 192);
+    buf_reserve(out, push->count * 208);
     buf_putc(out, '[');
     for (size_t i = 0; i < push->count; i++) {
         if (i > 0)

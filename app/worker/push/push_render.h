@@ -7,6 +7,9 @@
 /* counts_only: the answer has no result for each item. */
 void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only);
 
+/* Appends the member `offset` to an item's result, if its message is in the log. */
+void push_write_offset(struct buf *out, const struct push_item *item);
+
 /* The HTTP status of a fault; 0 for PUSH_VALID. */
 static inline int push_fault_status(enum push_fault fault)
 {

@@ -35,13 +35,34 @@ struct push_item {
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
-    int64_t offset;           /* in a stream cycle: where it, or its original, is stored */
+    bool logged;              /* it, or its original, is in the log */
+    int64_t offset;           /* where that message is */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder
                                  of its key, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */
     struct timer_op *timer;   /* NULL unless it has a delay */
     struct push_key *key;     /* NULL unless it has a uniqueKey */
 };
+
+/* Records where the item, or its original, is. That may be STORE_OFFSET_WAITING. */
+static inline void push_item_locate(struct push_item *item, int64_t offset)
+{
+    item->offset = offset;
+    item->logged = offset != STORE_OFFSET_WAITING;
+}
+
+/* The same for the items of a segment that was stored at `base`. */
+static inline void push_items_locate(struct push_item *const *items, size_t count, int64_t base)
+{
+    for (size_t i = 0; i < count; i++)
+        push_item_locate(items[i], base + (int64_t)i);
+}
+
+/* The item whose message stands for this one: itself, unless it repeats another. */
+static inline const struct push_item *push_item_original(const struct push_item *item)
+{
+    return item->leader != NULL ? item->leader : item;
+}
 
 /* Bounds the memory of one request: 500 bytes an item with what grew before it. */
 enum { PUSH_MAX_ITEMS = 100000 };

@@ -178,10 +178,13 @@ static void whole_stored(struct whole *whole, const PGresult *r)
         const struct store_segment *s =
             &whole->segments[store_row_segment(r, row, whole->group_count)];
         struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
+        int64_t base = pg_get_int8(r, row, STORE_BASE);
+        for (size_t i = 0; i < s->count; i++)
+            push_item_locate(whole->origins[push_segment_item(s, i) - whole->copies],
+                             base + (int64_t)i);
         if (store_note_row(push_store(w), s, r, row))
             push_fusion_contested(w);
-        wake_pushed(w, s->queue, s->partition, &partition_id, pg_get_int8(r, row, STORE_BASE),
-                    s->count);
+        wake_pushed(w, s->queue, s->partition, &partition_id, base, s->count);
     }
     whole_settle(whole->batch, PUSH_QUEUED, NULL);
 }

@@ -52,7 +52,7 @@ bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r)
             if (index >= s->count)
                 die("streams_cycle_v1 names message %zu of %zu", index, s->count);
             s->items[index]->status = PUSH_DUPLICATE;
-            s->items[index]->offset = pg_array_int(r, row, STORE_DUP_OFFSET, k);
+            push_item_locate(s->items[index], pg_array_int(r, row, STORE_DUP_OFFSET, k));
             any = true;
         }
     }
@@ -69,8 +69,7 @@ void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const 
         struct push_group *s = &sinks->groups[i];
         int64_t base = pg_get_int8(r, row, STORE_BASE);
         struct uuid id = pg_get_uuid(r, row, STORE_PARTITION_ID);
-        for (size_t k = 0; k < s->count; k++)
-            s->items[k]->offset = base + (int64_t)k;
+        push_items_locate(s->items, s->count, base);
         if (!retry)
             (void)store_note_row(push_store(w), &sinks->segments[i], r, row);
         wake_pushed(w, s->queue, s->partition, &id, base, s->count);
@@ -82,7 +81,7 @@ void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out)
     buf_putc(out, '[');
     for (size_t i = 0; i < sinks->count; i++) {
         const struct push_item *item = &sinks->items[i];
-        const struct push_item *stored = item->leader != NULL ? item->leader : item;
+        const struct push_item *stored = push_item_original(item);
         if (i > 0)
             buf_putc(out, ',');
         BUF_PUT_LITERAL(out, "{\"queue\":");
@@ -95,7 +94,7 @@ void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out)
         else
             BUF_PUT_LITERAL(out, "\"queued\"");
         BUF_PUT_LITERAL(out, ",\"baseOffset\":");
-        buf_put_int(out, stored->offset == STORE_OFFSET_WAITING ? -1 : stored->offset);
+        buf_put_int(out, stored->logged ? stored->offset : -1);
         BUF_PUT_LITERAL(out, ",\"transactionId\":");
         json_write_string(out, item->message.transaction_id);
         buf_putc(out, '}');

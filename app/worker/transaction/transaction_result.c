@@ -9,6 +9,7 @@
 #include "worker/kv/kv_audit.h"
 #include "worker/push/flow_params.h"
 #include "worker/push/push_delay.h"
+#include "worker/push/push_render.h"
 #include "worker/wait/wake.h"
 
 #include <stdio.h>
@@ -146,7 +147,7 @@ static struct push_item *duplicate_next(const struct transaction *t, struct json
     if ((size_t)n[0] >= t->segment_count || (size_t)n[1] >= t->segments[n[0]].count)
         die("log_transaction_call_v2 names a duplicate that was not pushed");
     struct push_item *item = push_segment_item(&t->segments[n[0]], (size_t)n[1]);
-    item->offset = n[2];
+    push_item_locate(item, n[2]);
     return item;
 }
 
@@ -178,7 +179,7 @@ static void duplicate_text(const struct transaction *t, struct slice detail, str
         die("log_transaction_call_v2 refuses a duplicate that it does not name");
     struct slice id = item->message.transaction_id;
     char place[40] = "with a delay";
-    if (item->offset != STORE_OFFSET_WAITING)
+    if (item->logged)
         (void)snprintf(place, sizeof place, "at offset %lld", (long long)item->offset);
     (void)err_set(
         text, "operation %zu: duplicate: transactionId \"%.*s\" is in queue \"%.100s\" already, %s",
@@ -279,6 +280,7 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
             store_note(push_store(w), g, news);
         if (g->probe)
             continue;
+        push_items_locate(t->groups[i].items, g->count, news.base);
         wake_pushed(w, g->queue, g->partition, &news.partition_id, news.base, g->count);
         WORKER_COUNT(w, push_messages, g->count);
         WORKER_COUNT(w, push_segments, 1);
@@ -365,12 +367,13 @@ static void write_entry(struct buf *body, size_t index, const struct txn_entry *
         buf_put_slice(body, push->link != NULL ? SLICE_LITERAL(",\"type\":\"link\"")
                                                : SLICE_LITERAL(",\"type\":\"push\""));
         BUF_PUT_LITERAL(body, ",\"success\":true,\"transactionId\":");
-        const struct store_message *stored = &(push->leader != NULL ? push->leader : push)->message;
+        const struct store_message *stored = &push_item_original(push)->message;
         json_write_string(body, stored->transaction_id);
         BUF_PUT_LITERAL(body, ",\"messageId\":");
         json_write_uuid(body, &stored->id);
         BUF_PUT_LITERAL(body, ",\"queueName\":");
         json_write_string(body, scope_plain_name(push->queue));
+        push_write_offset(body, push);
         flow_write_echo(body, push);
         if (push_is_repeat(push))
             BUF_PUT_LITERAL(body, ",\"duplicate\":true");
@@ -512,6 +515,12 @@ void transaction_committed(struct transaction *t, struct slice outcome)
         answer_committed(t, &c);
         return;
     }
-    for (size_t i = 0; i < t->batch->count; i++)
-        answer_committed(transaction_of_member(t->batch->members[i]), &c);
+    const struct push_item *copy = t->pushes;
+    for (size_t i = 0; i < t->batch->count; i++) {
+        struct transaction *member = transaction_of_member(t->batch->members[i]);
+        for (size_t k = 0; k < member->push_count; k++, copy++)
+            if (copy->logged)
+                push_item_locate(&member->pushes[k], copy->offset);
+        answer_committed(member, &c);
+    }
 }

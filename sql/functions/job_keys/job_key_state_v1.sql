@@ -8,8 +8,8 @@
 --             passed   it can stand for no push
 -- Algorithm:  an age limit counts from the job's entry into the log. The job must leave a push nine
 --             tenths of that limit.
--- Tables:     queues, log_timers, cancelled_timers, log_segments, those of push_receipt_v1,
---             log_txn_find_v1 and job_status_v1 (read)
+-- Tables:     queues, log_timers, cancelled_timers, log_segments, those of job_key_offset_v1 and
+--             job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_key_state_v1(p_key queen.job_keys, p_due_at timestamptz)
 returns text
@@ -44,22 +44,7 @@ begin
         end;
     end if;
     v_jobs := queen.job_partition_of_v1(v_queue_id);
-    select f.found
-    into v_offset
-    from queen.log_txn_find_v1(
-        v_jobs, array[p_key.hash],
-        queen.log_offset_at_v1(v_jobs, p_key.due_at) + 1,
-        null, null) as f;
-    if not found and p_key.due_at > p_key.claimed_at
-    then -- it may have been run before its time
-        select queen.push_fired_offset_v1(v_jobs, p_key.hash, r.fired_at)
-        into v_offset
-        from queen.push_receipt_v1(
-            p_key.queue,
-            queen.push_digest_v1('Default', convert_from(p_key.txn, 'UTF8')),
-            c_now) as r
-        where r.message_id = p_key.message_id;
-    end if;
+    v_offset := queen.job_key_offset_v1(p_key, v_jobs);
     if v_offset is null then
         return case
             when exists (

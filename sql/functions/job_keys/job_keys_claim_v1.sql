@@ -3,10 +3,11 @@
 -- Parameters: aligned; p_delays_us  as of log_timers_apply_v1
 --             p_patient  as of job_key_claim_v1
 -- Returns:    a row for each item that need not be stored. It names a stored job, or as `leader`
---             the request's earliest with that key.
+--             the request's earliest with that key. log_offset is NULL unless the job is in the
+--             log.
 --             A row without an ordinal voids all others: nothing is claimed, and the caller should
 --             try again.
--- Tables:     those of job_key_claim_v1
+-- Tables:     queues (read), those of job_key_claim_v1
 -- Locks:      job_keys ascending, waiting at most 0.2 s for each
 create or replace function queen.job_keys_claim_v1(
     p_queues text[],
@@ -17,7 +18,9 @@ create or replace function queen.job_keys_claim_v1(
     p_delays_us bigint[],
     p_patient boolean default true
 )
-returns table (ordinal int, leader int, digest bytea, message_id uuid, txn bytea)
+returns table (
+    ordinal int, leader int, digest bytea, message_id uuid, txn bytea, log_offset bigint
+)
 language plpgsql
 set lock_timeout = '200ms' set enable_seqscan = off set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan set enable_hashjoin = off set enable_mergejoin = off
@@ -49,6 +52,13 @@ begin
             message_id := v_waiting.message_id;
             txn := v_waiting.txn;
             leader := case when txn is null then ordinal end;
+            log_offset := null;
+            if txn is not null then
+                select queen.job_key_offset_v1(v_waiting, queen.job_partition_of_v1(queue.id))
+                into log_offset
+                from queen.queues queue
+                where queue.name = v_item.queue;
+            end if;
         end if;
         if ordinal is distinct from leader then
             return next;
