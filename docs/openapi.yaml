@@ -567,7 +567,8 @@ paths:
         - Records that PostgreSQL refuses permanently and damaged spool files move to `failed/` in the spool directory. `failedCount` counts these files.
           `bufferHealthy` is false while a worker cannot write to the spool.
         - Transactions, timers and delayed items are never spooled, and push maintenance does not divert them.
-        - A `duplicate` has the first message's id. Results have no `offset`.
+        - A push with an `expectedOffset` is never spooled either. Where another would be, it gets 503 `timeout` and stores nothing.
+        - A `duplicate` has the first message's id and `offset`.
         - The ids that Queen gives to the messages of one push ascend, because stream queries sort a batch by `createdAt` and `id`.
 
         ## Order and the spool
@@ -625,6 +626,7 @@ paths:
           description: Created
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PushResult'}}}}
         '404': {$ref: '#/components/responses/NoTaskQueue'}
+        '409': {$ref: '#/components/responses/OffsetConflict'}
         '429': {$ref: '#/components/responses/QueueFull'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/pop/queue/{queue}:
@@ -966,6 +968,7 @@ paths:
         | 200 | Committed, or rolled back because of the stored state (`success: false` with a `reason`) |
         | 400, 413 | The request is malformed or too large. |
         | 403 | It uses something that is not allowed or is switched off. |
+        | 409 `offset_conflict` | Rolled back, because a push or link is not at its `expectedOffset`. |
         | 503 `timeout` | PostgreSQL is unreachable, and nothing was done. |
         | 503 `outcome_unknown` | It may have committed. |
 
@@ -1044,6 +1047,7 @@ paths:
                         properties:
                           uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
                           flow: {$ref: '#/components/schemas/Flow'}
+                          expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
                           deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
@@ -1064,6 +1068,7 @@ paths:
                             if: {type: object}
                             then: {anyOf: [{required: [partitionId]}, {required: [queue]}]}
                           headers: {$ref: '#/components/schemas/Headers', description: Replace the source's headers of the same name.}
+                          expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
                       - type: object
                         required: [type, transactionId, partitionId]
                         properties:
@@ -1122,6 +1127,7 @@ paths:
                         success: {type: boolean}
                         transactionId: {type: string}
                         queueName: {type: string}
+                        offset: {$ref: '#/components/schemas/PushedOffset'}
                         duplicate: {type: boolean}
                         flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
                         error: {type: [string, 'null']}
@@ -1147,6 +1153,7 @@ paths:
                         txn: {type: [string, 'null']}
                         messageId: {type: [string, 'null'], format: uuid}
                         deliverAt: {type: [string, 'null'], format: date-time}
+        '409': {$ref: '#/components/responses/OffsetConflict'}
         '429': {$ref: '#/components/responses/QueueFull'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/configure:
@@ -5998,6 +6005,25 @@ components:
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+    OffsetConflict:
+      description: An item would not be stored at its expectedOffset. Nothing was stored.
+      headers:
+        X-Request-Id: {$ref: '#/components/headers/RequestId'}
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error, code, queue, partition, expectedOffset, nextOffset]
+            properties:
+              error: {type: string}
+              code: {type: string, enum: [offset_conflict]}
+              index: {type: integer, description: The item of a push.}
+              failedIndex: {type: integer, description: The operation of a transaction.}
+              queue: {type: string}
+              partition: {type: string}
+              expectedOffset: {type: integer}
+              nextOffset: {type: integer, description: The offset that the partition's next message gets.}
+            additionalProperties: true
     PreconditionFailed:
       description: If-Match or If-None-Match does not hold. Nothing was written.
       headers:
@@ -6098,10 +6124,25 @@ components:
       type: object
       description: An item has a delay or a time, not both. With either or a flow, its transactionId must be a timer's key, and its payload fit a timer.
       additionalProperties: true
-      not: {anyOf: [{required: [delaySeconds, deliverAt]}, {required: [flow, uniqueKey]}, {required: [flow, partition]}]}
+      not:
+        anyOf:
+          - required: [delaySeconds, deliverAt]
+          - required: [flow, uniqueKey]
+          - required: [flow, partition]
+          - required: [expectedOffset, delaySeconds]
+          - required: [expectedOffset, deliverAt]
+          - required: [expectedOffset, flow]
       anyOf:
         - {not: {anyOf: [{required: [delaySeconds]}, {required: [deliverAt]}, {required: [flow]}]}}
         - {properties: {transactionId: {$ref: '#/components/schemas/NameOrEmpty'}}, additionalProperties: true}
+    ExpectedOffset:
+      type: integer
+      minimum: 0
+      maximum: 9007199254740991
+      description: >-
+        The item is stored only at this offset, and the request's later items for its partition only directly behind it; see api.md#conditional-appends.
+        In a queue that makes jobs or has the option spread, the item needs a partition other than Default.
+    PushedOffset: {type: integer, description: 'The offset of the message, or of the original of a duplicate. It is absent while that message has not reached the log.'}
     PushItem:
       type: object
       required: [queue, payload]
@@ -6112,6 +6153,7 @@ components:
         flow: {$ref: '#/components/schemas/Flow'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
+        expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
@@ -6135,6 +6177,7 @@ components:
         flow: {$ref: '#/components/schemas/Flow'}
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
+        expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
     SinkItem:
       type: object
       required: [queue]
@@ -6169,7 +6212,7 @@ components:
         queueName: {type: string}
         status: {type: string, enum: [queued, duplicate, buffered, failed]}
         flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
-        offset: {type: integer}
+        offset: {$ref: '#/components/schemas/PushedOffset'}
         error: {type: string}
     Message:
       type: object

@@ -7,6 +7,7 @@
 enum {
     STATUS_DUPLICATE = 2,
     STATUS_LIMITED = 3,
+    STATUS_CONFLICT = 4,
 };
 
 _Static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
@@ -114,6 +115,11 @@ size_t store_row_duplicates(const PGresult *r, int row)
 bool store_row_is_limited(const PGresult *r, int row)
 {
     return pg_get_int4(r, row, STORE_STATUS) == STATUS_LIMITED;
+}
+
+bool store_row_is_conflict(const PGresult *r, int row)
+{
+    return pg_get_int4(r, row, STORE_STATUS) == STATUS_CONFLICT;
 }
 
 void store_note(struct store store, const struct store_segment *segment, struct dedup_news news)

@@ -118,6 +118,9 @@ size_t store_row_duplicates(const PGresult *r, int row);
 /* With p_unlimited: nothing was stored, because the segment's queue has maxSize in effect. */
 bool store_row_is_limited(const PGresult *r, int row);
 
+/* With p_expected: nothing was stored, because the segment would have begun at STORE_BASE. */
+bool store_row_is_conflict(const PGresult *r, int row);
+
 /* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that
  * others have appended to the partition since the vouch. */
 bool store_note_row(struct store store, const struct store_segment *segment, const PGresult *r,

@@ -2,6 +2,7 @@
 #include "worker/push/push_call.h"
 
 #include "worker/admission/admission.h"
+#include "worker/push/push_condition.h"
 #include "worker/push/push_delay.h"
 #include "worker/push/push_key.h"
 #include "worker/push/push_limit.h"
@@ -68,13 +69,42 @@ static void push_store_delays(struct push_call *push)
         push_continue(push);
 }
 
-/* What can be refused goes first, so that a refusal is whole. With maxSize those are the ordinary
- * items, and otherwise the delayed ones, which cannot be spooled. The fusion stores a call whole
- * only if it is one segment. */
+/* The delayed items depend on the conditions of the others too. */
+static void push_store_delays_if_met(struct push_call *push)
+{
+    if (push->tally[PUSH_FAILED] + push->tally[PUSH_UNKNOWN] > 0)
+        for (struct push_item *item = push->items; item < push->items + push->count; item++)
+            if (item->status == PUSH_DELAYED) {
+                item->status = PUSH_FAILED;
+                item->timer = NULL;
+            }
+    push_store_delays(push);
+}
+
+static void push_store_conditional(struct push_call *push)
+{
+    struct err err;
+    if (push_conditions_misplaced(push->items, push->count, &err) != NULL) {
+        push->done(push, PUSH_CALL_MISPLACED);
+    } else if (push->spools) {
+        push->refusal.why = PUSH_UNCHECKED;
+        push->done(push, PUSH_CALL_REFUSED);
+    } else if (!push_delays_refuse_flows(push)) {
+        push->rest = push_store_delays_if_met;
+        push_whole_add(push);
+    }
+}
+
+/* What can be refused goes first, so that a refusal is whole. With conditions or maxSize those are
+ * the ordinary items, and otherwise the delayed ones, which cannot be spooled. The fusion stores a
+ * call whole only if it is one segment. */
 static void push_store_items(struct push_call *push)
 {
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
-    if (push_room_limited(push->w, &demand) != NULL) {
+    push->conditional = push_conditions_prepare(push->groups, push->group_count);
+    if (push->conditional) {
+        push_store_conditional(push);
+    } else if (push_room_limited(push->w, &demand) != NULL) {
         if (push_delays_refuse_flows(push))
             return;
         push->rest = push_store_delays;

@@ -11,8 +11,8 @@
  *
  * The request is only the call's context: its scope, arena, admission, warnings and deadline. The
  * call reads nothing that the client sent, and does not answer. It applies access rules,
- * encryption, the option spread, deduplication, unique keys, delays and maxSize. It shares commits
- * with other calls, and uses the spool while PostgreSQL is away.
+ * encryption, the option spread, deduplication, unique keys, delays, conditions and maxSize. It
+ * shares commits with other calls, and uses the spool while PostgreSQL is away.
  *
  * All slices are borrowed, and must live as long as the request. Nothing is stored before
  * push_call_start(), so after a fault the caller may answer at once, or use push_call_drop(). */
@@ -25,7 +25,8 @@
 /* Only after the first do the items have results. */
 enum push_outcome {
     PUSH_CALL_SETTLED,      /* single items may still have failed */
-    PUSH_CALL_REFUSED,      /* by maxSize, for the reason in `refusal`; nothing is stored */
+    PUSH_CALL_REFUSED,      /* for the reason in `refusal`; nothing is stored */
+    PUSH_CALL_MISPLACED,    /* by push_conditions_misplaced(); nothing is stored */
     PUSH_CALL_STORAGE_FULL, /* nothing is stored */
     PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
@@ -61,7 +62,8 @@ struct push_call {
     size_t group_count;
     struct push_gate gate;
     bool limited;     /* its queue has maxSize, and it tries the fusion first */
-    bool turned_back; /* the fusion has left items pending, because their queue has a limit */
+    bool conditional; /* an item that it is storing has a condition */
+    bool turned_back; /* the fusion, or a repeat of a conditional append, has left items pending */
     void (*again)(struct push_call *push); /* stores those items */
     /* If not NULL, it runs before the call ends, unless the call is refused. */
     void (*rest)(struct push_call *push);

@@ -22,8 +22,10 @@ void push_items_spread(const struct worker *w, struct request *r, struct push_it
     for (struct push_item *item = items; item < items + count; item++) {
         if (item == items || !slice_equal(item->queue, item[-1].queue))
             spread = queue_list_spread(w->spread_queues, item->queue);
-        if (spread != 0 && (item->status == PUSH_PENDING || item->status == PUSH_DELAYED))
-            item->partition = spread_partition(arena, item->partition, spread, &item->message.hash);
+        if (spread == 0 || (item->status != PUSH_PENDING && item->status != PUSH_DELAYED))
+            continue;
+        item->spread |= slice_is(item->partition, DEFAULT_PARTITION);
+        item->partition = spread_partition(arena, item->partition, spread, &item->message.hash);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "wire/timestamp.h"
 #include "worker/core/payload.h"
 #include "worker/push/flow_params.h"
+#include "worker/push/push_condition.h"
 #include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
 
@@ -102,7 +103,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct json_value delay_seconds, deliver_at, key, flow;
+    struct json_value delay_seconds, deliver_at, key, flow, expected_offset;
     bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
         {"queue", &queue},
@@ -115,9 +116,10 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
         {sink ? "data" : "uniqueKey", sink ? &data : &key},
         {"flow", &flow},
+        {"expectedOffset", &expected_offset},
         {"data", &data},
         {"type", NULL}};
-    size_t count = origin == PUSH_TRANSACTION ? 12 : sink ? 9 : 10;
+    size_t count = origin == PUSH_TRANSACTION ? 13 : sink ? 9 : 11;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -165,5 +167,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
     struct push_delay delay = {.payload_bytes = payload.raw.n};
     if (json_present(flow))
         status = flow_parse(r, flow, item, &delay.flow, err);
-    return status != 0 ? status : item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
+    if (status == 0)
+        status = item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
+    return status != 0 || push_condition_read(expected_offset, item, err) ? status : 400;
 }

@@ -234,7 +234,10 @@ bool push_limit_is_busy(const struct push_limiter *limiter, struct slice queue)
 void push_limit_enter(struct push_limiter *limiter, struct push_limit *limit)
 {
     const struct slice *limited = push_room_limited(limiter->w, &limit->demand);
-    struct slice queue = limited != NULL ? *limited : limit->demand.groups[0].queue;
-    limit->member.key = limit_key(queue);
+    const struct push_group *first = limit->demand.groups;
+    if (limited == NULL && limit->conditional)
+        limit->member.key = table_hash(first->queue, first->partition) | 1;
+    else
+        limit->member.key = limit_key(limited != NULL ? *limited : first->queue);
     batcher_add(&limiter->batcher, limiter->w, &limit->member);
 }

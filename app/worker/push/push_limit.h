@@ -1,7 +1,8 @@
-/* maxSize: the requests for limited queues, before they go to PostgreSQL.
+/* maxSize: the requests for limited queues, and conditional pushes, before they go to PostgreSQL.
  *
  * PostgreSQL decides, in the transaction that stores the messages (queue_room_take_v1). Nothing
  * here admits a request. The requests wait in a batcher, with their first limited queue as the key.
+ * A conditional push without such a queue has its first partition, which is all that it locks.
  * This module keeps a full or blocked queue from taking the connections and memory of the others:
  *
  * - While a queue is nearly full, its requests are held until one statement without locks or
@@ -19,6 +20,7 @@ struct push_limit {
     struct batch_member member; /* if it is held at first, it does not run before a check */
     struct push_demand demand;  /* has at least one group */
     struct request *r;
+    bool conditional;
     bool checking; /* private */
 };
 

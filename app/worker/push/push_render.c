@@ -8,6 +8,7 @@
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
 #include "worker/push/flow_params.h"
+#include "worker/push/push_condition.h"
 
 void push_write_offset(struct buf *out, const struct push_item *item)
 {
@@ -111,6 +112,27 @@ static void push_answer_delays_failed(const struct push_call *push)
     refusal_answer(push->r, &refusal);
 }
 
+static void push_answer_misplaced(const struct push_call *push)
+{
+    struct err err;
+    const struct push_item *item = push_conditions_misplaced(push->items, push->count, &err);
+    request_answer_error(push->r, 400, "bad body: items[%td]: %s", item - push->items, err.text);
+}
+
+static void push_answer_conflict(const struct push_call *push)
+{
+    const struct push_conflict *conflict = push->refusal.conflict;
+    ptrdiff_t index = push_conflict_item(conflict) - push->items;
+    struct buf body = {0};
+    struct err text;
+    push_conflict_text(conflict, &text);
+    buf_printf(&body, "{\"error\":\"items[%td]: %s\",\"code\":\"%s\",\"index\":%td", index,
+               text.text, PUSH_CONFLICT_CODE, index);
+    push_conflict_write(conflict, &body);
+    buf_putc(&body, '}');
+    request_answer(push->r, 409, NULL, (struct slice){0}, &body);
+}
+
 void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
 {
     if (refusal->why == PUSH_JAMMED) {
@@ -152,7 +174,13 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
         push_answer_spool_off(push);
         break;
     case PUSH_CALL_REFUSED:
-        push_refusal_answer(&push->refusal, push->r);
+        if (push->refusal.why == PUSH_CONFLICT)
+            push_answer_conflict(push);
+        else
+            push_refusal_answer(&push->refusal, push->r);
+        break;
+    case PUSH_CALL_MISPLACED:
+        push_answer_misplaced(push);
         break;
     case PUSH_CALL_STORAGE_FULL:
         storage_answer_full(push->r);

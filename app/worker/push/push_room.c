@@ -3,7 +3,7 @@
 
 #include "pg/result.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push_types.h"
+#include "worker/push/push_condition.h"
 
 #include <inttypes.h>
 
@@ -64,7 +64,12 @@ size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refu
 
 void push_refusal_text(const struct push_refusal *refusal, struct err *text)
 {
-    if (refusal->why != PUSH_NO_ROOM)
+    if (refusal->why == PUSH_CONFLICT)
+        push_conflict_text(refusal->conflict, text);
+    else if (refusal->why == PUSH_UNCHECKED)
+        (void)err_set(text, "timeout: a push with expectedOffset cannot be spooled, and PostgreSQL "
+                            "cannot take it now; nothing was done");
+    else if (refusal->why != PUSH_NO_ROOM)
         (void)err_set(text, "timeout: maxSize could not be checked; nothing was done");
     else if (refusal->behind)
         (void)err_set(text, "the queue is full: earlier requests take the rest of maxSize %" PRId64,

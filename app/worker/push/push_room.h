@@ -4,6 +4,7 @@
 
 #include "worker/core/worker.h"
 
+struct push_conflict;
 struct push_group;
 
 /* The arrays are borrowed from the request. */
@@ -22,19 +23,23 @@ const struct slice *push_room_limited(const struct worker *w, const struct push_
 void push_room_bind(const struct push_demand *const *demands, size_t count,
                     struct pg_params *params);
 
-/* Why a request for a limited queue was not stored. */
+/* Why a request that must be stored whole was not stored. */
 struct push_refusal {
     enum {
         PUSH_NOT_REFUSED,
-        PUSH_NO_ROOM, /* its messages exceed maxSize */
-        PUSH_JAMMED,  /* too many wait for a queue that is blocked */
-        PUSH_LATE,    /* PostgreSQL has not decided in time */
-        PUSH_LEFT,    /* its client has left */
+        PUSH_NO_ROOM,   /* its messages exceed maxSize */
+        PUSH_JAMMED,    /* too many wait for a queue that is blocked */
+        PUSH_LATE,      /* PostgreSQL has not decided in time */
+        PUSH_LEFT,      /* its client has left */
+        PUSH_UNCHECKED, /* PostgreSQL could not be asked about its conditions */
+        PUSH_CONFLICT,  /* one of them fails */
     } why;
     /* With PUSH_NO_ROOM: */
     struct slice queue; /* its plain name; borrowed */
     int64_t max_size, pending, pushed;
     bool behind; /* it lacks room only if earlier requests are stored */
+    /* With PUSH_CONFLICT; borrowed: */
+    const struct push_conflict *conflict;
 };
 
 /* The statement that says which of many requests do not fit now. It takes no lock. */

@@ -45,8 +45,11 @@ bool push_spool_limit_take(struct worker *w, const struct push_demand *demand,
         int64_t max_size = queue_list_max_size(w->limited_queues, g->queue);
         q->asked += (int64_t)g->count;
         if (q->spooled + q->asked > max_size)
-            *refusal = (struct push_refusal){
-                PUSH_NO_ROOM, scope_plain_name(g->queue), max_size, q->spooled, q->asked, false};
+            *refusal = (struct push_refusal){.why = PUSH_NO_ROOM,
+                                             .queue = scope_plain_name(g->queue),
+                                             .max_size = max_size,
+                                             .pending = q->spooled,
+                                             .pushed = q->asked};
     }
     bool fits = refusal->why == PUSH_NOT_REFUSED;
     for (g = demand->groups; g < end; g++) {

@@ -29,12 +29,24 @@ struct push_key {
     struct slice digest; /* of the key, if that job is stored */
 };
 
+/* The offset at which an item must be stored (push_condition.h). */
+struct push_condition {
+    enum {
+        CONDITION_NONE,
+        CONDITION_IMPLIED, /* by an earlier item of its partition; it holds if that one's does */
+        CONDITION_CHECKED,
+    } kind;
+    int64_t offset;
+};
+
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
     struct push_call *request; /* NULL in a transaction or stream cycle */
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
+    struct push_condition condition;
+    bool spread;              /* its queue has chosen its partition */
     bool logged;              /* it, or its original, is in the log */
     int64_t offset;           /* where that message is */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder

@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
+#include "worker/push/push_conflict_check.h"
 #include "worker/push/push_dispatch.h"
 #include "worker/push/push_fusion.h"
 #include "worker/push/push_limit.h"
@@ -16,14 +17,15 @@
 PG_STATEMENT(whole_statement, "push_limited",
              "select " STORE_COLUMNS " from queen.log_push_limited_v1(" STORE_TELL_ARGS ","
              " p_limit_queues => $18, p_limit_counts => $19, p_limit_requests => $20,"
-             " p_limit_acked_by => $21)",
-             STORE_TYPES, PUSH_ROOM_TYPES);
+             " p_limit_acked_by => $21, p_expected => $22)",
+             STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY);
 
 /* A push that waits for, or takes part in, such a statement. In the request's arena. */
 struct whole_member {
     struct push_limit limit;
     struct pg_call call; /* never runs */
     struct push_call *push;
+    struct push_conflict_check check;
 };
 
 /* One statement. In its batch's arena. */
@@ -36,7 +38,7 @@ struct whole {
     struct push_item **origins; /* aligned with the copies */
     struct push_group *groups;  /* of the copies */
     struct store_segment *segments;
-    size_t group_count;
+    size_t copy_count, group_count;
 };
 
 static struct whole_member *member_at(const struct batch *batch, size_t i)
@@ -58,6 +60,7 @@ static size_t member_regroup(struct whole_member *m)
     struct push_demand *demand = &m->limit.demand;
     demand->groups = push_items_group(request_arena(m->push->r), m->push->items, m->push->count,
                                       &demand->group_count);
+    m->limit.conditional = push_conditions_prepare(demand->groups, demand->group_count);
     return push_demand_count(demand);
 }
 
@@ -94,7 +97,9 @@ static void member_spool(struct whole_member *m)
 static void whole_refuse(struct push_limit *limit, const struct push_refusal *refusal)
 {
     struct whole_member *m = TABLE_OWNER(limit, struct whole_member, limit);
-    if (refusal->why == PUSH_LATE && (m->push->spools || !pg_lane_connected(m->call.lane)))
+    if (refusal->why == PUSH_LATE && m->limit.conditional)
+        member_refuse(m, &(struct push_refusal){.why = PUSH_UNCHECKED});
+    else if (refusal->why == PUSH_LATE && (m->push->spools || !pg_lane_connected(m->call.lane)))
         member_spool(m);
     else
         member_refuse(m, refusal);
@@ -136,6 +141,7 @@ static void whole_build(struct pg_job *job, struct pg_params *params)
     store_bind(push_store(whole->w), whole->segments, whole->group_count, &whole->request_id,
                whole->pg.unsettled, params);
     push_room_bind(demands, whole->batch->count, params);
+    push_conditions_bind(whole->groups, whole->group_count, params);
 }
 
 static void whole_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -161,8 +167,9 @@ static void whole_run(struct batch *batch)
     struct whole *whole = arena_alloc(&batch->arena, sizeof *whole);
     *whole =
         (struct whole){.w = member_at(batch, 0)->push->w, .batch = batch, .request_id = uuid_v7()};
-    size_t count = whole_copy_items(whole);
-    whole->groups = push_items_group(&batch->arena, whole->copies, count, &whole->group_count);
+    whole->copy_count = whole_copy_items(whole);
+    whole->groups =
+        push_items_group(&batch->arena, whole->copies, whole->copy_count, &whole->group_count);
     whole->segments = push_groups_segments(&batch->arena, whole->groups, whole->group_count);
     batch_call_init(batch, &whole->pg);
     pg_call_run(&whole->pg, &whole_statement, whole_build, whole_done);
@@ -219,15 +226,85 @@ static void whole_without_duplicates(struct whole *whole, const PGresult *r)
     whole_run(whole->batch);
 }
 
+/* After a repeat, the call tries its other items again. */
+static void member_checked(struct push_conflict_check *check, enum push_conflict_verdict verdict)
+{
+    struct whole_member *m = TABLE_OWNER(check, struct whole_member, check);
+    if (verdict == CONFLICT_STANDS) {
+        const struct push_conflict *conflict = &check->conflicts[check->at];
+        member_refuse(m, &(struct push_refusal){.why = PUSH_CONFLICT, .conflict = conflict});
+    } else if (verdict == CONFLICT_UNDECIDED) {
+        member_refuse(m, &(struct push_refusal){.why = PUSH_UNCHECKED});
+    } else {
+        const struct push_group *groups = m->limit.demand.groups;
+        for (size_t g = m->limit.demand.group_count; g-- > 0;)
+            for (size_t i = groups[g].count; i-- > 0;)
+                push_item_settle(groups[g].items[i], groups[g].items[i]->status);
+    }
+}
+
+/* Prepares m->check for the groups whose conditions fail. rows: for each of the member's items, the
+ * row of its segment if that has a conflict, and otherwise -1. */
+static void member_find_conflicts(struct whole_member *m, const PGresult *r, const int *rows)
+{
+    const struct push_demand *demand = &m->limit.demand;
+    struct push_conflict *conflicts =
+        arena_zarray(request_arena(m->push->r), demand->group_count, sizeof *conflicts);
+    m->check = (struct push_conflict_check){
+        .w = m->push->w, .conflicts = conflicts, .done = member_checked};
+    for (size_t g = 0; g < demand->group_count; rows += demand->groups[g++].count) {
+        if (*rows < 0)
+            continue;
+        struct push_conflict conflict = {.group = &demand->groups[g],
+                                         .partition_id = pg_get_uuid(r, *rows, STORE_PARTITION_ID),
+                                         .next = pg_get_int8(r, *rows, STORE_BASE)};
+        if (push_conflict_item(&conflict) != NULL)
+            conflicts[m->check.count++] = conflict;
+    }
+}
+
+/* Nothing was stored. The members that would have failed alone leave, and the rest runs again. If
+ * there are none, they were in each other's way. */
+static void whole_without_conflicts(struct whole *whole, const PGresult *r)
+{
+    struct batch *batch = whole->batch;
+    int *rows = arena_zarray(&batch->arena, whole->copy_count, sizeof *rows);
+    for (int row = 0; row < PQntuples(r); row++) {
+        const struct push_group *g = &whole->groups[store_row_segment(r, row, whole->group_count)];
+        for (size_t i = 0; i < g->count; i++)
+            rows[g->items[i] - whole->copies] = store_row_is_conflict(r, row) ? row : -1;
+    }
+    size_t members = batch->count;
+    for (size_t i = 0; i < batch->count;) {
+        struct whole_member *m = member_at(batch, i);
+        member_find_conflicts(m, r, rows);
+        rows += push_demand_count(&m->limit.demand);
+        if (m->check.count == 0) {
+            i++;
+            continue;
+        }
+        batch_drop(batch, i);
+        push_conflict_check_start(&m->check, m->push->deadline_ms);
+    }
+    if (batch->count < members)
+        whole_run(batch);
+    else
+        batch_end(batch, BATCH_SPLIT, NULL);
+}
+
 static void whole_verdicts(struct whole *whole, const PGresult *r)
 {
-    bool duplicates = false;
-    for (int row = 0; row < PQntuples(r); row++)
+    bool duplicates = false, conflicts = false;
+    for (int row = 0; row < PQntuples(r); row++) {
         duplicates |= store_row_duplicates(r, row) > 0;
+        conflicts |= store_row_is_conflict(r, row);
+    }
     if (PQntuples(r) == 0)
         batch_end(whole->batch, BATCH_HELD, NULL);
     else if (duplicates)
         whole_without_duplicates(whole, r);
+    else if (conflicts)
+        whole_without_conflicts(whole, r);
     else
         whole_stored(whole, r);
 }
@@ -244,7 +321,7 @@ static void whole_done(struct pg_job *job, const struct pg_outcome *outcome)
     } else if (whole->batch->count > 1 && !whole->pg.unsettled) {
         batch_end(whole->batch, BATCH_SPLIT, NULL);
     } else {
-        logger_warn("push", "push to a queue with maxSize failed: %s", outcome->text);
+        logger_warn("push", "push with maxSize or expectedOffset failed: %s", outcome->text);
         whole_settle(whole->batch, whole->pg.unsettled ? PUSH_UNKNOWN : PUSH_FAILED, outcome->text);
     }
 }
@@ -270,14 +347,15 @@ void push_whole_add(struct push_call *push)
     m->limit.r = push->r;
     push->unsettled = member_regroup(m);
     pg_call_init(&m->call, w->loop, w->push_lane, push->deadline_ms);
-    uint64_t *marks = arena_zarray(arena, push->count, sizeof *marks);
+    const struct push_demand *demand = &m->limit.demand;
+    uint64_t *marks = arena_zarray(arena, push->count + demand->group_count, sizeof *marks);
+    size_t mark_count = push_conditions_mark(demand->groups, demand->group_count, marks);
     for (size_t i = 0; i < push->count; i++)
-        marks[i] = push_item_mark(&push->items[i]);
+        marks[mark_count++] = push_item_mark(&push->items[i]);
     m->limit.member = (struct batch_member){.call = &m->call,
                                             .marks = marks,
-                                            .mark_count = push->count,
+                                            .mark_count = mark_count,
                                             .bytes = request_reserved(push->r),
-
                                             .held = push->spools};
     push_limit_enter(w->push_limiter, &m->limit);
 }

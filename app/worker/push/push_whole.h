@@ -1,5 +1,5 @@
-/* Pushes to queues with maxSize. Such a request has to be stored or refused whole, so it comes here
- * if it has several segments, or if the fusion has turned it back (README.md). */
+/* Pushes that must be stored or refused whole (README.md): those with a condition, and those to a
+ * queue with maxSize that have several segments or that the fusion has turned back. */
 #ifndef WORKER_PUSH_WHOLE_H
 #define WORKER_PUSH_WHOLE_H
 

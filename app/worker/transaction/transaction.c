@@ -191,6 +191,7 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
 static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
+    (void)push_conditions_prepare(t->groups, t->group_count);
     t->segments = NULL;
     t->limit.demand.groups = t->groups;
     t->limit.demand.group_count = t->group_count;
@@ -254,6 +255,27 @@ static void run_with_keyed_pushes(struct transaction *t)
     run_without_duplicates(t);
 }
 
+static void conflict_checked(struct push_conflict_check *check, enum push_conflict_verdict verdict)
+{
+    struct transaction *t = TABLE_OWNER(check, struct transaction, conflict_check);
+    if (verdict == CONFLICT_STANDS)
+        transaction_refuse_conflict(t, check->conflicts);
+    else if (verdict == CONFLICT_UNDECIDED)
+        transaction_answer_timeout(t);
+    else if (!transaction_refuse_repeat(t))
+        run_without_duplicates(t);
+}
+
+static void check_conflict(struct transaction *t, struct slice detail)
+{
+    t->conflict_check =
+        (struct push_conflict_check){.w = t->w,
+                                     .conflicts = transaction_read_conflict(t, detail),
+                                     .count = 1,
+                                     .done = conflict_checked};
+    push_conflict_check_start(&t->conflict_check, t->pg.job.deadline_ms);
+}
+
 static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
@@ -280,6 +302,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
     else if (slice_is(state, "QT008"))
         run_with_keyed_pushes(t);
+    else if (slice_is(state, "QT009"))
+        check_conflict(t, detail);
     else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
         run_without_duplicates(t);
     else
@@ -344,6 +368,8 @@ static void gate_done(struct push_gate *gate, enum push_gate_result result)
         return;
     if (gate->unspread)
         arrange_pushes(t);
+    if (transaction_refuse_misplaced(t))
+        return;
     const struct push_keys keys = {.w = t->w,
                                    .r = t->r,
                                    .items = t->pushes,
@@ -413,7 +439,7 @@ void transaction_handle(const struct route_call *c)
 {
     struct worker *w = c->w;
     struct transaction *t = arena_zarray(request_arena(c->r), 1, sizeof *t);
-    struct txn_refusal refusal;
+    struct txn_refusal refusal = {0};
     t->w = w;
     t->r = c->r;
     t->id = uuid_v7();

@@ -6,6 +6,7 @@
 #include "worker/ack/ack.h"
 #include "worker/core/route_call.h"
 #include "worker/kv/kv_ops.h"
+#include "worker/push/push_conflict_check.h"
 #include "worker/push/push_limit.h"
 #include "worker/push/push_link.h"
 #include "worker/timers/timer_ops.h"
@@ -93,6 +94,7 @@ struct transaction {
     struct batch *batch;
     struct push_gate gate;
     struct pg_call pg;
+    struct push_conflict_check conflict_check;
     struct txn_dead_letter *dead_letters;
     size_t dead_count, dead_cap;
     size_t dead_read; /* those from here on are being read */
@@ -114,6 +116,7 @@ struct txn_refusal {
     int status;
     char reason[48];
     struct err text;
+    const struct push_conflict *conflict; /* NULL unless an expectedOffset is the cause */
 };
 
 /* Reads the body and gathers the acks. The pushes are grouped later, when the links are read. */
@@ -145,6 +148,15 @@ void transaction_batch_run(struct batch *batch);
 
 /* For a refusal of duplicates, with its detail: if all are links, marks them and returns true. */
 MUST_CHECK bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail);
+
+/* Reads the detail of a refusal for an expectedOffset. In the request's arena. */
+const struct push_conflict *transaction_read_conflict(const struct transaction *t,
+                                                      struct slice detail);
+void transaction_refuse_conflict(struct transaction *t, const struct push_conflict *conflict);
+/* True: an item has a condition that it cannot have, and the request was answered. */
+MUST_CHECK bool transaction_refuse_misplaced(struct transaction *t);
+/* True: a PUSH_DUPLICATE item was pushed, not only linked, and the request was answered. */
+MUST_CHECK bool transaction_refuse_repeat(struct transaction *t);
 
 /* Answers of status 503. */
 void transaction_answer_unknown(struct transaction *t);

@@ -34,10 +34,12 @@ void transaction_member_init(struct transaction *t)
         t->limit.member = (struct batch_member){.call = &t->pg, .alone = true};
         return;
     }
-    uint64_t *mark = arena_zarray(request_arena(t->r), count, sizeof *mark);
+    uint64_t *marks = arena_zarray(request_arena(t->r), count + t->group_count, sizeof *marks);
+    size_t conditions = push_conditions_mark(t->groups, t->group_count, marks);
+    uint64_t *mark = marks + conditions;
     t->limit.member = (struct batch_member){.call = &t->pg,
-                                            .marks = mark,
-                                            .mark_count = count,
+                                            .marks = marks,
+                                            .mark_count = conditions + count,
                                             .bytes = request_reserved(t->r),
                                             .kv_count = t->kv.count};
     for (size_t i = 0; i < t->kv.count; i++)

@@ -1,10 +1,13 @@
--- log_push_limited_v1: stores whole push requests if maxSize leaves room for them all, and
--- otherwise nothing.
+-- log_push_limited_v1: stores whole push requests if maxSize leaves room for them all and their
+-- conditions hold, and otherwise nothing.
 --
--- Parameters: p_limit_*  as of queue_demands_v1; the others as of log_push_multi_v1
+-- Parameters: p_limit_*   as of queue_demands_v1
+--             p_expected  by segment: the offset at which it must begin; NULL = any
+--             the others as of log_push_multi_v1
 -- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has
 --             duplicates, no segment was stored: the rest of a request must not be left to a later
---             call, which may find the queue full.
+--             call, which may find the queue full. Nor was any stored if a row has the status 4: its
+--             segment would have begun at base_offset, which is not the expected one.
 -- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
 --             log_transaction_call_v2.
 -- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
@@ -30,7 +33,8 @@ create or replace function queen.log_push_limited_v1(
     p_limit_queues text[],
     p_limit_counts int[],
     p_limit_requests int[],
-    p_limit_acked_by int[]
+    p_limit_acked_by int[],
+    p_expected bigint[] default null
 )
 returns setof queen.push_result
 language plpgsql
@@ -38,6 +42,8 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 #variable_conflict use_column
 declare
+    c_queued constant int := 1;
+    c_conflict constant int := 4;
     v_recorded boolean; -- whether an earlier try stored them; NULL = none has committed
     v_stored boolean := false;
     v_row queen.push_result;
@@ -63,7 +69,10 @@ begin
                     p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
                     p_suspect_offsets, p_tell)
             loop
-                v_stored := v_stored and v_row.status = 1;
+                if v_row.status = c_queued and v_row.base_offset <> p_expected[v_row.ordinal] then
+                    v_row.status := c_conflict;
+                end if;
+                v_stored := v_stored and v_row.status = c_queued;
                 return next v_row;
             end loop;
         end if;

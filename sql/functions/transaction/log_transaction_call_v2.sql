@@ -18,6 +18,7 @@
 --                 limit on its queues; NULL = maxSize is not checked
 --             p_members     of merged transactions: which of them has sent each timer, and then
 --                 each ack
+--             p_expected    as of log_push_limited_v1
 -- Returns:    one row, with the outcome or else a refusal. outcome: {"kv":[result as a JSON
 --             text],"timers":[{status,deliverUs,txn (hex),postpones}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of
@@ -30,7 +31,9 @@
 --             0,"status":duplicate or taken,"all":[]};
 --             QT005 when a transaction with positions, or without acks, has lost a lease;
 --             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is
---             empty; QT008 when job_keys_hold_v1 fails for p_key_*
+--             empty; QT008 when job_keys_hold_v1 fails for p_key_*;
+--             QT009 with {"push":place from 0,"index":0,"id":its partition,"next":that one's next
+--             offset} as DETAIL when a segment would not begin at its expected offset
 -- Algorithm:  a lock on the request id makes a repeat wait for the try before it, which then is
 --             either recorded, and answered from the record, or did nothing. A refused repeat is
 --             recorded too: an earlier try that arrives later fails on the primary key. Not so
@@ -93,7 +96,8 @@ create or replace function queen.log_transaction_call_v2(
     p_key_digests bytea[] default null,
     p_key_ids uuid[] default null,
     p_members int[] default null,
-    p_timer_flows jsonb default null
+    p_timer_flows jsonb default null,
+    p_expected bigint[] default null
 )
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
@@ -109,6 +113,7 @@ declare
     v_timers jsonb;
     v_pushes jsonb;
     v_again jsonb;
+    v_conflict jsonb;
     v_found queen.push_result[]; -- segments with duplicates
     v_postponed jsonb; -- rows of push_repeats_settle_v1
     v_acks jsonb;
@@ -217,8 +222,15 @@ begin
                            'unknownUs', (extract(epoch from pushed.unknown_at) * 1000000)::bigint)
                        order by pushed.ordinal),
                    array_agg(pushed) filter (where pushed.status = c_duplicate),
-                   bool_or(pushed.status = c_needs_size_check)
-            into v_pushes, v_found, v_limited
+                   bool_or(pushed.status = c_needs_size_check),
+                   jsonb_agg(
+                       jsonb_build_object(
+                           'push', pushed.ordinal - 1,
+                           'index', 0,
+                           'id', pushed.partition_id,
+                           'next', pushed.base_offset))
+                       filter (where pushed.base_offset <> p_expected[pushed.ordinal]) -> 0
+            into v_pushes, v_found, v_limited, v_conflict
             from queen.log_push_multi_v1(
                 p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
                 p_retry => false, p_verified_from => p_verified_from,
@@ -253,6 +265,11 @@ begin
                 where (pushed.ordinal, duplicate.item)
                           not in (select kept.segment, kept.item from kept);
                 perform queen.transaction_duplicates_refuse_v1(v_again);
+            end if;
+            -- 6b. Refuse a condition that fails.
+            if v_conflict is not null then
+                raise exception 'a push is not at its expectedOffset'
+                    using errcode = 'QT009', detail = v_conflict::text;
             end if;
         end if;
 
@@ -360,6 +377,7 @@ begin
         or sqlstate 'QT006' -- purged hashes must be restored
         or sqlstate 'QT007' -- maxSize
         or sqlstate 'QT008' -- the job of a unique key has started
+        or sqlstate 'QT009' -- expectedOffset
     then
         get stacked diagnostics state = returned_sqlstate,
             error = message_text,

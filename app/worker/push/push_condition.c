@@ -1,0 +1,136 @@
+/* Reads, binds and explains the conditions of items. */
+#include "worker/push/push_condition.h"
+
+#include "log/spread.h"
+#include "wire/json_field.h"
+#include "wire/json_write.h"
+
+#include <inttypes.h>
+
+/* The largest whole number that every JSON library reads exactly. */
+static const int64_t MAX_EXPECTED_OFFSET = (INT64_C(1) << 53) - 1;
+
+bool push_condition_read(struct json_value expected_offset, struct push_item *item, struct err *err)
+{
+    if (!json_present(expected_offset))
+        return true;
+    item->condition.kind = CONDITION_CHECKED;
+    if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
+                          &item->condition.offset, err))
+        return false;
+    return item->timer == NULL ||
+           err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
+}
+
+const struct push_item *push_conditions_misplaced(const struct push_item *items, size_t count,
+                                                  struct err *err)
+{
+    for (const struct push_item *item = items; item < items + count; item++) {
+        if (item->condition.kind != CONDITION_CHECKED)
+            continue;
+        bool is_job = slice_is(item->partition, JOB_PARTITION);
+        if (is_job || item->spread) {
+            (void)err_set(err, "expectedOffset needs a partition other than Default, because %s",
+                          is_job ? "the queue would make this item a job"
+                                 : "the queue has the option spread");
+            return item;
+        }
+    }
+    return NULL;
+}
+
+static bool group_prepare(const struct push_group *group)
+{
+    const struct push_condition *before = NULL;
+    for (size_t i = 0; i < group->count; i++) {
+        struct push_condition *condition = &group->items[i]->condition;
+        if (condition->kind == CONDITION_NONE && before != NULL)
+            *condition = (struct push_condition){CONDITION_IMPLIED, before->offset + 1};
+        if (condition->kind == CONDITION_NONE)
+            continue;
+        if (before == NULL) /* perhaps the item that implied it was a duplicate */
+            condition->kind = CONDITION_CHECKED;
+        before = condition;
+    }
+    return before != NULL;
+}
+
+bool push_conditions_prepare(const struct push_group *groups, size_t count)
+{
+    bool any = false;
+    for (size_t i = 0; i < count; i++)
+        any |= group_prepare(&groups[i]);
+    return any;
+}
+
+/* Sets the offset at which the group must begin, which is negative if there is none that meets all
+ * its conditions. False: it has no condition. */
+static bool group_base(const struct push_group *group, int64_t *base)
+{
+    bool found = false;
+    for (size_t i = 0; i < group->count; i++) {
+        const struct push_condition *condition = &group->items[i]->condition;
+        if (condition->kind != CONDITION_CHECKED)
+            continue;
+        int64_t own = condition->offset - (int64_t)i;
+        *base = !found || own == *base ? own : -1;
+        found = true;
+    }
+    return found;
+}
+
+size_t push_conditions_mark(const struct push_group *groups, size_t count, uint64_t *marks)
+{
+    size_t written = 0;
+    int64_t base = 0;
+    for (size_t i = 0; i < count; i++)
+        if (group_base(&groups[i], &base))
+            marks[written++] = table_hash(groups[i].queue, groups[i].partition);
+    return written;
+}
+
+void push_conditions_bind(const struct push_group *groups, size_t count, struct pg_params *params)
+{
+    int64_t base = 0;
+    PG_ARRAY_IF(params, PG_INT8, count, group_base(&groups[i], &base), base);
+}
+
+/* Returns the group's count if no condition fails. */
+static size_t conflict_place(const struct push_conflict *conflict)
+{
+    size_t i = 0;
+    for (; i < conflict->group->count; i++) {
+        const struct push_condition *condition = &conflict->group->items[i]->condition;
+        if (condition->kind == CONDITION_CHECKED &&
+            condition->offset != conflict->next + (int64_t)i)
+            break;
+    }
+    return i;
+}
+
+const struct push_item *push_conflict_item(const struct push_conflict *conflict)
+{
+    size_t place = conflict_place(conflict);
+    return place < conflict->group->count ? conflict->group->items[place] : NULL;
+}
+
+void push_conflict_text(const struct push_conflict *conflict, struct err *text)
+{
+    (void)err_set(text,
+                  "expectedOffset is %" PRId64 ", but the item would get %" PRId64
+                  "; nothing was stored",
+                  push_conflict_item(conflict)->condition.offset,
+                  conflict->next + (int64_t)conflict_place(conflict));
+}
+
+void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
+{
+    BUF_PUT_LITERAL(out, ",\"queue\":");
+    json_write_string(out, scope_plain_name(conflict->group->queue));
+    BUF_PUT_LITERAL(out, ",\"partition\":");
+    json_write_string(out, conflict->group->partition);
+    BUF_PUT_LITERAL(out, ",\"expectedOffset\":");
+    buf_put_int(out, push_conflict_item(conflict)->condition.offset);
+    BUF_PUT_LITERAL(out, ",\"nextOffset\":");
+    buf_put_int(out, conflict->next);
+}

@@ -1,0 +1,46 @@
+/* Conditional appends: items with expectedOffset. README.md has the rules. */
+#ifndef WORKER_PUSH_CONDITION_H
+#define WORKER_PUSH_CONDITION_H
+
+#include "wire/json.h"
+#include "worker/push/push_types.h"
+
+/* Reads the member expectedOffset of an item whose delay has been read. */
+MUST_CHECK bool push_condition_read(struct json_value expected_offset, struct push_item *item,
+                                    struct err *err);
+
+/* Returns the first item that has a condition although its queue has chosen its partition, and sets
+ * err. NULL: there is none. */
+const struct push_item *push_conditions_misplaced(const struct push_item *items, size_t count,
+                                                  struct err *err);
+
+/* Call it whenever one request's pending items were grouped. Returns whether any has a condition.
+ */
+bool push_conditions_prepare(const struct push_group *groups, size_t count);
+
+/* Writes a mark for each group with a condition, so that rivals share no statement. Returns how
+ * many it wrote. */
+size_t push_conditions_mark(const struct push_group *groups, size_t count, uint64_t *marks);
+
+/* The parameter p_expected, for the segments of these groups. */
+void push_conditions_bind(const struct push_group *groups, size_t count, struct pg_params *params);
+
+/* A group that cannot be stored at the end of its partition. */
+struct push_conflict {
+    const struct push_group *group;
+    struct uuid partition_id;
+    int64_t next; /* the partition's next offset */
+};
+
+/* The first item whose condition fails there, or NULL. */
+const struct push_item *push_conflict_item(const struct push_conflict *conflict);
+
+/* Says why that item is refused, without naming its place in the request. */
+void push_conflict_text(const struct push_conflict *conflict, struct err *text);
+
+#define PUSH_CONFLICT_CODE "offset_conflict"
+
+/* Appends the members queue, partition, expectedOffset and nextOffset to an answer. */
+void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
+
+#endif

@@ -1,0 +1,107 @@
+/* Reads the expected offsets of one conflict after another, until one repeats nothing. */
+#include "worker/push/push_conflict_check.h"
+
+#include "base/logger.h"
+#include "pg/result.h"
+#include "worker/core/observe.h"
+
+PG_STATEMENT(expected_statement, "push_expected",
+             "select base_offset, blob"
+             " from queen.log_segments_between_v1($1, array[$2], array[$3])",
+             PG_UUID, PG_INT8, PG_INT8);
+enum { EXPECTED_BASE, EXPECTED_BLOB };
+
+/* The items at which a repeat would have been stored one after the other: the first with a
+ * condition, and all that follow it. */
+struct run {
+    struct push_item *const *items;
+    int64_t first, last; /* offsets */
+};
+
+static struct run run_of(const struct push_conflict *conflict)
+{
+    struct run run = {.items = conflict->group->items};
+    int64_t count = (int64_t)conflict->group->count;
+    for (; (*run.items)->condition.kind == CONDITION_NONE; run.items++)
+        count--;
+    run.first = (*run.items)->condition.offset;
+    run.last = run.first + count - 1;
+    return run;
+}
+
+static void expected_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_conflict_check *check = TABLE_OWNER(job, struct push_conflict_check, pg.job);
+    const struct push_conflict *conflict = &check->conflicts[check->at];
+    struct run run = run_of(conflict);
+    pg_param_uuid(params, &conflict->partition_id);
+    pg_param_int8(params, run.first);
+    pg_param_int8(params, run.last);
+}
+
+/* Marks the items that the segment holds, and returns whether there are any. */
+static bool segment_mark_repeats(struct worker *w, const struct push_conflict *conflict,
+                                 int64_t base, struct slice blob)
+{
+    struct run run = run_of(conflict);
+    struct segment_iter it;
+    struct frame frame;
+    struct err err;
+    bool any = false;
+    if (!segment_open(w->unpacker, blob, &it, &err)) {
+        observe_damage(w, (struct observed_segment){&conflict->partition_id, .offset = base},
+                       err.text);
+        return false;
+    }
+    for (int64_t offset = base; offset <= run.last && segment_next(&it, &frame); offset++) {
+        struct push_item *item = offset >= run.first ? run.items[offset - run.first] : NULL;
+        if (item == NULL || !slice_equal(frame.transaction_id, item->message.transaction_id))
+            continue;
+        item->status = PUSH_DUPLICATE;
+        item->message.id = frame.message_id;
+        push_item_locate(item, offset);
+        any = true;
+    }
+    return any;
+}
+
+static void check_next(struct push_conflict_check *check);
+
+static void expected_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_conflict_check *check = TABLE_OWNER(job, struct push_conflict_check, pg.job);
+    const PGresult *r = outcome->result;
+    if (outcome->status != PG_DONE) {
+        logger_warn("push", "cannot read the message at an expectedOffset: %s", outcome->text);
+        check->done(check, CONFLICT_UNDECIDED);
+        return;
+    }
+    bool repeats = false;
+    for (int row = 0; row < PQntuples(r); row++)
+        repeats |= segment_mark_repeats(check->w, &check->conflicts[check->at],
+                                        pg_get_int8(r, row, EXPECTED_BASE),
+                                        pg_get_bytes(r, row, EXPECTED_BLOB));
+    if (!repeats)
+        check->done(check, CONFLICT_STANDS);
+    else if (++check->at == check->count)
+        check->done(check, CONFLICT_REPEATS);
+    else
+        check_next(check);
+}
+
+static void check_next(struct push_conflict_check *check)
+{
+    const struct push_conflict *conflict = &check->conflicts[check->at];
+    if (run_of(conflict).first >= conflict->next)
+        check->done(check, CONFLICT_STANDS);
+    else
+        pg_call_run(&check->pg, &expected_statement, expected_build, expected_done);
+}
+
+void push_conflict_check_start(struct push_conflict_check *check, uint64_t deadline_ms)
+{
+    pg_call_init(&check->pg, check->w->loop, check->w->streams_lane, deadline_ms);
+    check->pg.reads = true;
+    check->at = 0;
+    check_next(check);
+}
