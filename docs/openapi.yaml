@@ -1529,6 +1529,9 @@ paths:
         Each open job, and each retry under `retryMode: "later"`, has an entry of its own. Its `kind` is `job` or `retry`. The jobs that were never delivered share one entry.
         A job's `partitionId` in `partition` selects its entry.
 
+        One cause, such as a stopped group, can fill a whole page. With `byCause=true`, `limit` and `offset` apply to each cause, and `causes` counts the entries of each.
+        A `cause` is a state, or a variant with its own explanation, such as `waiting/idle`.
+
         `head` has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
 
         `lastError` has the `error` of the last nack that gave one, or a note on a duplicate step, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
@@ -1571,6 +1574,8 @@ paths:
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
         - {name: deleteMetadata, in: query, description: The kind of removal that the groups' figures assume., schema: {type: boolean, default: true}}
+        - {name: byCause, in: query, description: Give a page of entries for each cause., schema: {type: boolean, default: false}}
+        - {name: cause, in: query, description: 'With byCause, give only the entries of this cause.', schema: {type: string}}
       responses:
         '200':
           description: OK
@@ -1645,6 +1650,16 @@ paths:
                         skippedIfRemoved: {type: integer}
                         removalExact: {type: boolean, description: False if redeliveredIfRemoved is an upper bound.}
                   total: {type: integer}
+                  causes:
+                    type: array
+                    description: Only with byCause.
+                    items:
+                      type: object
+                      properties:
+                        cause: {type: string}
+                        total: {type: integer, description: Its entries.}
+                        pending: {type: integer, description: Their messages.}
+                        groups: {type: array, items: {type: string}}
                   partitions:
                     type: array
                     items:
@@ -1666,6 +1681,7 @@ paths:
                         retriesUsed: {type: integer}
                         retryLimit: {type: integer}
                         expiries: {type: integer, description: Leases that expired at this head.}
+                        cause: {type: string, description: Only with byCause.}
                         kind: {type: string, enum: [job, retry], description: Absent for the next messages of an ordered partition.}
                         batchSize: {type: integer, description: Unsettled messages of the last delivery.}
                         slowConsumer: {type: boolean, description: Present if an ack arrived after its lease had expired.}
@@ -1942,6 +1958,7 @@ paths:
       tags: [Queues]
       x-access: read
       parameters:
+        - {name: byCause, in: query, description: 'List the first finding of each state, then the second of each, and so on.', schema: {type: boolean, default: false}}
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
       responses:

@@ -34,7 +34,7 @@ declare namespace Api {
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
-        heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[];
+        heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes?: Cause[];
         maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
@@ -42,10 +42,11 @@ declare namespace Api {
         name: string; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
         paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean;
     }
+    interface Cause { cause: string; total: number; pending: number; groups: string[] }
     interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
-        kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
+        cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
         head: { offset: number; transactionId: string | null; data: unknown } | null;

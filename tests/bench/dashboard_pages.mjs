@@ -9,11 +9,11 @@ const BY_NAME = `sort=name&${PAGE}&count=true`;
  * @returns {Record<string, (string | [string, object])[]>} by the page's title: targets below /api/v1/, those of a POST with their body */
 export function dashboardPages({ queue, partition, group, partitionId, transactionId }) {
   const tab = (target) => [`resources/queues/${queue}?limit=1`, target];
-  const diagnosis = (filter) => tab(`resources/queues/${queue}/why?${filter}limit=10&offset=0`);
+  const diagnosis = (filter) => tab(`resources/queues/${queue}/why?${filter}limit=3&offset=0&byCause=true`);
   const messages = (filter) => [`messages?${filter}${PAGE}&from=1970-01-01T00:00:00.000Z`];
   const statuses = ['pending', 'processing', 'completed', 'dead_letter'];
   return {
-    'overview': ['whoami', 'resources/attention?limit=6&offset=0', 'resources/activity?minutes=13', 'resources/queues?sort=pending&count=true&limit=8'],
+    'overview': ['whoami', 'resources/attention?byCause=true&limit=1000', 'resources/activity?minutes=13', 'resources/queues?sort=pending&count=true&limit=8'],
     'queues': [`resources/queues?${BY_PENDING}`],
     'queue: diagnosis': diagnosis(''),
     'queue: diagnosis of a group': diagnosis(`consumerGroup=${group}&`),

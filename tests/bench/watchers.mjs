@@ -7,7 +7,7 @@ export const SCRAPE_SECONDS = 15;
 const WATCHERS = [
   ['/api/v1/resources/activity?minutes=0', 5],
   ['/api/v1/resources/queues?sort=pending&count=true&limit=8', 5],
-  ['/api/v1/resources/attention?limit=6&offset=0', 5],
+  ['/api/v1/resources/attention?byCause=true&limit=1000', 5],
   ['/health', 5],
   ['/metrics/prometheus', SCRAPE_SECONDS],
 ];

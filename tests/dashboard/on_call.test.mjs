@@ -90,7 +90,7 @@ describe('dashboard on call', () => {
         assert.match(await page.locator('.finding').first().innerText(), /^crash loop loop, group billing: .* block 4 messages/);
         assert.match(await ui.row('loop').locator('[data-title^=Leases]').innerText(), /^1 \(\d+ (s|min)\)$/);
         await ui.follow('Find the poison message');
-        await ui.sees('crash loop', page.locator('.cursor'));
+        await ui.sees('crash loop', page.locator('.cause'));
         await ui.sees('Suspect batch: 3 messages from innocent');
         assert.ok(!await offers('Move to dead letters'));
         await ui.press('Show the batch');
@@ -299,7 +299,7 @@ describe('dashboard on call', () => {
         await ui.press('Pause');
         await ui.confirm('is protected', 'Override and pause', 'Paused valve');
         await queen.nothing('valve', BILLING);
-        await ui.sees(/^paused$/, page.locator('article'));
+        await ui.sees(/^paused$/, page.locator('.cause'));
         assert.ok(!await offers('Pause'));
         await ui.follow('Groups');
         await ui.sees('queue paused', ui.row('billing'));

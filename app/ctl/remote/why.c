@@ -157,10 +157,48 @@ static void why_print_groups(struct arena *arena, const struct options *options,
     }
 }
 
-bool command_why(struct client *client, const struct options *options)
+static void why_start_request(struct client *client, const struct options *options)
 {
     client_path(client, "resources/queues/:/why", options->queue);
     client_filters(client, options);
+}
+
+/* Each cause has its own explanation. */
+static bool why_has_cause_of(struct arena *arena, struct json_value why, struct json_value cursor)
+{
+    const char *explanation = answer_text(arena, cursor, "explanation");
+    struct json_value listed;
+    for (struct json_iter it = answer_each(why, "partitions"); json_next(&it, &listed);)
+        if (strcmp(answer_text(arena, listed, "explanation"), explanation) == 0)
+            return true;
+    return false;
+}
+
+/* One cause can fill the first page. This prints the first entry of each cause that the page
+ * lacks, and adds their number to *shown. */
+static bool why_print_other_causes(struct client *client, const struct options *options,
+                                   long long *shown)
+{
+    struct json_value first_page = client->answer, cursor;
+    why_start_request(client, options);
+    client_parameter(client, "byCause", "true");
+    client_parameter(client, "limit", "1");
+    client->expected_warning = "byCause"; /* of an older broker, which repeats the first entry */
+    if (!client_call(client, "GET", NULL))
+        return false;
+    for (struct json_iter it = answer_each(client->answer, "partitions");
+         json_next(&it, &cursor);) {
+        if (why_has_cause_of(&client->arena, first_page, cursor))
+            continue;
+        why_cursor_print(&client->arena, options, client->answer, cursor);
+        ++*shown;
+    }
+    return true;
+}
+
+bool command_why(struct client *client, const struct options *options)
+{
+    why_start_request(client, options);
     client_parameter(client, "limit", "5");
     if (!client_call(client, "GET", NULL))
         return false;
@@ -174,6 +212,9 @@ bool command_why(struct client *client, const struct options *options)
     long long shown = 0, total = answer_int(client->answer, "total");
     for (struct json_value cursor; json_next(&cursors, &cursor); shown++)
         why_cursor_print(&client->arena, options, client->answer, cursor);
+    bool paged = options->value[OPT_LIMIT] != NULL || options->value[OPT_OFFSET] != NULL;
+    if (shown < total && !paged && !why_print_other_causes(client, options, &shown))
+        return false;
     if (shown < total)
         terminal_note("Showing %lld of %lld; see --limit, --group and --partition.", shown, total);
     return true;

@@ -84,20 +84,25 @@ bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first
     return report_limit(report, dflt, most, first) && report_offset(report, "offset", first + 1);
 }
 
+void report_flag(struct report *report, const char *name, bool dflt, size_t at)
+{
+    struct err err;
+    bool value = dflt;
+    if (!uri_param_bool(report_query_text(report), name, &value, &err))
+        input_warn("%s was ignored: it must be true or false", name);
+    report->call.number[at] = value;
+}
+
 bool report_search(struct report *report, size_t first)
 {
     static const char *const names[] = {"search", "sort"};
-    struct err err;
-    bool count = false;
     if (!report_query(report, names, 2, first))
         return false;
     /* Released versions ignored these parameters, so an unknown value only warns. */
     struct slice sort = report->call.text[first + 1];
     if (sort.n > 0 && !slice_is(sort, "name") && !slice_is(sort, "pending"))
         input_warn("sort was ignored: it must be name or pending");
-    if (!uri_param_bool(report_query_text(report), "count", &count, &err))
-        input_warn("count was ignored: it must be true or false");
-    report->call.number[2] = count;
+    report_flag(report, "count", false, 2);
     return report_page(report, REPORT_ROWS, REPORT_ROWS, 0);
 }
 

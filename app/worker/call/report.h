@@ -32,6 +32,10 @@ MUST_CHECK bool report_offset(struct report *report, const char *name, size_t at
  * and answered. */
 MUST_CHECK bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);
 
+/* Reads true or false into call.number[at]. Any other value is ignored with a warning, because
+ * released versions ignored the parameter. */
+void report_flag(struct report *report, const char *name, bool dflt, size_t at);
+
 /* Reads search and sort into call.text[first] and [first + 1], and limit, offset and count into
  * call.number. False: refused and answered. */
 MUST_CHECK bool report_search(struct report *report, size_t first);

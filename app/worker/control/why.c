@@ -1,9 +1,7 @@
 /* The diagnosis of a queue. SQL describes the cursors; this file adds their head messages. */
 #include "worker/control/why.h"
 
-#include "wire/input.h"
 #include "wire/json_write.h"
-#include "wire/uri.h"
 #include "worker/call/report.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
@@ -16,8 +14,8 @@ enum {
 
 PG_STATEMENT(why_statement, "why_queue",
              "select entry, head, created_at, base_offset, blob"
-             " from queen.why_queue_v1($1, $2, $3, $4, $5, $6 <> 0)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
+             " from queen.why_queue_v1($1, $2, $3, $4, $5, $6 <> 0, $7 <> 0, $8)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_TEXT);
 
 enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB };
 
@@ -71,17 +69,14 @@ static int why_render(struct admin_call *call, const PGresult *r, struct buf *bo
 
 void why_handle(const struct route_call *c)
 {
-    static const char *const filters[] = {"consumerGroup", "partition"};
-    struct slice path, query;
-    struct err err;
-    bool metadata = true;
-    uri_split(request_head(c->r)->target, &path, &query);
-    if (!uri_param_bool(query, "deleteMetadata", &metadata, &err))
-        input_warn("deleteMetadata was ignored: it must be true or false");
+    static const char *const filters[] = {"consumerGroup", "partition", "cause"};
     struct report *report = report_new(c->w, c->r, &why_statement);
-    report->call.number[2] = metadata;
     report->call.render = why_render;
-    if (report_queue(report, 0, c->names[0]) && report_query(report, filters, 2, 1) &&
+    report_flag(report, "deleteMetadata", true, 2);
+    report_flag(report, "byCause", false, 3);
+    /* Without byCause, cause stays unread, which gives a warning. */
+    size_t filter_count = report->call.number[3] ? 3 : 2;
+    if (report_queue(report, 0, c->names[0]) && report_query(report, filters, filter_count, 1) &&
         report_page(report, WHY_DEFAULT_LIMIT, WHY_MAX_LIMIT, 0))
         report_start(report);
 }

@@ -5,8 +5,8 @@
 
 enum { DEFAULT_LIMIT = 100, MAX_LIMIT = 1000 };
 
-PG_STATEMENT(attention_statement, "attention", "select queen.attention_v1($1, $2)", PG_INT4,
-             PG_INT4);
+PG_STATEMENT(attention_statement, "attention", "select queen.attention_v1($1, $2, $3 <> 0)",
+             PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(timers_statement, "timers_of_queues",
              "select queen.timers_list_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT,
@@ -18,6 +18,7 @@ PG_STATEMENT(leases_statement, "leases_list", "select queen.leases_list_v1($1, $
 void dashboard_handle_attention(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &attention_statement);
+    report_flag(report, "byCause", false, 2);
     if (report_page(report, DEFAULT_LIMIT, MAX_LIMIT, 0))
         report_start(report);
 }

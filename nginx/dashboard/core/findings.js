@@ -39,6 +39,11 @@ export function withoutRepeats(findings) {
         && (state === 'no_consumer' || (state === 'lagging' && found.consumerGroup === consumerGroup))));
 }
 
+/** The items of each key, in the order in which the keys first appear. @template Item @param {Item[]} items @param {(item: Item) => string} keyOf */
+export function groupBy(items, keyOf) {
+    return [...new Set(items.map(keyOf))].map((key) => items.filter((item) => keyOf(item) === key));
+}
+
 /** @param {Api.Finding} finding @returns {Advice} */
 export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds, flowKey }) {
     const messages = count(amount ?? 0, 'message'), age = duration(oldestSeconds);

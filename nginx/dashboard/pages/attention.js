@@ -1,13 +1,14 @@
 // What needs attention: the faults of the host that serves the page, then those of the queues.
 import { get, health } from '../core/api.js';
-import { hostAdvice, queueAdvice, withoutRepeats } from '../core/findings.js';
+import { groupBy, hostAdvice, queueAdvice, withoutRepeats } from '../core/findings.js';
+import { number } from '../core/format.js';
 import { session } from '../core/session.js';
 import { el } from '../ui/dom.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
 import { link, notice } from '../ui/parts.js';
 
-const FINDINGS_AHEAD = 100, FINDINGS_MAX = 1000;
+const FINDINGS_READ = 1000, FINDINGS_PER_CAUSE = 3, FINDINGS_PER_PAGE = 10;
 
 /** @param {import('../core/findings.js').Advice} advice @param {import('../ui/dom.js').Content} remedy */
 function finding({ tone, title, subject, text }, remedy) {
@@ -26,18 +27,44 @@ function adviceWithTab(found) {
     return { ...advice, query: { tab: 'diagnosis', ...advice.query } };
 }
 
-/** The host answers without the database, so it has a panel of its own. */
-export function attention() {
+/** @param {Api.Finding} found */
+function queueFinding(found) {
+    const advice = adviceWithTab(found);
+    return finding(advice, remedyLink(advice));
+}
+
+/** The first findings of one state, and a link to all of them. @param {Api.Finding[]} alike @param {boolean} complete there are no others */
+function cause(alike, complete) {
+    const all = `Show ${complete ? 'all' : 'the first'} ${number(alike.length)} with this cause`;
+    return el('div', '', alike.slice(0, FINDINGS_PER_CAUSE).map(queueFinding),
+        alike.length > FINDINGS_PER_CAUSE && el('p', 'cause-rest', link(all, 'overview', { cause: alike[0].state })));
+}
+
+/** The host answers without the database, so it has a panel of its own.
+ * @param {string} [only] the state whose findings it pages through; otherwise it shows the first of every state */
+export function attention(only) {
     const card = listing({
         async load(_, { offset, limit }) {
-            /** @type {{findings: Api.Finding[], total: number}} A finding may repeat one of an earlier page, so this reads from the start. */
-            const { findings, total } = await get('resources/attention', { limit: Math.min(2 * offset + FINDINGS_AHEAD, FINDINGS_MAX) });
-            const kept = withoutRepeats(findings);
-            return { rows: kept.slice(offset, offset + limit).map(adviceWithTab), total: total - findings.length + kept.length };
+            /** @type {{findings: Api.Finding[], total: number}} */
+            const { findings, total } = await get('resources/attention', { byCause: true, limit: FINDINGS_READ });
+            const kept = new Set(withoutRepeats(findings));
+            if (!only) {
+                // The order of urgency is that of the first findings, which may be repeats.
+                const causes = groupBy(findings, ({ state }) => state)
+                    .map((alike) => alike.filter((found) => kept.has(found)))
+                    .filter((alike) => alike.length > 0);
+                return { rows: causes.map((alike) => cause(alike, findings.length === total)), total: causes.length };
+            }
+            const alike = [...kept].filter(({ state }) => state === only);
+            return {
+                rows: alike.slice(offset, offset + limit).map(queueFinding),
+                total: alike.length,
+                above: el('p', 'cause-rest', link('Show all causes', 'overview')),
+            };
         },
-        render: (rows) => rows.map((advice) => finding(advice, remedyLink(advice))),
-        nothing: el('p', 'muted', 'No queue needs attention.'),
-        limit: 6,
+        render: (rows) => rows,
+        nothing: el('p', 'muted', only ? 'No queue has this cause now.' : 'No queue needs attention.'),
+        limit: FINDINGS_PER_PAGE,
         live: true,
     });
     card.prepend(el('h2', '', 'Needs attention'),

@@ -1,8 +1,10 @@
-// A queue's Diagnosis tab: why its partitions are not moving, and the remedies.
+// A queue's Diagnosis tab: a card for each cause that keeps partitions from moving, with the remedies.
 import { seek } from '../actions/group.js';
 import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
 import { mayConfigure, setMaxDeliveries } from '../actions/options.js';
+import { currentAddress } from '../core/address.js';
 import { get, path } from '../core/api.js';
+import { groupBy } from '../core/findings.js';
 import { count, duration, groupPhrase, number } from '../core/format.js';
 import { jobOffset } from '../core/jobs.js';
 import { isAdmin, mayWrite } from '../core/session.js';
@@ -10,11 +12,13 @@ import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, groupFilter, listing } from '../ui/listing.js';
-import { badge, buttons, empty, facts, time } from '../ui/parts.js';
+import { badge, buttons, empty, facts, link, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { queueNotices } from './queue_notices.js';
 
 /** @typedef {{queue: string, why: Api.Why, configurable: boolean}} Context */
+
+const ENTRIES_PER_CARD = 3, ENTRIES_PER_PAGE = 10, GROUPS_NAMED = 3;
 
 /** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
 const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects : null);
@@ -46,9 +50,9 @@ function headMessage(queue, cursor) {
 function cursorReport(context, cursor) {
     const { head, lastError } = cursor;
     return el('article', 'cursor',
-        el('h2', '', badge(cursor.state), jobOffset(cursor.partitionId) < 0 && cursor.partition,
-            el('span', 'muted', `${cursor.kind === 'retry' ? 'a retry ' : ''}for ${groupPhrase(cursor.consumerGroup)}`)),
-        el('div', '', el('p', '', cursor.explanation), el('p', 'muted', cursor.remedy),
+        el('h3', '', jobOffset(cursor.partitionId) < 0 && cursor.partition,
+            el('span', 'muted', `${cursor.kind ? `a ${cursor.kind} ` : ''}for ${groupPhrase(cursor.consumerGroup)}`)),
+        el('div', '',
             lastError && el('div', 'last-error',
                 el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),
                 textPreview(lastError.error, 'Last error')),
@@ -66,25 +70,52 @@ function cursorReport(context, cursor) {
         el('div', 'head-message', headMessage(context.queue, cursor), mayWrite() && remedies(context, cursor)));
 }
 
-/** @param {Record<string, string>} query @param {() => Promise<Api.Queue>} latest the page's last look at the queue */
-export function diagnosis({ queue, ...query }, latest, ordered = true) {
-    const nothing = empty('');
+/** The same diagnosis, of one cause or of all. @param {string} text @param {string | null} cause */
+const causeLink = (text, cause) => link(text, 'queue', { ...currentAddress().query, tab: 'diagnosis', cause });
+
+/** @param {Api.Cause} cause */
+function extent({ pending, groups }) {
+    const names = groups.length > GROUPS_NAMED ? count(groups.length, 'group') : groups.map((group) => groupPhrase(group)).join(', ');
+    return `${count(pending, 'message')} pending for ${names}`;
+}
+
+/** @param {Context} context @param {Api.Cursor[]} cursors those of one cause @param {boolean} paged the pager leads to its other entries */
+function causeCard(context, cursors, paged) {
+    const [{ cause, state, explanation, remedy }] = cursors;
+    const whole = context.why.causes?.find((entry) => entry.cause === cause); // a host of 1.0.0 lists no causes
+    return el('section', 'cause',
+        el('h2', '', badge(state), whole && extent(whole)),
+        el('p', '', explanation),
+        el('p', 'muted', remedy),
+        cursors.map((cursor) => cursorReport(context, cursor)),
+        !paged && whole && whole.total > cursors.length
+            && el('p', 'cause-rest', causeLink(`Show all ${number(whole.total)} with this cause`, whole.cause)));
+}
+
+/** Without `cause` in the query, it shows the first entries of every cause. With it, it pages through that cause.
+ * @param {Record<string, string>} query @param {() => Promise<Api.Queue>} latest the page's last look at the queue */
+export function diagnosis({ queue, cause, ...query }, latest, ordered = true) {
+    const nothing = empty(''), paged = Boolean(cause);
     return listing({
         filters: [groupFilter(query), (ordered || query.partition) && exactFilter('Partition', 'partition', query)],
         async load(filters, page) {
             /** @type {Api.Why} */
-            const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page });
-            const configurable = mayConfigure((await latest()).options);
-            fill(nothing, why.groups.length > 0 ? 'No group has pending messages here.' : 'This queue has no group.');
+            const why = await get(path`resources/queues/${queue}/why`, { ...filters, ...page, byCause: true, cause });
+            const context = { queue, why, configurable: mayConfigure((await latest()).options) };
+            if (paged) fill(nothing, 'Nothing has this cause now.');
+            else fill(nothing, why.groups.length > 0 ? 'No group has pending messages here.' : 'This queue has no group.');
             return {
-                rows: why.partitions.map((cursor) => cursorReport({ queue, why, configurable }, cursor)),
-                total: why.total,
-                above: queueNotices(queue, why, configurable),
+                rows: why.partitions.map((cursor) => ({ context, cursor })),
+                total: paged ? why.causes?.find((entry) => entry.cause === cause)?.total ?? 0 : why.partitions.length,
+                above: [queueNotices(queue, why, context.configurable), paged && el('p', 'cause-rest', causeLink('Show all causes', null))],
             };
         },
-        render: (reports) => reports,
+        render(rows) {
+            const byCause = groupBy(rows.map(({ cursor }) => cursor), ({ explanation }) => explanation);
+            return byCause.map((cursors) => causeCard(rows[0].context, cursors, paged));
+        },
         nothing,
-        limit: 10,
+        limit: paged ? ENTRIES_PER_PAGE : ENTRIES_PER_CARD,
         live: true,
     });
 }

@@ -46,11 +46,12 @@ function liveFigures() {
     ];
 }
 
-export function overviewPage() {
+/** @param {Record<string, string>} query */
+export function overviewPage({ cause }) {
     const withFlow = rowsWithFlow();
     return [
         heading('Overview', 'Open a queue to see what its messages are waiting for.', pushButton()),
-        attention(),
+        attention(cause),
         liveFigures(),
         card('Largest backlogs', panel(
             () => get('resources/queues', { sort: 'pending', count: true, limit: 8 }),

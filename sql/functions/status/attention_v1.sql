@@ -1,6 +1,7 @@
 -- attention_v1: what is wrong in the caller's queues, most urgent first.
 --
 -- Parameters: p_limit, p_offset
+--             p_by_cause  the states take turns, so that a page has some findings of each
 -- Returns:    the answer of GET /api/v1/resources/attention, as text
 -- Algorithm:  a group gets one finding, the most urgent of its cursors, and one for its waiting
 --             retries. A message is late once it has been ready for queue_patience_v1. Of timers
@@ -12,7 +13,9 @@
 --             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1 and
 --             schedules_blocked_v1 (read)
 -- Locks:      none
-create or replace function queen.attention_v1(p_limit int, p_offset int)
+create or replace function queen.attention_v1(
+    p_limit int, p_offset int, p_by_cause boolean default false
+)
 returns text
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
@@ -247,12 +250,21 @@ begin
                 '[]'),
             'total', (select count(*) from findings))::text
         from (
-            select findings.*,
+            select ranked.*,
                    row_number()
                        over (
-                           order by array_position(c_urgency, findings.state), findings.count desc,
-                                    findings.queue, findings.consumer_group) as place
-            from findings
+                           order by case when p_by_cause then ranked.place_in_state end,
+                                    array_position(c_urgency, ranked.state),
+                                    ranked.place_in_state) as place
+            from (
+                select findings.*,
+                       row_number()
+                           over (
+                               partition by findings.state
+                               order by findings.count desc, findings.queue,
+                                        findings.consumer_group) as place_in_state
+                from findings
+            ) as ranked
             order by place
             limit p_limit
             offset p_offset

@@ -5,6 +5,9 @@
 --                                   The summary always covers the whole queue.
 --             p_limit, p_offset     of the entries: failing ones first, then the oldest
 --             p_metadata            a group's removal would delete its subscription too
+--             p_by_cause            p_limit and p_offset apply to each cause, and the summary lists
+--                                   the causes. A cause is a name in why_advice_v1.
+--             p_cause               with p_by_cause, selects the entries of one cause; '' = all
 -- Returns:    no row if the queue does not exist. Otherwise the summary, then a row for each cursor
 --             with unread messages, and for each open job or retry.
 --             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL
@@ -15,8 +18,8 @@
 --             group is idle only if it has left a ready message alone for an hour, and has done
 --             nothing else in that time, here or on a queue that comes first.
 --             The hour starts again when maintenance, a pause or the window of a rate ends.
--- Tables:     those of why_cursors_v2, why_rows_v1, why_holds_back_v1, why_summary_v1,
---             why_removals_v1, why_outranked_v1, groups_idle_v1 and queue_load_v1;
+-- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
+--             why_summary_v1, why_removals_v1, why_outranked_v1, groups_idle_v1 and queue_load_v1;
 --             consumer_groups_metadata, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(
@@ -25,7 +28,9 @@ create or replace function queen.why_queue_v1(
     p_partition text,
     p_limit int,
     p_offset int,
-    p_metadata boolean default true
+    p_metadata boolean default true,
+    p_by_cause boolean default false,
+    p_cause text default ''
 )
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable
@@ -156,7 +161,7 @@ begin
                or cursors.partition_id = queen.job_partition_v1(c_job))
     ),
     -- 7. List their entries.
-    behind as materialized (
+    behind as (
         select chosen.partition_id, chosen.partition, chosen.consumer_group, item.*,
                expiring.slow, expiring.crashing
         from chosen
@@ -175,7 +180,8 @@ begin
                    chosen.behind_retry, chosen.lease_id, chosen.batch_end, chosen.batch_size,
                    chosen.last_error, chosen.reason, chosen.leased_until, chosen.paused_until,
                    chosen.delayed_until, chosen.limited_until,
-                   null::bytea as blob
+                   null::bytea as blob,
+                   0::bigint as unlisted
             where chosen.unread > 0 and (chosen.head = chosen.only_offset) is not false
             union all
             -- 7b. One for each open job or retry that could reach the page.
@@ -188,47 +194,120 @@ begin
                        queen.claim_pause_v1(v_queue, chosen.consumer_group),
                        job.reason, chosen.room) as reason,
                    job.leased_until, job.paused_until, null as delayed_until, chosen.limited_until,
-                   job.blob
-            from queen.why_rows_v1(
-                chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, chosen.only_offset,
+                   job.blob, wanted.unlisted
+            from (
+                select chosen.only_offset as "offset", 0 as unlisted
+                where not p_by_cause or chosen.only_offset is not null
+                union all
+                select sample."offset", sample.unlisted
+                from queen.why_rows_by_cause_v1(
+                    chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now,
+                    p_limit::bigint + p_offset) as sample
+                where p_by_cause and chosen.only_offset is null
+            ) as wanted
+            cross join lateral queen.why_rows_v1(
+                chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, wanted."offset",
                 p_limit::bigint + p_offset) as job
             where chosen.open > 0
         ) as item
         cross join lateral queen.why_crash_loop_v1(
             item.batch_end, item.expiries, item.expiries_since_late_ack, item.isolating) as expiring
     ),
-    -- 8. Choose the page, and give each of its entries a state.
+    -- 8. Count the partitions of each lease that has expired before.
+    expiring_leases as materialized (
+        select cursors.lease_id, count(*) as partitions
+        from cursors
+        where cursors.lease_id is not null
+        group by cursors.lease_id
+        having max(cursors.expiries) > 0
+    ),
+    -- 9. Give each entry a state and a cause. The cause is the state, or a variant of it.
+    diagnosed as materialized (
+        select behind.*, verdict.state, lease.other_partitions, lease.head_only,
+               verdict.state || case
+                   when verdict.state = 'waiting'
+                       and behind.consumer_group in (
+                           select by_group.consumer_group from by_group where by_group.idle
+                       )
+                       then '/idle'
+                   when behind.behind_retry and verdict.state = 'leased' then '/retry'
+                   when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
+                   when verdict.state <> 'crash_loop' then ''
+                   when behind.conflated then '/conflated'
+                   when (select summary.max_deliveries from summary) is not null then '/limited'
+                   when lease.head_only then '/head'
+                   else '/batch'
+               end as cause
+        from behind
+        left join expiring_leases using (lease_id)
+        cross join lateral (
+            select coalesce(expiring_leases.partitions - 1, 0) as other_partitions,
+                   coalesce(expiring_leases.partitions, 1) = 1
+                   and behind.batch_end = behind.head as head_only
+        ) as lease
+        cross join lateral (
+            select case
+                when v_maintenance.pop then 'maintenance'
+                when behind.reason in ('paused', 'group_paused') then behind.reason
+                when queen.why_duplicate_step_v1(
+                        behind.batch_end, behind.expiries, behind.last_error)
+                    then 'duplicate_step'
+                when behind.crashing then 'crash_loop'
+                when behind.reason is not null then behind.reason
+                when behind.lease_expired then 'lease_expired'
+                when behind.attempts > 0 then 'retrying'
+                else 'waiting'
+            end as state
+            offset 0
+        ) as verdict
+    ),
+    -- 10. Add up the entries of each cause. An unlisted row has one message.
+    causes as (
+        select coalesce(
+                   json_agg(
+                       json_build_object(
+                           'cause', tally.cause,
+                           'total', tally.total,
+                           'pending', tally.pending,
+                           'groups', tally.groups)
+                       order by tally.cause),
+                   '[]') as list
+        from (
+            select diagnosed.cause,
+                   sum(1 + diagnosed.unlisted) as total,
+                   sum(diagnosed.pending + diagnosed.unlisted) as pending,
+                   array_agg(distinct diagnosed.consumer_group) as groups
+            from diagnosed
+            group by diagnosed.cause
+        ) as tally
+    ),
+    -- 11. Choose one page of all entries, or one of each cause.
     page as (
         select shown.*,
                row_number()
                    over (
                        order by shown.failing desc, shown.is_row, shown.oldest, shown.partition,
                                 shown.consumer_group, shown.head) as place,
-               queen.job_cursor_is_v1(shown.partition_id, shown.consumer_group) as is_job,
-               case
-                   when v_maintenance.pop then 'maintenance'
-                   when shown.reason in ('paused', 'group_paused') then shown.reason
-                   when queen.why_duplicate_step_v1(
-                           shown.batch_end, shown.expiries, shown.last_error)
-                       then 'duplicate_step'
-                   when shown.crashing then 'crash_loop'
-                   when shown.reason is not null then shown.reason
-                   when shown.lease_expired then 'lease_expired'
-                   when shown.attempts > 0 then 'retrying'
-                   else 'waiting'
-               end as state
+               queen.job_cursor_is_v1(shown.partition_id, shown.consumer_group) as is_job
         from (
+            select distinct case when p_by_cause then diagnosed.cause end as cause
+            from diagnosed
+            where p_cause in ('', diagnosed.cause)
+        ) as section
+        cross join lateral (
             select *
-            from behind
-            order by behind.failing desc, behind.is_row, behind.oldest, behind.partition,
-                     behind.consumer_group, behind.head
+            from diagnosed
+            where section.cause is null or diagnosed.cause = section.cause
+            order by diagnosed.failing desc, diagnosed.is_row, diagnosed.oldest,
+                     diagnosed.partition, diagnosed.consumer_group, diagnosed.head
             limit p_limit
             offset p_offset
         ) as shown
     ),
-    entries (place, entry, head, created_at, base_offset, blob) as (
-        -- 9. Render the summary.
+    entries (place, cause, entry, head, created_at, base_offset, blob) as (
+        -- 12. Render the summary.
         select 0 as place,
+               null as cause,
                json_build_object(
                    'queue', queen.name_plain_v1(v_queue.name),
                    'pending', coalesce(v_load.pending, 0),
@@ -295,7 +374,7 @@ begin
                    ),
                    'total', case
                        when exists (select from chosen where chosen.only_offset is not null)
-                           then (select count(*) from behind)
+                           then (select count(*) from diagnosed)
                        else (
                            select coalesce(sum(least(chosen.unread, 1) + chosen.open), 0)
                            from chosen
@@ -304,8 +383,9 @@ begin
                null as head, null as created_at, null as base_offset, null as blob
         from summary
         union all
-        -- 10. Render the entries of the page.
+        -- 13. Render the entries of the page.
         select page.place,
+               page.cause,
                queen.json_extend_v1(
                    queen.json_extend_v1(
                        json_build_object(
@@ -335,8 +415,8 @@ begin
                                    then json_build_object(
                                        'from', page.batch_end - page.batch_size + 1,
                                        'to', page.batch_end,
-                                       'otherPartitions', lease.others,
-                                       'headOnly', lease.head_only)
+                                       'otherPartitions', page.other_partitions,
+                                       'headOnly', page.head_only)
                            end),
                        case when page.slow then json_build_object('slowConsumer', true) end),
                    case
@@ -351,34 +431,8 @@ begin
                        then segment.blob
                end
         from page
-        -- 10a. In a crash loop, count the other partitions of the same lease.
-        cross join lateral (
-            select count(*) as others, count(*) = 0 and page.batch_end = page.head as head_only
-            from cursors as other
-            where page.state = 'crash_loop'
-              and other.lease_id = page.lease_id
-              and other.partition_id <> page.partition_id
-        ) as lease
-        -- 10b. Look up the advice for the state. A suffix selects a variant.
-        left join queen.why_advice_v1() as advice
-            on advice.state = page.state
-                || case
-                    when page.state = 'waiting'
-                        and (
-                            select by_group.idle
-                            from by_group
-                            where by_group.consumer_group = page.consumer_group
-                        )
-                        then '/idle'
-                    when page.behind_retry and page.state = 'leased' then '/retry'
-                    when page.slow and page.state in ('leased', 'lease_expired') then '/slow'
-                    when page.state <> 'crash_loop' then ''
-                    when page.conflated then '/conflated'
-                    when (select summary.max_deliveries from summary) is not null then '/limited'
-                    when lease.head_only then '/head'
-                    else '/batch'
-                end
-        -- 10c. Find the segment of the head message: the row's own, or else the one in the log.
+        left join queen.why_advice_v1() as advice on advice.state = page.cause
+        -- 13a. Find the segment of the head message: the row's own, or else the one in the log.
         left join lateral (
             select page.head as base_offset, page.blob
             where page.blob is not null
@@ -388,7 +442,15 @@ begin
             where page.blob is null
         ) as segment on true
     )
-    select entries.entry::text, entries.head, entries.created_at, entries.base_offset, entries.blob
+    -- 14. Add the causes to the summary, and its cause to each entry.
+    select queen.json_extend_v1(
+               entries.entry,
+               case
+                   when not p_by_cause then null
+                   when entries.place > 0 then json_build_object('cause', entries.cause)
+                   else json_build_object('causes', (select causes.list from causes))
+               end)::text,
+           entries.head, entries.created_at, entries.base_offset, entries.blob
     from entries
     order by entries.place;
 end
