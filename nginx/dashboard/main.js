@@ -35,7 +35,7 @@ const SECTIONS = [
     { title: 'Overview', pages: { overview: overviewPage } },
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
     { title: 'Jobs', pages: { jobs: jobOverviewPage, flow: flowPage } },
-    { title: 'Workers', pages: { workers: workersPage, worker: workerPage } },
+    { title: 'Job workers', pages: { workers: workersPage, worker: workerPage } },
     { title: 'Consumer groups', pages: { groups: groupsPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
     { title: 'Search', pages: { search: searchPage } },

@@ -100,7 +100,7 @@ describe('dashboard access', () => {
     it('confines a token to its queues', async () => {
         await signIn({ role: 'admin', tenant: NORTH, queues: ['north.mail'] });
         assert.deepEqual(await queues(), ['north.mail']);
-        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Jobs', 'Workers', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
+        assert.deepEqual(await menu(), ['Overview', 'Queues', 'Jobs', 'Job workers', 'Consumer groups', 'Messages', 'Search', 'Dead letters', 'Timers', 'Schedules']);
         await ui.visit('queue', { queue: 'north.mail', tab: 'options' });
         await ui.press('Edit options');
         await ui.type('retryLimit', '9');

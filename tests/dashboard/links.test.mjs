@@ -99,7 +99,7 @@ describe('dashboard links and the Jobs page', () => {
             await queen.configure('unpolled', { profile: 'jobs' });
             await queen.push('unpolled', ['a']);
             await passTime(instance, 'unpolled', HOUR);
-        }, ['See its workers', 'See the ready jobs']],
+        }, ['See its job workers', 'See the ready jobs']],
         'messages without a consumer': [async () => {
             await queen.push('unread', ['a']);
             await ageMessages(instance, 'unread', '1 hour');

@@ -58,6 +58,7 @@ describe('dashboard on workers and flows', () => {
         for (const [id, host] of [['mine', HOSTILE], ['theirs', 'second']]) await heartbeat(queue, host, [(await queen.take(queue, [id], { batch: 1 })).leaseId]);
         await heartbeat(await newQueue(), 'elsewhere');
         await ui.visit('workers');
+        assert.equal(await ui.page.title(), 'Job workers · Queen');
         assert.deepEqual((await column('Host')).sort(), [worker, 'elsewhere pid 7', 'second pid 7']);
         await ui.visit('queue', { queue, tab: 'workers' });
         assert.deepEqual([await column('Queues'), await column('Running jobs')], [[queue, queue], ['1 of 4', '1 of 4']]);
@@ -79,7 +80,7 @@ describe('dashboard on workers and flows', () => {
         await queen.post(`/api/v1/workers/${randomUUID()}`, { kind: 'node', host: HOSTILE, pid: 7, queues });
         await ui.visit('queue', { queue });
         await ui.sees('can start no job of this queue');
-        await open('See its workers');
+        await open('See its job workers');
         assert.deepEqual([await column('State'), await column('Queues')], [['stuck'], [`${queue} (stuck)other`]]);
         await open(`${HOSTILE} pid 7`);
         await ui.sees('Restart it');
@@ -98,7 +99,7 @@ describe('dashboard on workers and flows', () => {
         }
         assert.deepEqual(await texts('.finding .badge'), ['no worker']);
         await ui.sees(/2 jobs ready, .* in \d+ min. Start or restart a worker/);
-        await open('See its workers');
+        await open('See its job workers');
         assert.deepEqual(await texts('.badge.bad'), ['no worker', 'lost']);
         await open('See the ready jobs');
         assert.deepEqual([await texts('.notice.bad .badge'), await column('Job')], [['no worker'], ['x', 'y']]);

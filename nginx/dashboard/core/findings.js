@@ -53,7 +53,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
     const advice = {
         pop_maintenance: ['bad', 'No consumer receives messages.', 'End maintenance', 'system'],
         push_maintenance: ['bad', 'New messages wait in the spool. A host without one refuses them.', 'End maintenance', 'system'],
-        no_worker: ['bad', `${amount ? `${count(amount, 'job')} ready` : 'Jobs have expired'}, and no worker has asked for one in ${age}. Start or restart a worker.`, 'See its workers', 'queue', { tab: 'workers' }],
+        no_worker: ['bad', `${amount ? `${count(amount, 'job')} ready` : 'Jobs have expired'}, and no worker has asked for one in ${age}. Start or restart a worker.`, 'See its job workers', 'queue', { tab: 'workers' }],
         flow_blocked: ['bad', `A failed job blocks the key ${flowKey}${amount && amount > 1 ? `, one of ${count(amount, 'blocked key')}` : ''}. ${FLOW_REMEDY}`,
             'Open the flow', 'flow', { key: flowKey, queue: null }],
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],

@@ -80,7 +80,7 @@ const LINKS = [['Browse messages', 'messages'], ['Search messages', 'search'], [
 const tabsOf = (jobs) => [
     { tab: 'jobs', title: 'Jobs', render: jobListing, hidden: !jobs },
     { tab: 'diagnosis', title: 'Diagnosis', render: (query, latest) => diagnosis(query, latest, !jobs) },
-    { tab: 'workers', title: 'Workers', render: (query) => workerListing(query), hidden: !jobs },
+    { tab: 'workers', title: 'Job workers', render: (query) => workerListing(query), hidden: !jobs },
     { tab: 'groups', title: 'Groups', render: (query) => groupListing(query, !jobs) },
     { tab: 'leases', title: 'Leases', render: leaseListing, hidden: jobs },
     { tab: 'partitions', title: 'Partitions', render: partitionListing, hidden: jobs },

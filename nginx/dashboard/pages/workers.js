@@ -52,7 +52,7 @@ export function workerListing({ queue }, filters) {
             return { rows: /** @type {Api.Worker[]} */ (workers), total };
         },
         render: workerTable,
-        nothing: 'No workers found. Start one with work() in Node or Python, or with queenctl work. Other consumers are not listed.',
+        nothing: 'No job workers found. Start one with work() in Node or Python, or with queenctl work. Other consumers are not listed.',
         live: true,
     });
 }
@@ -60,7 +60,7 @@ export function workerListing({ queue }, filters) {
 /** @param {Record<string, string>} query */
 export function workersPage(query) {
     return [
-        heading('Workers', 'The processes that run your jobs. One that went silent without stopping is listed as lost for a day.'),
+        heading('Job workers', 'The processes that run your jobs. One that went silent without stopping is listed as lost for a day.'),
         workerListing(query, queueFilter(query)),
     ];
 }
@@ -101,5 +101,5 @@ function details({ worker, jobs, partial }) {
 
 /** @param {Record<string, string>} query */
 export function workerPage({ id, queue }) {
-    return [heading('Worker', link('All workers', 'workers')), panel(() => loadWorker(id, queue), details, { live: true })];
+    return [heading('Job worker', link('All job workers', 'workers')), panel(() => loadWorker(id, queue), details, { live: true })];
 }
