@@ -821,10 +821,11 @@ paths:
   /api/v1/ack:
     post:
       operationId: ack
-      summary: Acknowledge a message and those before it
+      summary: Acknowledge a message
       description: |
         These rules apply to both ack routes. `"answer":"counts"` replaces the result array with counts, where `error` is the first refusal.
 
+        - In an ordered partition, `completed` also completes the messages before it, and so does a nack that makes a dead letter. Any other nack leaves them open.
         - By default, the retry budget (`retryLimit`) belongs to the batch, not to each message. With `retryMode` `later`, each message has its own, and the cursor passes a failed one.
         - `leaseReleased` is true on each successful item of the call that released the lease. `dlq` is true only on the message that became a dead letter.
         - Repeating the call that released a cursor's last lease gives the same answer.
@@ -6121,7 +6122,7 @@ components:
       additionalProperties: {type: string}
       description: >-
         Up to 64 headers and 8 KiB. Names are folded to lower case and use a-z, 0-9, dot, underscore and hyphen.
-        Numbers and booleans are stored as text. An invalid header is left out with a warning.
+        Numbers and booleans are stored as text. A header that is invalid or beyond these limits is left out with a warning.
     ReplayOf:
       type: object
       description: The ids of the original. Only a replayed message has this member.

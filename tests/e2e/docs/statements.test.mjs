@@ -50,6 +50,16 @@ describe('as the manual says,', { concurrency: true }, () => {
         });
     }
 
+    it('completed and a dead letter complete the earlier messages, and other acks leave them open', async () => {
+        for (const [status, next] of [['completed', 'c'], ['dlq', 'c'], ['failed', 'a'], ['retry', 'a']]) {
+            const queue = unique();
+            await c.queen.push(queue, ['a', 'b']);
+            await (await c.queen.take(queue, ['a', 'b'], { batch: 2 })).ack([['b', status]]);
+            await c.queen.push(queue, ['c']);
+            await c.queen.take(queue, [next], { batch: 1 });
+        }
+    });
+
     it('why --json gives the id that ends the lease of one job', async () => {
         const queue = await jobQueue(), both = { consumerGroup: 'g', batch: 2, partitions: 2 };
         await c.queen.push(queue, ['a', 'b']);
