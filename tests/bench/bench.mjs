@@ -1,6 +1,6 @@
 // make bench: measures the published parts and writes docs/performance.md and the README's "Speed".
 //
-//   QUEEN_BENCH_SECTIONS=everyday     measures and rewrites only these sections (published.mjs)
+//   QUEEN_BENCH_SECTIONS=brokers      measures and rewrites only these sections (published.mjs)
 //   QUEEN_BENCH_ONLY=queen,kv         runs these parts (parts.mjs) and only prints
 //   QUEEN_BENCH_FSYNC_MS (0)          added to each fsync of those parts
 //   QUEEN_BENCH_RESUME=1              keeps the parts that the last run finished
@@ -84,7 +84,7 @@ async function publish(sections) {
     for (const run of missing()) {
         const leftMs = deadline - Date.now();
         if (leftMs <= 0) break;
-        results[run.name] = await runPart(run, Math.min(leftMs, PART_LIMIT_MS + (run.extraMs ?? 0)));
+        results[run.name] = await runPart(run, Math.min(leftMs, PART_LIMIT_MS));
         save();
     }
     if (missing().length === 0) return;

@@ -33,7 +33,8 @@ function linesOf(page, { title, table, load }) {
     const match = /^(\S+) \(([\d.]+)×\)$/.exec(cell);
     return match ? [{ name: header[column], rate: match[1], ratio: match[2] }] : [];
   });
-  const [fastest] = others.sort((a, b) => Number(a.ratio) - Number(b.ratio));
+  const rateOf = (/** @type {{rate: string}} */ { rate }) => Number(rate.replaceAll(',', ''));
+  const [fastest] = others.sort((a, b) => rateOf(b) - rateOf(a) || Number(a.ratio) - Number(b.ratio));
   return fastest ? [`| ${title} | ${cells[1]} | ${fastest.name} | ${fastest.rate} | ${fastest.ratio}× |`] : [];
 }
 

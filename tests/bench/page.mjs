@@ -9,9 +9,8 @@ import { LANGUAGES } from './libraries.mjs';
 import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { BROKER_LOADS } from './published.mjs';
-import { ratio, Results, show } from './results.mjs';
+import { ratio, Results, rounded, show } from './results.mjs';
 import { withSection, withTables } from './sections.mjs';
-import { PEER } from './waits.mjs';
 
 const BROKERS = [QUEEN, ...peers.map((peer) => peer.name).reverse()];
 const LOADS = LOAD_NAMES.filter((name) => new RegExp(BROKER_LOADS).test(name));
@@ -53,32 +52,14 @@ function sizing(results) {
 }
 
 /** @type {Table} */
-function waits(results) {
-  const heading = 'Waits of jobs', titles = [...WAIT, "PostgreSQL's CPU, ms"];
-  return results.table(heading, ['load', ...titles], onBothDisks(results, (disk) => disk.distinct(heading).map(([load]) => {
-    const [ours, theirs] = [QUEEN, PEER].map((system) => disk.medians(heading, load, system));
-    return [load, ...titles.map((_, i) => `${show(ours[i])} (${show(theirs[i])})`)];
-  })));
-}
-
-/** @type {Table} */
-const applications = (results) => results.table('Applications', ['100 jobs a second', WAIT[0], "PostgreSQL's CPU, ms", "broker's CPU, ms"],
-  results.rows('Applications').map(([load, cpu, theirCpu, , broker, wait, , theirWait]) => [load, `${wait} (${theirWait})`, `${cpu} (${theirCpu})`, broker]));
-
-/** @type {(heading: string) => Table} */
-const asReported = (heading) => (results) => results.table(heading);
+const sqs = (results) => results.table('SQS rates', undefined,
+  results.rows('SQS rates').map(([load, ours, native]) => [load, ours, native, ratio(ours, native)]));
 
 /** By the names of SECTIONS in published.mjs, and then by the page's headings. @type {Record<string, Record<string, Table[]>>} */
 const TABLES = {
-  jobs: { 'Job libraries': libraries, 'Child processes': [asReported('Children')] },
-  tasks: { 'Many tasks and flows': [asReported('Backlogs'), asReported('Arrivals')] },
-  endurance: { 'A long run': [asReported('Endurance')] },
-  waits: { 'Waits of jobs': [waits] },
-  everyday: { 'Everyday load': [asReported('Everyday'), applications] },
-  flows: { Flows: [asReported('Flows')] },
   brokers: { 'Message brokers': [throughput, latency], Sizing: [sizing] },
-  work: { 'queenctl work': [asReported('Worker')] },
-  sqs: { 'The SQS endpoint': [asReported('SQS rates')] },
+  sqs: { 'The SQS endpoint': [sqs] },
+  jobs: { 'Job libraries': libraries },
 };
 
 /** Everything but `sections` stays as it is in the checkout.
@@ -89,7 +70,7 @@ export function writePages({ manual, readme }, { lines, sections }) {
   const page = sections.flatMap((name) => Object.entries(TABLES[name]))
     .reduce((text, [title, tables]) => withTables(text, `## ${title}`, tables.map((table) => table(results))), read('docs/performance.md'));
   fs.writeFileSync(path.join(manual, 'performance.md'), page);
-  if (sections.includes('brokers')) fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates(results.onDisk(0))));
+  if (sections.includes('brokers')) fs.writeFileSync(path.join(manual, 'performance.svg'), chart(BROKERS, rates(results.onDisk(0)).map((row) => row.map(rounded))));
   const speed = headline(page);
   if (readme && speed) fs.writeFileSync(path.join(readme, 'README.md'), withSection(read('README.md'), speed));
 }

@@ -50,9 +50,9 @@ describe('the performance page', () => {
     });
 
     it('keeps the figures and dates of the sections that were not measured', (t) => {
-        const page = pageOf(t, [{ heading: 'Worker', header: [...'ab'], cells: ['jobs', 1234] }], ['work']);
-        const others = (/** @type {string} */ text) => text.replace(/## queenctl work[^#]+/, '');
-        assert.ok(page.includes('| jobs | 1,234 |'));
+        const page = pageOf(t, [{ heading: 'SQS rates', header: [...'abcd'], cells: ['send 1', 1234, 1000, '1.23'] }], ['sqs']);
+        const others = (/** @type {string} */ text) => text.replace(/## The SQS endpoint[^#]+/, '');
+        assert.ok(page.includes('| send 1 | 1,200 | 1,000 | 1.2 |'));
         assert.equal(others(page), others(read('docs/performance.md')));
     });
 
@@ -67,28 +67,23 @@ describe('the performance page', () => {
             rateOf(QUEEN, 'push 100', 900), rateOf('Valkey streams', 'push 100', 400),
             rateOf(QUEEN, 'push 1', 100, SLOW), rateOf('Valkey streams', 'push 1', 400, SLOW),
         ]);
-        assert.ok(page.includes('| add, 1 caller | 500 | 250 (2.00×) | 800 (0.63×) | not measured |'));
+        assert.ok(page.includes('| add, 1 caller | 500 | 250 (2.0×) | 800 (0.63×) | not measured |'));
         assert.deepEqual(headlineOf(page).match(/^\|.*× \|$/gm), [
-            '| Push in batches of 100 | 900 | Valkey streams | 400 | 2.25× |',
-            '| Node: add jobs from 64 callers | 900 | pg-boss | 400 | 2.25× |',
+            '| Push in batches of 100 | 900 | Valkey streams | 400 | 2.3× |',
+            '| Node: add jobs from 64 callers | 900 | pg-boss | 400 | 2.3× |',
             '| Python: add jobs one after another | 500 | PgQueuer | 800 | 0.63× |',
         ]);
         assert.equal(headlineOf(pageOf(t, [])), undefined);
     });
 
-    it('tells close rates apart', (t) => {
+    it('gives two digits of each figure, and takes ratios before rounding', (t) => {
         const lines = [[QUEEN, 2110], ['Valkey streams', 1940]].map(([broker, rate]) => ({ heading: 'Loads', cells: [broker, 'ack with next 1', rate] }));
-        assert.ok(pageOf(t, lines).includes('| 1,940 (1.09×) |'));
+        assert.ok(pageOf(t, lines).includes('| 2,100 | not measured | not measured | 1,900 (1.1×) |'));
     });
 
-    it("gives each broker's latency, and the worker's figures of this build only", (t) => {
-        const page = pageOf(t, [
-            { heading: 'Latency', cells: ['NATS JetStream', 200, 1.5, 7, 0.4] },
-            { heading: 'Worker', header: [...'abcd'], cells: [4100, 0.3, 12, 6] },
-            { heading: 'The worker against the previous build', header: [...'abcd'], cells: ['jobs/s', 4100, 857, '4.78'] },
-        ]);
-        for (const row of ['| NATS JetStream | 1.5 | 7 |', '| Queen | not measured |', '| 4,100 | 0.3 | 12 | 6 |']) assert.ok(page.includes(row), row);
-        assert.doesNotMatch(page, /\| 857/);
+    it("gives each broker's latency", (t) => {
+        const page = pageOf(t, [{ heading: 'Latency', cells: ['NATS JetStream', 200, 1.5, 26.435, 0.4] }]);
+        for (const row of ['| NATS JetStream | 1.5 | 26 |', '| Queen | not measured |']) assert.ok(page.includes(row), row);
     });
 
     it('gives the WAL per message', (t) => {

@@ -1,4 +1,5 @@
 // The parts of the benchmark, by the names that QUEEN_BENCH_ONLY takes.
+import { ackPath } from './ack_path.mjs';
 import { autopilot } from './autopilot_cost.mjs';
 import { baselines } from './baselines.mjs';
 import { ceiling } from './ceiling.mjs';
@@ -33,6 +34,7 @@ const DETAILS = { queen: queenLoads, delay: delayedLoads, ...nextParts, standby,
 export const PARTS = {
   ...DETAILS,
   ...peers,
+  'ack-path': ackPath,
   autopilot,
   django,
   children,

@@ -1,15 +1,12 @@
 // The runs behind the performance page.
 import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { brokers } from './peers/brokers.mjs';
-import { SUSTAINED } from './soak.mjs';
 
-/** @typedef {{name: string, part: string, loads: string, delayMs: number, extraMs?: number}} Run
- *   loads is its QUEEN_BENCH_LOADS, and extraMs lengthens its time limit */
+/** @typedef {{name: string, part: string, loads: string, delayMs: number}} Run loads is its QUEEN_BENCH_LOADS */
 
 /** Fewer than of the other parts, because each starts its broker anew. */
 const BROKER_RUNS = Number(process.env.QUEEN_BENCH_RUNS || 2);
 export const BROKER_LOADS = '^(push|pop|ack) |^latency at 200$';
-const EVERYDAY_LOADS = '^(jobs, queenctl work|ordered, autopilot)$|^graphile|^BullMQ|^application: (each job delayed|pushed by)';
 
 /** @param {string} part @returns {Run} */
 const run = (part, loads = '', delayMs = 0, turn = 1) => ({ name: `${part}:${turn}${delayMs > 0 ? ':slow' : ''}`, part, loads, delayMs });
@@ -20,14 +17,8 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 /** By the names that QUEEN_BENCH_SECTIONS takes. A part that runs once alternates its systems itself. @type {Record<string, Run[]>} */
 export const SECTIONS = {
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
-  waits: onBothDisks(['waits']),
   jobs: [...['^Node, add', '^Node, .*slots', '^Python, add', '^Python, .*slots'].map((loads, i) => run('libraries', loads, 0, i + 1)),
-    run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS), run('children')],
-  tasks: ['^Node', '^Python'].map((loads, i) => run('tasks', loads, 0, i + 1)),
-  endurance: [{ ...run('endurance'), extraMs: 60_000 * SUSTAINED.minutes }],
-  flows: [run('flows')],
-  everyday: [run('everyday', EVERYDAY_LOADS)],
-  work: [run('work', 'current')],
+    run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
   sqs: [run('sqs', 'rates')],
 };
 

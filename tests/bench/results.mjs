@@ -1,12 +1,18 @@
 // The lines of a benchmark run, as the figures and tables of a page.
 import os from 'node:os';
 import { describeConditions } from './conditions.mjs';
-import { median, showRatio } from './report.mjs';
+import { median, round } from './report.mjs';
 import { NO_TABLE } from './sections.mjs';
 
-export const show = (cell) => (cell === undefined ? 'not measured' : cell.toLocaleString('en-US', { maximumFractionDigits: 4 }));
+/** Runs differ by several percent, so a third digit would be noise. */
+const DIGITS = 2;
+
+/** Text stays as it is. @template Cell @param {Cell} cell */
+export const rounded = (cell) => (typeof cell === 'number' ? round(cell, DIGITS) : cell);
+
+export const show = (cell) => (cell === undefined ? 'not measured' : rounded(cell).toLocaleString('en-US', { maximumFractionDigits: 4 }));
 const markdown = (header, rows) => [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(show).join(' | ')} |`).join('\n');
-export const ratio = (a, b) => (a && b ? showRatio(a / b) : undefined);
+export const ratio = (a, b) => (a && b ? (a / b).toLocaleString('en-US', { minimumSignificantDigits: DIGITS, maximumSignificantDigits: DIGITS }) : undefined);
 
 export class Results {
   constructor(lines) {

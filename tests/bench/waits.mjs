@@ -32,7 +32,7 @@ import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
 export const WAITS = { seconds: Number(process.env.QUEEN_BENCH_SECONDS || 4), warmupSeconds: 2, meanHandlerMs: 80 };
 export const WAIT_FIGURES = { p50: 'median, ms', p99: '99th percentile, ms', database: "PostgreSQL's CPU, ms", emptySlot: 'empty slot, ms', generator: "generator's CPU, ms" };
-export const PEER = 'graphile-worker';
+const PEER = 'graphile-worker';
 const DRAIN_LIMIT_MS = 120_000;
 
 /** @type {Load['plan']} */
