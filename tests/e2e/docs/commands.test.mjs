@@ -1,7 +1,7 @@
-// Runs the commands of the README, the recipes and the page on queues, as a reader would paste them.
+// Runs the commands of the README, the guide to events, the recipes and the page on queues, as a reader would paste them.
 //
 // The sh blocks of a page run in order in one bash. A block must print exactly the text block that
-// follows it, or nothing if none does. Only the broker's address is replaced.
+// follows it, or nothing if none does. Only the broker's address is replaced. UUIDs and times may differ.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,13 +22,12 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
     'README.md': { 'sh': 3, 'text': 1, 'console': 1, 'js': 1, '': 1 }, // tests/clients/packages.test.mjs runs its first job.
+    'docs/events.md': { sh: 11, text: 10 },
     'docs/queues.md': { sh: 5, text: 5 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
-    'docs/recipes/ordered-events.md': { sh: 2, text: 2 },
-    'docs/recipes/publish-subscribe.md': { sh: 3, text: 3 },
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
@@ -46,6 +45,8 @@ function commandsOf(page) {
         return block.language === 'sh' ? [{ ...block, output: blocks[i + 1]?.language === 'text' ? blocks[i + 1].text : '' }] : [];
     });
 }
+
+const isEndless = (block) => block.text.includes('while true');
 
 /* Each recipe starts with the functions of the recipes' index. */
 const recipeOf = (name) => [...commandsOf('docs/recipes/README.md'), ...commandsOf(`docs/recipes/${name}.md`)];
@@ -67,11 +68,15 @@ function paste(t, blocks, url) {
     return shell;
 }
 
+const masked = (output) => output
+    .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, 'UUID')
+    .replace(/"createdAt": "[\d-]{10}T[\d:.]{15}Z"/g, '"createdAt": TIME');
+
 async function assertOutputs(t, blocks, url, notes = []) {
     const shell = paste(t, blocks, url);
     await shell.closed;
     assert.deepEqual(shell.stderr.split('\n').filter((line) => !notes.some((note) => note.test(line))), ['']);
-    assert.deepEqual(shell.outputs(), [...blocks.map((block) => block.output), '']);
+    assert.deepEqual(shell.outputs().map(masked), [...blocks.map((block) => masked(block.output)), '']);
 }
 
 describe('the commands of the manual', { timeout: 240000 }, () => {
@@ -121,8 +126,16 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         assert.equal((await queen.get('/api/v1/jobs/mail/mail-1')).json.state, 'completed');
     });
 
-    describe('the consumer loop of the recipe ordered-events', () => {
-        /* Runs the page until the loop ends. reply(route) may return an answer that replaces the broker's. */
+    it('docs/events.md: all but the endless consumer print what it shows, twice', (t) => {
+        const blocks = commandsOf('docs/events.md').filter((block) => !isEndless(block));
+        return assertOutputs(t, [...blocks, ...blocks], instance.url);
+    });
+
+    describe('the consumer loop of docs/events.md', () => {
+        const [functions, push, ...others] = commandsOf('docs/events.md');
+        const loop = others.find(isEndless);
+
+        /* Pushes the invoices, and runs until the loop ends. reply(route) may return an answer that replaces the broker's. */
         async function consume(t, reply) {
             await queen.delete('invoices');
             const routes = [];
@@ -132,14 +145,13 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
                 send?.(response);
                 return send !== undefined;
             });
-            const shell = paste(t, recipeOf('ordered-events'), url);
+            const shell = paste(t, [functions, push, loop], url);
             await until(() => shell.ended, () => `the loop ends, after ${routes} and ${shell.stdout}`, 60000);
             return { shell, routes };
         }
 
         it('outlasts empty polls and outages, prints what the page shows, and stops at a 4xx', async (t) => {
             const faults = [answer(204), answer(503, { error: 'timeout' }), hangUp];
-            const [, push, loop] = recipeOf('ordered-events');
             const acks = loop.output.trimEnd().split('\n').length;
             const { shell } = await consume(t, (route, earlier) => {
                 if (route !== 'pop') return undefined;
@@ -147,7 +159,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
             });
             assert.deepEqual(shell.outputs(), ['', push.output, loop.output, '']);
             assert.match(shell.stderr, /^curl: .*\n\{"error":"forbidden"\}403\n$/);
-            assert.equal(await pending('invoices', 'billing'), 0);
+            assert.equal(await pending('invoices', 'shipping'), 0);
             assert.deepEqual((await queen.dlq({ queue: 'invoices' })).json.messages.map((m) => m.transactionId), ['invoice-2']);
         });
 
@@ -175,7 +187,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     };
     /* The lines that a recipe may write to standard error. */
     const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
-    const WITH_OWN_TEST = ['README', 'ordered-events', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
