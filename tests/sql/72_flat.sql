@@ -76,6 +76,7 @@ insert into routes values
     ('namespaces', $$select queen.queue_labels_v1('namespace', 50, 0)$$),
     ('tenants', $$select messages from queen.tenants_list_v1()$$),
     ('why', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 50, 0)$$),
+    ('why by cause', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 3, 0, true, true)$$),
     ('why for one partition', $$select max(entry) from queen.why_queue_v1('n.q', '', 'busy1', 50, 0)$$),
     ('groups', $$select queen.groups_list_v2('', '', '', 'pending', 50, 0, true)$$),
     ('lagging groups', $$select queen.groups_lagging_v1(0, 50, 0)$$),

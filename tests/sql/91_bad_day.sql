@@ -39,6 +39,8 @@ select pg_temp.is_flat('the look-up of a retry', $$select status::json ->> 'stat
     from queen.job_get_v1(pg_temp.queue($1), 'g', 'j900', 'j900', pg_temp.hash('j900'), '', null, null)$$);
 select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000 + 30.0, 'why reads a retry once each for the queue, the group, the page and a removal')
 from (values ($$select count(*) = 21 from queen.why_queue_v1($1, '', '', 20, 0)$$)) as v (q);
+select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000 + 30.0, 'and no more often by cause')
+from (values ($$select count(*) = 4 from queen.why_queue_v1($1, '', '', 3, 0, p_by_cause => true)$$)) as v (q);
 select pg_temp.is_flat('the first page of retries', $$select array_agg(number) = '{0,1,2,null}'
     from queen.job_page_v1(pg_temp.queue($1), 'g', '{retrying}', null, null, null, 3)$$);
 select pg_temp.is_flat('the first page of all jobs', $$select array_agg(number) = '{0,1,2,null}'
