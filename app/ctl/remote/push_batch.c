@@ -169,7 +169,7 @@ static bool batch_send_all(struct push_batch *batch)
         long status = batch_send(batch, items, count) ? 0 : batch->client->status;
         if (batch->client->channel.dropped && !repeats) {
             batch->repeat_until_ms = batch_ask_dedup_end(batch, now);
-        } else if ((status == 400 || status == 413) && count > 1) {
+        } else if ((status == 400 || status == 409 || status == 413) && count > 1) {
             step = most = count / 2;
         } else if (status == 429 && batch_wait(batch, items->place, &waited_s)) {
             step = (count + 1) / 2;

@@ -101,7 +101,7 @@ static void push_store_conditional(struct push_call *push)
 static void push_store_items(struct push_call *push)
 {
     struct push_demand demand = {.groups = push->groups, .group_count = push->group_count};
-    push->conditional = push_conditions_prepare(push->groups, push->group_count);
+    push->conditional = push_conditions_derive(request_arena(push->r), push->items, push->count);
     if (push->conditional) {
         push_store_conditional(push);
     } else if (push_room_limited(push->w, &demand) != NULL) {

@@ -14,9 +14,9 @@ bool push_condition_read(struct json_value expected_offset, struct push_item *it
 {
     if (!json_present(expected_offset))
         return true;
-    item->condition.kind = CONDITION_CHECKED;
+    item->stated.applies = true;
     if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
-                          &item->condition.offset, err))
+                          &item->stated.offset, err))
         return false;
     return item->timer == NULL ||
            err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
@@ -26,7 +26,7 @@ const struct push_item *push_conditions_misplaced(const struct push_item *items,
                                                   struct err *err)
 {
     for (const struct push_item *item = items; item < items + count; item++) {
-        if (item->condition.kind != CONDITION_CHECKED)
+        if (!item->stated.applies)
             continue;
         bool is_job = slice_is(item->partition, JOB_PARTITION);
         if (is_job || item->spread) {
@@ -39,27 +39,39 @@ const struct push_item *push_conditions_misplaced(const struct push_item *items,
     return NULL;
 }
 
-static bool group_prepare(const struct push_group *group)
+/* A duplicate uses up the offset that it is expected at only if its original is there. */
+static bool group_derive(const struct push_group *group)
 {
-    const struct push_condition *before = NULL;
+    struct push_condition next = {0};
+    bool any = false;
     for (size_t i = 0; i < group->count; i++) {
-        struct push_condition *condition = &group->items[i]->condition;
-        if (condition->kind == CONDITION_NONE && before != NULL)
-            *condition = (struct push_condition){CONDITION_IMPLIED, before->offset + 1};
-        if (condition->kind == CONDITION_NONE)
-            continue;
-        if (before == NULL) /* perhaps the item that implied it was a duplicate */
-            condition->kind = CONDITION_CHECKED;
-        before = condition;
+        struct push_item *item = group->items[i];
+        bool pending = item->status == PUSH_PENDING;
+        if (item->stated.applies)
+            next = item->stated;
+        item->condition = next;
+        any |= pending && next.applies;
+        if (pending || (item->logged && item->offset == next.offset))
+            next.offset++;
     }
-    return before != NULL;
+    return any;
 }
 
-bool push_conditions_prepare(const struct push_group *groups, size_t count)
+bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t count)
 {
-    bool any = false;
-    for (size_t i = 0; i < count; i++)
-        any |= group_prepare(&groups[i]);
+    bool stated = false, any = false;
+    for (const struct push_item *item = items; item < items + count; item++) {
+        stated |= item->stated.applies;
+        if (item->stated.applies && item->leader != NULL && !item->leader->stated.applies)
+            item->leader->stated = item->stated;
+    }
+    if (!stated)
+        return false;
+    size_t group_count;
+    const struct push_group *groups =
+        push_items_group_with_duplicates(arena, items, count, &group_count);
+    for (size_t i = 0; i < group_count; i++)
+        any |= group_derive(&groups[i]);
     return any;
 }
 
@@ -70,7 +82,7 @@ static bool group_base(const struct push_group *group, int64_t *base)
     bool found = false;
     for (size_t i = 0; i < group->count; i++) {
         const struct push_condition *condition = &group->items[i]->condition;
-        if (condition->kind != CONDITION_CHECKED)
+        if (!condition->applies)
             continue;
         int64_t own = condition->offset - (int64_t)i;
         *base = !found || own == *base ? own : -1;
@@ -101,8 +113,7 @@ static size_t conflict_place(const struct push_conflict *conflict)
     size_t i = 0;
     for (; i < conflict->group->count; i++) {
         const struct push_condition *condition = &conflict->group->items[i]->condition;
-        if (condition->kind == CONDITION_CHECKED &&
-            condition->offset != conflict->next + (int64_t)i)
+        if (condition->applies && condition->offset != conflict->next + (int64_t)i)
             break;
     }
     return i;

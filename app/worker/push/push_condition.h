@@ -14,9 +14,9 @@ MUST_CHECK bool push_condition_read(struct json_value expected_offset, struct pu
 const struct push_item *push_conditions_misplaced(const struct push_item *items, size_t count,
                                                   struct err *err);
 
-/* Call it whenever one request's pending items were grouped. Returns whether any has a condition.
- */
-bool push_conditions_prepare(const struct push_group *groups, size_t count);
+/* Derives the conditions of one request's items from those that they state. Call it again after
+ * finding duplicates. Returns whether a pending item has a condition. */
+bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t count);
 
 /* Writes a mark for each group with a condition, so that rivals share no statement. Returns how
  * many it wrote. */

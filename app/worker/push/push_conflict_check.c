@@ -1,4 +1,4 @@
-/* Reads the expected offsets of one conflict after another, until one repeats nothing. */
+/* Reads the expected offsets of one conflict after another, until one turns out to be no repeat. */
 #include "worker/push/push_conflict_check.h"
 
 #include "base/logger.h"
@@ -11,39 +11,31 @@ PG_STATEMENT(expected_statement, "push_expected",
              PG_UUID, PG_INT8, PG_INT8);
 enum { EXPECTED_BASE, EXPECTED_BLOB };
 
-/* The items at which a repeat would have been stored one after the other: the first with a
- * condition, and all that follow it. */
-struct run {
-    struct push_item *const *items;
-    int64_t first, last; /* offsets */
-};
-
-static struct run run_of(const struct push_conflict *conflict)
+/* Where the group's first item is, if the group repeats a winner. It may be negative. */
+static int64_t expected_base(const struct push_group *group)
 {
-    struct run run = {.items = conflict->group->items};
-    int64_t count = (int64_t)conflict->group->count;
-    for (; (*run.items)->condition.kind == CONDITION_NONE; run.items++)
-        count--;
-    run.first = (*run.items)->condition.offset;
-    run.last = run.first + count - 1;
-    return run;
+    size_t i = 0;
+    while (!group->items[i]->condition.applies)
+        i++;
+    return group->items[i]->condition.offset - (int64_t)i;
 }
 
 static void expected_build(struct pg_job *job, struct pg_params *params)
 {
     const struct push_conflict_check *check = TABLE_OWNER(job, struct push_conflict_check, pg.job);
     const struct push_conflict *conflict = &check->conflicts[check->at];
-    struct run run = run_of(conflict);
+    int64_t first = expected_base(conflict->group);
     pg_param_uuid(params, &conflict->partition_id);
-    pg_param_int8(params, run.first);
-    pg_param_int8(params, run.last);
+    pg_param_int8(params, first);
+    pg_param_int8(params, first + (int64_t)conflict->group->count - 1);
 }
 
 /* Marks the items that the segment holds, and returns whether there are any. */
 static bool segment_mark_repeats(struct worker *w, const struct push_conflict *conflict,
                                  int64_t base, struct slice blob)
 {
-    struct run run = run_of(conflict);
+    const struct push_group *group = conflict->group;
+    int64_t first = expected_base(group), end = first + (int64_t)group->count;
     struct segment_iter it;
     struct frame frame;
     struct err err;
@@ -53,8 +45,8 @@ static bool segment_mark_repeats(struct worker *w, const struct push_conflict *c
                        err.text);
         return false;
     }
-    for (int64_t offset = base; offset <= run.last && segment_next(&it, &frame); offset++) {
-        struct push_item *item = offset >= run.first ? run.items[offset - run.first] : NULL;
+    for (int64_t offset = base; offset < end && segment_next(&it, &frame); offset++) {
+        struct push_item *item = offset >= first ? group->items[offset - first] : NULL;
         if (item == NULL || !slice_equal(frame.transaction_id, item->message.transaction_id))
             continue;
         item->status = PUSH_DUPLICATE;
@@ -92,7 +84,7 @@ static void expected_done(struct pg_job *job, const struct pg_outcome *outcome)
 static void check_next(struct push_conflict_check *check)
 {
     const struct push_conflict *conflict = &check->conflicts[check->at];
-    if (run_of(conflict).first >= conflict->next)
+    if (expected_base(conflict->group) >= conflict->next)
         check->done(check, CONFLICT_STANDS);
     else
         pg_call_run(&check->pg, &expected_statement, expected_build, expected_done);

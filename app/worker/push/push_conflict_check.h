@@ -6,7 +6,7 @@
 #include "worker/push/push_condition.h"
 
 enum push_conflict_verdict {
-    CONFLICT_STANDS,    /* conflicts[at] repeats nothing */
+    CONFLICT_STANDS,    /* conflicts[at] is no repeat */
     CONFLICT_REPEATS,   /* each group has items that are now PUSH_DUPLICATE, and not yet settled */
     CONFLICT_UNDECIDED, /* the log could not be read */
 };

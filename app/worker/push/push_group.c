@@ -71,14 +71,14 @@ static struct push_group_node *push_group_of(struct arena *arena, struct table *
     return g;
 }
 
+/* statuses: a bit for each enum push_status. */
 static struct push_group *push_groups_collect(struct arena *arena, struct push_item *items,
-                                              size_t count, enum push_status status,
-                                              size_t *group_count)
+                                              size_t count, unsigned statuses, size_t *group_count)
 {
     struct table table = {.equal = push_group_equal};
     struct push_group_node *last = NULL, **node_of = arena_zarray(arena, count, sizeof *node_of);
     for (size_t i = 0; i < count; i++) {
-        if (items[i].leader != NULL || items[i].status != status)
+        if (items[i].leader != NULL || (statuses & 1U << items[i].status) == 0)
             continue;
         if (last == NULL || !push_same_partition(last->first, &items[i]))
             last = push_group_of(arena, &table, &items[i]);
@@ -106,13 +106,21 @@ static struct push_group *push_groups_collect(struct arena *arena, struct push_i
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
                                     size_t *group_count)
 {
-    return push_groups_collect(arena, items, count, PUSH_PENDING, group_count);
+    return push_groups_collect(arena, items, count, 1U << PUSH_PENDING, group_count);
+}
+
+struct push_group *push_items_group_with_duplicates(struct arena *arena, struct push_item *items,
+                                                    size_t count, size_t *group_count)
+{
+    return push_groups_collect(arena, items, count, 1U << PUSH_PENDING | 1U << PUSH_DUPLICATE,
+                               group_count);
 }
 
 struct store_segment *push_items_probes(struct arena *arena, struct push_item *items, size_t count,
                                         size_t *probe_count)
 {
-    struct push_group *groups = push_groups_collect(arena, items, count, PUSH_DELAYED, probe_count);
+    struct push_group *groups =
+        push_groups_collect(arena, items, count, 1U << PUSH_DELAYED, probe_count);
     struct store_segment *probes = push_groups_segments(arena, groups, *probe_count);
     for (size_t i = 0; i < *probe_count; i++)
         probes[i].probe = true;

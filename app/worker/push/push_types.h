@@ -29,13 +29,9 @@ struct push_key {
     struct slice digest; /* of the key, if that job is stored */
 };
 
-/* The offset at which an item must be stored (push_condition.h). */
+/* An offset at which an item must be stored (push_condition.h). */
 struct push_condition {
-    enum {
-        CONDITION_NONE,
-        CONDITION_IMPLIED, /* by an earlier item of its partition; it holds if that one's does */
-        CONDITION_CHECKED,
-    } kind;
+    bool applies;
     int64_t offset;
 };
 
@@ -45,10 +41,11 @@ struct push_item {
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
-    struct push_condition condition;
-    bool spread;              /* its queue has chosen its partition */
-    bool logged;              /* it, or its original, is in the log */
-    int64_t offset;           /* where that message is */
+    struct push_condition stated;    /* its expectedOffset */
+    struct push_condition condition; /* that one, or what an earlier item's implies */
+    bool spread;                     /* its queue has chosen its partition */
+    bool logged;                     /* it, or its original, is in the log */
+    int64_t offset;                  /* where that message is */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder
                                  of its key, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */
@@ -111,6 +108,10 @@ struct push_group {
  */
 struct push_group *push_items_group(struct arena *arena, struct push_item *items, size_t count,
                                     size_t *group_count);
+
+/* The same, together with the duplicates among them. */
+struct push_group *push_items_group_with_duplicates(struct arena *arena, struct push_item *items,
+                                                    size_t count, size_t *group_count);
 
 /* A probe for each partition of the delayed items that have no leader. In the arena. */
 struct store_segment *push_items_probes(struct arena *arena, struct push_item *items, size_t count,

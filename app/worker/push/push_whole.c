@@ -60,7 +60,8 @@ static size_t member_regroup(struct whole_member *m)
     struct push_demand *demand = &m->limit.demand;
     demand->groups = push_items_group(request_arena(m->push->r), m->push->items, m->push->count,
                                       &demand->group_count);
-    m->limit.conditional = push_conditions_prepare(demand->groups, demand->group_count);
+    m->limit.conditional =
+        push_conditions_derive(request_arena(m->push->r), m->push->items, m->push->count);
     return push_demand_count(demand);
 }
 
@@ -264,7 +265,7 @@ static void member_find_conflicts(struct whole_member *m, const PGresult *r, con
 }
 
 /* Nothing was stored. The members that would have failed alone leave, and the rest runs again. If
- * there are none, they were in each other's way. */
+ * there are none, the batch is split. */
 static void whole_without_conflicts(struct whole *whole, const PGresult *r)
 {
     struct batch *batch = whole->batch;

@@ -191,7 +191,7 @@ static void restored(struct pg_call *call, const struct pg_outcome *failure)
 static void group_pushes(struct transaction *t)
 {
     t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
-    (void)push_conditions_prepare(t->groups, t->group_count);
+    (void)push_conditions_derive(request_arena(t->r), t->pushes, t->push_count);
     t->segments = NULL;
     t->limit.demand.groups = t->groups;
     t->limit.demand.group_count = t->group_count;

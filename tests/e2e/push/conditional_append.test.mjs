@@ -11,6 +11,7 @@ import { times } from '../../lib/load_probe.mjs';
 import { duringOutage } from '../../lib/outage.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { sendTogether } from '../../lib/together.mjs';
+import { finish } from '../ctl/program.mjs';
 
 const PATIENT = { QUEEN_ADMIT_WAIT_MS: '50000', QUEEN_ADMIT_HOLD_MS: '50000', QUEEN_REQUEST_TIMEOUT_MS: '120000' };
 
@@ -66,15 +67,15 @@ describe('a conditional append', () => {
             it(`takes the winner's repeat for a duplicate, ${when}`, async () => {
                 const queue = unique();
                 await near.queen.configure(queue, options);
-                const items = [item(queue, 'a', 0), item(queue, 'x', 0, { partition: 'q' }), item(queue, 'b')];
+                const items = [item(queue, 'before'), item(queue, 'a', 1), item(queue, 'x', 0, { partition: 'q' }), item(queue, 'b')];
                 const first = await send(form, items);
                 await near.queen.push(queue, ['later'], 'p');
                 if (options.dedupWindowSeconds === 0) await deleteHashes(near.instance, queue);
                 const repeat = await send(form, items);
                 assert.equal(outcome(repeat.json), 'duplicate', repeat.text);
                 if (form === asPush) assert.deepEqual(repeat.json, first.json.map((result) => ({ ...result, status: 'duplicate' })));
-                assert.equal(await append(item(queue, 'rival', 0)), 'next 3');
-                assert.deepEqual([await logOf(queue), await logOf(queue, 'q')], [['a', 'b', 'later'], ['x']]);
+                assert.equal(await append(item(queue, 'rival', 0)), 'next 4');
+                assert.deepEqual([await logOf(queue), await logOf(queue, 'q')], [['before', 'a', 'b', 'later'], ['x']]);
             });
 
         it('decides each of the requests that share a statement', async () => {
@@ -141,6 +142,23 @@ describe('a conditional append', () => {
         await append(item(queue, 'a', 0));
         assert.equal(await append(item(queue, 'a', 0), item(queue, 'b')), '0,1');
         assert.equal(await append(item(queue, 'a', 0), item(queue, 'c')), 'next 2');
+    });
+
+    it('passes from a duplicate that is stored elsewhere to the next item, and from a repeat to its first item', async () => {
+        const queue = unique();
+        const append = async (...items) => outcome((await send(asPush, items)).json);
+        await near.queen.push(queue, ['a', 'rival'], 'p');
+        assert.equal(await append(item(queue, 'a', 1), item(queue, 'b')), 'next 2');
+        assert.equal(await append(item(queue, 'a', 2), item(queue, 'b')), '0,2');
+        assert.equal(await append(item(queue, 'c'), item(queue, 'c', 9)), 'next 3');
+    });
+
+    it('makes queenctl push name the line that has lost', async () => {
+        const queue = unique();
+        const input = [0, 1, 5, 6].map((offset) => JSON.stringify(item(queue, `at-${offset}`, offset))).join('\n');
+        const { err } = await finish(near, ['push', queue, '--items'], { input, code: 1 });
+        assert.match(err, /line 3: .*expectedOffset is 5, but the item would get 2[^]*--from-line 3/);
+        assert.deepEqual(await logOf(queue), ['at-0', 'at-1']);
     });
 
     it('rolls back the ack and the keys of a transaction, and applies to a link', async () => {
