@@ -280,6 +280,15 @@ tags:
 
       With `"dryRun":true` in its body, a seek changes nothing. It answers how many messages would be `skipped` and `redelivered`, how many `leases` would end,
       and how many `newCursors` it would create.
+
+      ## Seeking to an offset
+
+      The seek of a partition takes an `offset` instead of `toEnd` or `timestamp`. As in a transaction's `positions`, it is the next offset that the group receives.
+      The answer and the dry run give that as `targetOffset`.
+
+      - If the offset is no longer stored, the seek goes to the oldest stored message, and warns.
+      - The highest offset allowed is the one that the next push gets. A higher one gets 400, because the group would miss messages that are yet to be pushed.
+      - Running jobs, retries and replays before the offset stay open. Those from the offset on are delivered again in their place in the log.
   - name: Messages and dead letters
     description: |
       ## Filters
@@ -2403,6 +2412,7 @@ paths:
                   partitionName: {type: string}
                   seekToEnd: {type: boolean}
                   targetTimestamp: {type: [string, 'null'], format: date-time}
+                  targetOffset: {type: integer, description: 'Only in a seek to an offset: the next offset that the group receives.'}
                   updated: {type: boolean}
                   dryRun: {type: boolean}
                   partitions: {type: integer}
@@ -6699,9 +6709,11 @@ components:
         anyOf:
           - {required: [toEnd], properties: {toEnd: {const: true}}, additionalProperties: true}
           - {required: [timestamp], properties: {timestamp: {not: {const: ''}}}, additionalProperties: true}
+          - {required: [offset], additionalProperties: true}
       properties:
         toEnd: {type: boolean}
         timestamp: {$ref: '#/components/schemas/Time'}
+        offset: {type: integer, minimum: 0, maximum: 9007199254740991, description: 'The next offset that the group receives. Only for one partition, and without toEnd and timestamp.'}
         dryRun: {type: boolean, description: Only count what would be skipped or redelivered.}
     Destination:
       type: object

@@ -195,7 +195,9 @@ static const struct command commands[] = {
      remote_command},
     {TASK_REPAIR, "seek",
      "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",
-     "Move a group, to skip messages or to receive them again.", remote_command},
+     "Move a group, to skip messages or to receive them again.\n"
+     "In one partition, --offset N can replace --to. The group then receives offset N next.",
+     remote_command},
     {TASK_REPAIR, "end-lease", "QUEUE --group GROUP --partition NAME [--dry-run] [--yes]",
      "End the lease of a dead consumer.\n"
      "Its messages are delivered again now, unless they have used up maxDeliveries.",

@@ -38,6 +38,8 @@ const BEYOND_SCHEMA = [
     'unsupported Unicode escape sequence',
     // The bytes of all query parameters together, and of a short name, whose maxLength counts characters
     'uri_too_long', 'must have 1 to 64 bytes',
+    // The offset of a seek
+    'the end of the partition', 'offset needs a partition', 'offset cannot be combined',
     // The options of the queue
     'flow needs a job queue',
     // One query parameter depends on another

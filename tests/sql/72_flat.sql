@@ -92,6 +92,7 @@ insert into routes values
     ('fetch', $$select count(*) from queen.fetch_v1('{n.q}', '{idle7}', '{0}', '{999}', 999, 9)$$),
     ('seek of a partition', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '1970-01-01Z')).cursors$$),
     ('its preview', $$select queen.group_seek_preview_v1('h', 'n.q', 'idle7', '1970-01-01Z')$$),
+    ('seek to an offset', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '', '', queen.group_seek_offset_v1('n.q', 'idle7', 0))).cursors$$),
     ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100)$$),
     ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100)$$),
     ('deletion', $$select (queen.queue_delete_v2('n.q', null, null, null)).existed$$),

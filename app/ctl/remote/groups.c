@@ -12,7 +12,9 @@ static bool seek_call(struct client *client, const struct options *options, bool
     const char *to = options->value[OPT_TO];
     struct json_object *body = json_tree_new();
     json_tree_add_bool(body, "dryRun", dry_run);
-    if (strcmp(to, "end") == 0)
+    if (options->value[OPT_OFFSET] != NULL)
+        json_tree_add_int(body, "offset", options_number(options, OPT_OFFSET, 0));
+    else if (strcmp(to, "end") == 0)
         json_tree_add_bool(body, "toEnd", true);
     else
         json_tree_add_text(body, "timestamp",
@@ -45,10 +47,23 @@ static bool group_find(struct client *client, const struct options *options,
                              default_group_as("(default)", options->value[OPT_GROUP])));
 }
 
+static bool seek_check_target(struct client *client, const struct options *options)
+{
+    bool has_offset = options->value[OPT_OFFSET] != NULL, has_to = options->value[OPT_TO] != NULL;
+    if (!has_offset && !has_to)
+        return client_wrong_usage(client, "--offset or --to is required");
+    if (has_offset && has_to)
+        return client_wrong_usage(client, "give --offset or --to, not both");
+    if (has_offset && options->value[OPT_PARTITION] == NULL)
+        return client_wrong_usage(client, "--offset needs --partition");
+    return true;
+}
+
 bool command_seek(struct client *client, const struct options *options)
 {
     struct json_value group;
-    if (!group_find(client, options, &group) || !seek_call(client, options, true))
+    if (!seek_check_target(client, options) || !group_find(client, options, &group) ||
+        !seek_call(client, options, true))
         return false;
     struct json_value plan = client->answer;
     terminal_note("Messages to skip: %lld. To deliver again: %lld. Leases to end: %lld.",

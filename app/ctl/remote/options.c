@@ -56,7 +56,7 @@ static const struct {
     [OPT_SEARCH] = {"search", .parameter = "search"},
     [OPT_SORT] = {"sort", .parameter = "sort"},
     [OPT_LIMIT] = {"limit", "limit", .min = 1, .max = INT32_MAX},
-    [OPT_OFFSET] = {"offset", "offset", .max = INT32_MAX},
+    [OPT_OFFSET] = {"offset", "offset", .max = (INT64_C(1) << 53) - 1},
     [OPT_WATCH] = {"watch", .flag = true},
     [OPT_INTERVAL] = {"interval", .min = 1, .max = 3600, .seconds = true},
     [OPT_FOLLOW] = {"follow", .flag = true, .letter = 'f'},

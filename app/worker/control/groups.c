@@ -29,19 +29,25 @@ PG_STATEMENT(subscription_statement, "group_subscription",
              PG_TEXT, PG_TEXT);
 enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_IS_PLACED };
 
-/* An empty partition is every partition, an empty time the end. */
+/* The target is an offset, or with NO_OFFSET a time, or with an empty time the end. An empty
+ * partition is every partition. */
+#define SEEK_OFFSET_SQL " from queen.group_seek_offset_v1($2, $3, nullif($6, -1)) as next_offset"
+enum { NO_OFFSET = -1 };
+
 PG_STATEMENT(seek_statement, "group_seek",
-             "select seek.*, queen.group_is_known_v1($1, $2)"
-             " from queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '', $4, $5) as seek",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
-enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED, SEEK_GROUP_WAS_KNOWN };
+             "select seek.*, queen.group_is_known_v1($1, $2), next_offset" SEEK_OFFSET_SQL
+             ", queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '' and $6 = -1, $4, $5,"
+             " next_offset) as seek",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT8);
+enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED, SEEK_GROUP_WAS_KNOWN, SEEK_NEXT_OFFSET };
 
 PG_STATEMENT(preview_statement, "group_seek_preview",
              "select queen.group_seek_preview_v1("
              "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2, $3,"
-             " queen.time_parameter_v1('timestamp', $4)), queen.group_is_known_v1($1, $2)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
-enum { PREVIEW_ANSWER, PREVIEW_GROUP_IS_KNOWN };
+             " queen.time_parameter_v1('timestamp', $4), next_offset),"
+             " queen.group_is_known_v1($1, $2), next_offset" SEEK_OFFSET_SQL,
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT8);
+enum { PREVIEW_ANSWER, PREVIEW_GROUP_IS_KNOWN, PREVIEW_NEXT_OFFSET };
 
 PG_STATEMENT(delete_statement, "group_delete",
              "select removal.*, $2 <> '' and $3 <> 0 and queen.group_follows_labels_v1($1, $2)"
@@ -57,6 +63,7 @@ enum {
 
 /* The call's names by place in call.text. */
 enum { GROUP, QUEUE, PARTITION, TIMESTAMP, IDS };
+enum { OFFSET }; /* of a seek, in call.number */
 
 void groups_handle_list(const struct route_call *c)
 {
@@ -160,10 +167,18 @@ static void seek_warn_new_group(const struct admin_call *call, const char *verb)
                  INPUT_QUOTE(call->text[GROUP]), verb);
 }
 
+static void seek_warn_deleted_offset(const struct admin_call *call, int64_t next_offset)
+{
+    if (next_offset > call->number[OFFSET])
+        request_warn(call->r, "offset %lld is no longer stored, so the seek goes to offset %lld",
+                     (long long)call->number[OFFSET], (long long)next_offset);
+}
+
 static int seek_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
     struct slice partition = call->text[PARTITION], timestamp = call->text[TIMESTAMP];
+    bool to_offset = call->number[OFFSET] != NO_OFFSET;
     int64_t cursors = pg_get_int8(r, 0, SEEK_CURSORS);
     if (cursors == 0)
         return seek_render_missing(call, body);
@@ -180,12 +195,17 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
         json_write_string(body, partition);
     }
     BUF_PUT_LITERAL(body, ",\"seekToEnd\":");
-    json_write_bool(body, timestamp.n == 0);
+    json_write_bool(body, timestamp.n == 0 && !to_offset);
     BUF_PUT_LITERAL(body, ",\"targetTimestamp\":");
     if (timestamp.n > 0)
         json_write_string(body, timestamp);
     else
         BUF_PUT_LITERAL(body, "null");
+    if (to_offset) {
+        int64_t next_offset = pg_get_int8(r, 0, SEEK_NEXT_OFFSET);
+        seek_warn_deleted_offset(call, next_offset);
+        buf_printf(body, ",\"targetOffset\":%lld", (long long)next_offset);
+    }
     if (partition.n > 0)
         BUF_PUT_LITERAL(body, ",\"updated\":true");
     else
@@ -203,18 +223,48 @@ static int preview_render(struct admin_call *call, const PGresult *r, struct buf
         return seek_render_missing(call, body);
     if (!pg_get_bool(r, 0, PREVIEW_GROUP_IS_KNOWN))
         seek_warn_new_group(call, "would create");
+    if (call->number[OFFSET] != NO_OFFSET)
+        seek_warn_deleted_offset(call, pg_get_int8(r, 0, PREVIEW_NEXT_OFFSET));
     buf_put_slice(body, pg_get_bytes(r, 0, PREVIEW_ANSWER));
     return 200;
 }
 
-/* Where to: an empty *timestamp is the end. False: err is set. */
-static bool seek_target(struct request *r, bool empty_is_end, struct slice *timestamp,
-                        bool *dry_run, struct err *err)
+/* Where to. With an empty timestamp and NO_OFFSET, it is the end. */
+struct seek_target {
+    struct slice timestamp;
+    int64_t offset;
+};
+
+/* An offset that cannot be the target is refused, unless it selects nothing, such as "*". */
+static bool seek_read_offset(struct request *r, struct json_value field, bool one_partition,
+                             bool has_target, int64_t *offset, struct err *err)
 {
-    struct json_value to_end, time, dry;
-    const struct json_field fields[] = {{"toEnd", &to_end}, {"timestamp", &time}, {"dryRun", &dry}};
-    *timestamp = (struct slice){"", 0};
-    if (empty_is_end && request_body(r).n == 0) {
+    if (one_partition && !has_target)
+        return json_field_range(field, "offset", 0, CURSOR_OFFSET_MAX, offset, err);
+    if (!json_present(field))
+        return true;
+    const struct input_screen *screen = input_current()->screen;
+    if (screen->may_ignore(screen, SLICE_LITERAL("offset"), json_prose(field, request_arena(r)),
+                           err)) {
+        input_warn("offset is not used here and was ignored");
+        return true;
+    }
+    if (one_partition)
+        return err_set(err, "offset cannot be combined with toEnd or timestamp, so nothing was "
+                            "changed; send only one of them");
+    return err_set(err, "offset needs a partition, so nothing was changed; send it to POST "
+                        "/api/v1/consumer-groups/:group/queues/:queue/partitions/:partition/seek");
+}
+
+/* False: err is set. */
+static bool seek_read_target(struct request *r, bool one_partition, struct seek_target *target,
+                             bool *dry_run, struct err *err)
+{
+    struct json_value to_end, time, offset, dry;
+    const struct json_field fields[] = {
+        {"toEnd", &to_end}, {"timestamp", &time}, {"offset", &offset}, {"dryRun", &dry}};
+    *target = (struct seek_target){.timestamp = {"", 0}, .offset = NO_OFFSET};
+    if (one_partition && request_body(r).n == 0) {
         struct slice asked = {0};
         if (uri_param_text(input_current()->query, "timestamp", request_arena(r), &asked, NULL) &&
             asked.n > 0)
@@ -226,13 +276,29 @@ static bool seek_target(struct request *r, bool empty_is_end, struct slice *time
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_bool(to_end, "toEnd", &end, err) ||
         !change_guard_read_dry_run(dry, dry_run, err) ||
-        (!end && !json_field_time(time, "timestamp", request_arena(r), timestamp, err)))
+        (!end && !json_field_time(time, "timestamp", request_arena(r), &target->timestamp, err)))
         return err_prefix(err, "bad body");
     if (end && json_present(time) && !slice_is(time.raw, "\"\""))
         input_warn("timestamp was ignored because toEnd is true");
-    if (!end && timestamp->n == 0)
+    bool has_target = end || target->timestamp.n > 0;
+    if (!seek_read_offset(r, offset, one_partition, has_target, &target->offset, err))
+        return err_prefix(err, "bad body");
+    if (!has_target && target->offset == NO_OFFSET)
         return err_set(err, "Must specify toEnd=true or a timestamp");
     return true;
+}
+
+static void seek_audit(struct admin_call *call, struct seek_target target)
+{
+    struct buf to = {0};
+    if (target.offset != NO_OFFSET)
+        buf_put_int(&to, target.offset);
+    else
+        buf_put_slice(&to, target.timestamp.n > 0 ? target.timestamp : SLICE_LITERAL("end"));
+    call->audit = AUDIT_BEGIN(call, "group.seek", {"queue", call->text[QUEUE]},
+                              {"group", call->text[GROUP]}, {"partition", call->text[PARTITION]},
+                              {"to", arena_copy(request_arena(call->r), buf_slice(&to))});
+    buf_free(&to);
 }
 
 /* partition: NULL = every partition. */
@@ -240,14 +306,15 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
                        const struct slice *partition)
 {
     struct err err;
-    struct slice timestamp;
+    struct seek_target target;
     bool dry_run = false;
-    if (!seek_target(r, partition != NULL, &timestamp, &dry_run, &err)) {
+    if (!seek_read_target(r, partition != NULL, &target, &dry_run, &err)) {
         request_answer_error(r, 400, "%s", err.text);
         return;
     }
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
-    report->call.text[TIMESTAMP] = timestamp;
+    report->call.text[TIMESTAMP] = target.timestamp;
+    report->call.number[OFFSET] = target.offset;
     report->call.text[IDS] = change_ids_json(change_guard_ids(), request_arena(r));
     report->call.render = dry_run ? preview_render : seek_render;
     if (!cursor_move_read_counts(&report->call) ||
@@ -255,11 +322,8 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         !report_name(report, QUEUE, "queue", queue) ||
         (partition != NULL && !report_name(report, PARTITION, "partition", *partition)))
         return;
-    struct admin_call *call = &report->call;
     if (!dry_run)
-        call->audit = AUDIT_BEGIN(call, "group.seek", {"queue", call->text[QUEUE]},
-                                  {"group", group}, {"partition", call->text[PARTITION]},
-                                  {"to", timestamp.n > 0 ? timestamp : SLICE_LITERAL("end")});
+        seek_audit(&report->call, target);
     report_start(report);
 }
 

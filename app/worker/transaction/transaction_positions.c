@@ -5,10 +5,9 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
+#include "worker/call/cursor_move.h"
 
 enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };
-
-#define OFFSET_MAX ((INT64_C(1) << 53) - 1) /* exact in every client's JSON */
 
 struct position {
     struct slice queue, partition, group, mode;
@@ -32,8 +31,8 @@ static bool position_read(struct json_iter *it, struct arena *arena, struct posi
         !json_field_text(metadata, "metadata", arena, &p->metadata, err) ||
         !json_field_int(offset, "offset", &p->offset, err))
         return false;
-    if (offset.type == JSON_ABSENT || p->offset < 0 || p->offset > OFFSET_MAX)
-        return err_set(err, "offset is required: null, or 0 to %lld", (long long)OFFSET_MAX);
+    if (offset.type == JSON_ABSENT || p->offset < 0 || p->offset > CURSOR_OFFSET_MAX)
+        return err_set(err, "offset is required: null, or 0 to %lld", (long long)CURSOR_OFFSET_MAX);
     p->removes = !json_present(offset);
     if (json_present(mode) && !subscription_is_new(p->mode) && !subscription_is_all(p->mode))
         return err_set(err, "subscriptionMode must be all or new");

@@ -1,12 +1,13 @@
 -- group_seek_preview_v1: what a seek would do.
 --
 -- Parameters: p_group, p_queue; p_partition  '' = all; p_moment  NULL = the end
+--             p_offset  of group_seek_offset_v1, which replaces p_moment
 -- Returns:    the answer of a seek with dryRun, as text; NULL = no such queue or partition
 -- Tables:     queues, log_catalog, log_partitions, log_segments, those of log_cursors_v1 and
 --             jobs_move_v1 (read)
 -- Locks:      none
 create or replace function queen.group_seek_preview_v1(
-    p_group text, p_queue text, p_partition text, p_moment timestamptz
+    p_group text, p_queue text, p_partition text, p_moment timestamptz, p_offset bigint default null
 )
 returns text
 language sql
@@ -22,25 +23,28 @@ as $$
         cross join lateral queen.log_partition_v1(k.id) as p
         left join lateral queen.log_cursors_v1(row(p.*)) as c on c.consumer_group = p_group
         cross join lateral (
-            select queen.group_seek_target_v1(row(p.*), p_moment) as target offset 0
+            select queen.group_seek_target_v1(row(p.*), p_moment, p_offset) as target offset 0
         ) as t
         cross join lateral queen.group_move_v1(row(p.*), coalesce(c.committed, -1), t.target) as m
         left join lateral (
             select *
-            from queen.jobs_move_v1(row(p.*), c.cursor, c.group_id, t.target, p_moment is null)
+            from queen.jobs_move_v1(
+                row(p.*), c.cursor, c.group_id, t.target, p_moment is null and p_offset is null)
             where (c.cursor).jobs_floor is not null
             offset 0
         ) as j on true
         where q.name = p_queue
     )
-    select json_build_object(
-        'success', true,
-        'dryRun', true,
-        'partitions', count(*),
-        'skipped', sum(m.skipped),
-        'redelivered', sum(m.redelivered),
-        'leases', sum(m.leases),
-        'newCursors', count(*) filter (where m.is_new))::text
+    select queen.json_extend_v1(
+        json_build_object(
+            'success', true,
+            'dryRun', true,
+            'partitions', count(*),
+            'skipped', sum(m.skipped),
+            'redelivered', sum(m.redelivered),
+            'leases', sum(m.leases),
+            'newCursors', count(*) filter (where m.is_new)),
+        case when p_offset is not null then json_build_object('targetOffset', p_offset) end)::text
     from moves m
     having count(*) > 0;
 $$;

@@ -6,6 +6,7 @@
 --             p_timestamp  text as the client sent it; what does not parse is refused with SQLSTATE
 --                 22007
 --             p_ids        of change_ids_check_v1
+--             p_offset     of group_seek_offset_v1, which replaces p_timestamp
 -- Returns:    cursors  their number; 0 = no such queue or partition
 --             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
 -- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the
@@ -26,6 +27,7 @@ create or replace function queen.group_seek_v2(
     p_to_end boolean,
     p_timestamp text,
     p_ids text default '',
+    p_offset bigint default null,
     out cursors bigint,
     out skipped bigint,
     out redelivered bigint
@@ -76,7 +78,8 @@ begin
         select counted.*
         from queen.log_partition_v1(sought.id) as partition,
              lateral (
-                 select queen.group_seek_target_v1(row(partition.*), v_moment) as target offset 0
+                 select queen.group_seek_target_v1(row(partition.*), v_moment, p_offset) as target
+                 offset 0
              ) as seek,
              queen.group_move_v1(
                  row(partition.*),
@@ -92,7 +95,8 @@ begin
     ) as move on true;
     v_group.cursors_from := coalesce(v_moment, 'infinity'); -- new cursors start at the target
     v_group.cursors_epoch := null;
-    perform queen.log_cursors_make_v1(v_group, v_ids, p_listed => false, p_all => true);
+    perform queen.log_cursors_make_v1(
+        v_group, v_ids, p_listed => false, p_all => true, p_offset => p_offset);
 
     -- 3. Lock the cursors, and check the ids that the request names.
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
@@ -102,7 +106,7 @@ begin
     -- 4. Apply the move to the dead letters of jobs, and then to the cursors' rows in log_jobs.
     perform queen.job_letters_seek_v1(
         v_group, sought.id, consumer.committed,
-        queen.group_seek_target_v1(row(partition.*), v_moment),
+        queen.group_seek_target_v1(row(partition.*), v_moment, p_offset),
         p_to_end)
     from (
              select candidate.id
@@ -127,7 +131,8 @@ begin
             offset 0
         ) as consumer
         cross join lateral queen.log_partition_v1(consumer.partition_id) as partition
-        cross join lateral queen.group_seek_target_v1(row(partition.*), v_moment) as seek (target)
+        cross join lateral queen.group_seek_target_v1(
+            row(partition.*), v_moment, p_offset) as seek (target)
         cross join lateral queen.jobs_move_v1(
             row(partition.*), row(consumer.*), v_group.id, seek.target, p_to_end) as move
     loop
@@ -156,7 +161,8 @@ begin
              queen.log_cursor_v1(sought.id, p_group) as earlier,
              queen.log_cursor_row_v1(sought.id, p_group) as cursor_row,
              lateral (
-                 select queen.group_seek_target_v1(row(stored.*), v_moment) as target offset 0
+                 select queen.group_seek_target_v1(row(stored.*), v_moment, p_offset) as target
+                 offset 0
              ) as seek
         where consumer.ctid = cursor_row.place
         returning consumer.partition_id,

@@ -5,6 +5,7 @@
 --                 sweep would notice.
 --             p_all     raises 40001 if another call holds the cursor that a removed group has
 --                 left. Otherwise that partition is only listed, and a pop tries again.
+--             p_offset  the offset that the cursors receive first; NULL = where the group starts
 -- Returns:    how many were made
 -- Algorithm:  no index keeps cursors unique, so the caller must hold the group's row of log_groups.
 --             Only a new partition gets cursors without it, before anyone else can see it.
@@ -16,7 +17,8 @@ create or replace function queen.log_cursors_make_v1(
     p_group queen.log_groups,
     p_partition_ids uuid[],
     p_listed boolean default true,
-    p_all boolean default false
+    p_all boolean default false,
+    p_offset bigint default null
 )
 returns bigint
 language plpgsql
@@ -38,8 +40,11 @@ begin
         where c.place is null
     ), placed as materialized (
         select p.id, p.dormant, p.last_offset,
-               queen.log_cursor_start_v1(
-                   row(p.*), p_group.cursors_from, p_group.cursors_epoch) as committed
+               case
+                   when p_offset is not null then queen.cursor_at_offset_v1(row(p.*), p_offset)
+                   else queen.log_cursor_start_v1(
+                       row(p.*), p_group.cursors_from, p_group.cursors_epoch)
+               end as committed
         from lacking l
         cross join lateral (
             select x.id
