@@ -2548,6 +2548,7 @@ paths:
                         queuePath: {type: string}
                         queue: {type: string}
                         partition: {type: string}
+                        offset: {$ref: '#/components/schemas/MessageOffset'}
                         namespace: {type: string}
                         task: {type: string}
                         status: {type: string}
@@ -2757,7 +2758,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [id, transactionId, txnHash, partitionId, queuePath, queue, partition, namespace, task, status, queueStatus, busStatus, traceId, producerSub, queuePriority, payloadAvailable, segment, createdAt, leaseExpiresAt, data, payload, isEncrypted, errorMessage, retryCount, consumerGroups, queueConfig, mode]
+                required: [id, transactionId, txnHash, partitionId, queuePath, queue, partition, offset, namespace, task, status, queueStatus, busStatus, traceId, producerSub, queuePriority, payloadAvailable, segment, createdAt, leaseExpiresAt, data, payload, isEncrypted, errorMessage, retryCount, consumerGroups, queueConfig, mode]
                 properties:
                   id: {type: string}
                   transactionId: {type: string}
@@ -2766,6 +2767,7 @@ paths:
                   queuePath: {type: string}
                   queue: {type: string}
                   partition: {type: string}
+                  offset: {$ref: '#/components/schemas/MessageOffset'}
                   namespace: {type: string}
                   task: {type: string}
                   status: {type: string}
@@ -2961,6 +2963,7 @@ paths:
                         partitionId: {type: string}
                         queue: {type: string}
                         partition: {type: string}
+                        offset: {$ref: '#/components/schemas/MessageOffset'}
                         consumerGroup: {type: string}
                         errorMessage: {type: string}
                         retryCount: {type: integer}
@@ -7045,6 +7048,9 @@ components:
       description: >-
         Messages that `retentionSeconds` or `maxWaitTimeSeconds` deleted while they were pending for the group, leased or not. It is absent while it is 0, like `lastExpiredAt`,
         and starts again when the group is deleted. A conflating group counts only the newest message of a partition.
+    MessageOffset:
+      type: [integer, 'null']
+      description: The message's number in its partition. It is null only for a retry or dead letter from 0.4.0 whose partition was gone at the upgrade.
     PayloadExpired:
       type: boolean
       description: Present, as true, if an age limit had deleted the leased message before it became a dead letter. `data` is then null, and it cannot be replayed.

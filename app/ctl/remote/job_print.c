@@ -227,6 +227,8 @@ void job_print_message(struct arena *arena, struct json_value job)
     terminal_print("Job %s, queue %s", answer_text(arena, job, "transactionId"),
                    answer_text(arena, job, "queue"));
     terminal_print("  pushed:   %s", answer_text(arena, job, "createdAt"));
+    if (answer_has(job, "offset"))
+        terminal_print("  offset:   %lld", answer_int(job, "offset"));
     if (answer_has(job, "flow"))
         job_print_flow(arena, answer_get(job, "flow"));
     message_print_content(arena, job, "data");

@@ -55,13 +55,10 @@ static const struct column worker_columns[] = {
 };
 
 static const struct column letter_columns[] = {
-    {"FAILED", "failedAt", COLUMN_NAME},
-    {"QUEUE", "queue", COLUMN_NAME},
-    {"PARTITION", "partition", COLUMN_NAME},
-    {"GROUP", "consumerGroup", COLUMN_GROUP},
-    {"ERROR", "errorMessage", COLUMN_PROSE},
-    {"PAYLOAD", "", COLUMN_DATA},
-    {0},
+    {"FAILED", "failedAt", COLUMN_NAME},     {"QUEUE", "queue", COLUMN_NAME},
+    {"PARTITION", "partition", COLUMN_NAME}, {"GROUP", "consumerGroup", COLUMN_GROUP},
+    {"ERROR", "errorMessage", COLUMN_PROSE}, {"PAYLOAD", "", COLUMN_DATA},
+    {"OFFSET", "offset", COLUMN_NUMBER},     {0},
 };
 
 static const struct column reason_columns[] = {

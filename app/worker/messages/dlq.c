@@ -10,6 +10,7 @@
 #include "worker/call/report.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
+#include "worker/messages/messages.h"
 
 enum { DLQ_DEFAULT_LIMIT = 100 };
 
@@ -43,7 +44,7 @@ void dlq_audit_filters(struct admin_call *call, const char *action)
 
 PG_STATEMENT(list_statement, "dlq_list",
              "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
-             " retry_count, payload, failed_at, " DLQ_EXPIRED_SQL
+             " retry_count, payload, failed_at, \"offset\", " DLQ_EXPIRED_SQL
              " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL ") as l",
              DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
 
@@ -68,6 +69,7 @@ enum {
     DLQ_RETRY_COUNT,
     DLQ_PAYLOAD,
     DLQ_FAILED,
+    DLQ_OFFSET,
     DLQ_EXPIRED,
 };
 
@@ -100,6 +102,7 @@ static void dlq_write_row(struct worker *w, struct buf *body, const PGresult *r,
     json_write_uuid(body, &partition_id);
     listing_write_text(body, "queue", r, row, DLQ_QUEUE);
     listing_write_text(body, "partition", r, row, DLQ_PARTITION);
+    message_write_offset(body, pg_get_int8(r, row, DLQ_OFFSET));
     listing_write_text(body, "consumerGroup", r, row, DLQ_GROUP);
     listing_write_text(body, "errorMessage", r, row, DLQ_ERROR);
     BUF_PUT_LITERAL(body, ",\"retryCount\":");

@@ -14,6 +14,8 @@
 enum { MESSAGES_DEFAULT_LIMIT = 200, MESSAGES_MAX_OFFSET = 10000 };
 /* A page whose messages are larger than this shows the others without payload. */
 #define MESSAGES_MAX_BYTES (64u * 1024u * 1024u)
+/* The upgrade of old retries gave offsets from here on to messages whose partition was gone. */
+#define FAR_OFFSET (INT64_C(1) << 52)
 
 PG_STATEMENT(
     list_statement, "messages_list",
@@ -61,6 +63,14 @@ void message_write_mode(struct buf *body, bool queue_mode, int64_t bus_groups)
                bus_groups == 0 ? (queue_mode ? "queue" : "none")
                : queue_mode    ? "hybrid"
                                : "bus");
+}
+
+void message_write_offset(struct buf *body, int64_t offset)
+{
+    if (offset >= FAR_OFFSET)
+        BUF_PUT_LITERAL(body, ",\"offset\":null");
+    else
+        buf_printf(body, ",\"offset\":%lld", (long long)offset);
 }
 
 static void message_write_member(struct buf *body, const char *key, struct slice text)
@@ -119,6 +129,7 @@ void message_write(struct worker *w, struct buf *body, const struct message_view
     message_write_path(body, m->queue, m->partition);
     message_write_member(body, "queue", m->queue);
     message_write_member(body, "partition", m->partition);
+    message_write_offset(body, m->offset);
     message_write_member(body, "namespace", m->namespace);
     message_write_member(body, "task", m->task);
     message_write_member(body, "status", m->status);

@@ -22,11 +22,14 @@ struct message_view {
     bool leased;
     int64_t lease_us;          /* only when leased */
     const struct frame *frame; /* NULL: cannot be read */
-    struct slice facts;        /* a JSON object with the members of an open job or retry, or empty */
+    struct slice facts; /* a JSON object with the members of an open job or retry, or empty */
 };
 
 /* Writes the members without braces. */
 void message_write(struct worker *w, struct buf *body, const struct message_view *m);
+
+/* Appends the member "offset" after a comma. It is null if the message has no place in the log. */
+void message_write_offset(struct buf *body, int64_t offset);
 
 /* {"hasQueueMode":...} */
 void message_write_mode(struct buf *body, bool queue_mode, int64_t bus_groups);

@@ -31,7 +31,8 @@ returns table (
     payload bytea,
     message_id uuid,
     created_at timestamptz,
-    failed_at timestamptz
+    failed_at timestamptz,
+    "offset" bigint
 )
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
@@ -47,7 +48,7 @@ begin
                queen.message_partition_id_v1(d.partition_id, d."offset"),
                queen.name_plain_v1(n.queue), queen.partition_label_v1(n.partition),
                d.consumer_group, d.error, d.retry_count, d.payload, d.message_id, d.created_at,
-               d.failed_at
+               d.failed_at, d."offset"
         from (
             select m.sort_id as id
             from queen.dlq_matching_v1(

@@ -138,7 +138,7 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
         const queue = unique();
         await deadLetters(c.queen, queue, ['a', 'b', 'c'], { reason: (id) => (id === 'b' ? 'other' : 'no & funds') });
         const page = await ctl(['dlq', 'list', queue, '--limit', '1']);
-        assert.match(page.out + page.err, /no & funds +\{"t":"c"\}\nShowing 1 of 3/);
+        assert.match(page.out + page.err, /no & funds +\{"t":"c"\} +2\nShowing 1 of 3/);
         assert.match((await ctl(['dlq', 'reasons', queue])).out, /\n +2 .* no & funds\n +1 .* other\n$/);
         await ctl(['dlq', 'purge', queue], { code: 1 });
         assert.deepEqual(await json(['dlq', 'purge', queue, '--dry-run']), { matched: 3, deleted: 0 });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { assertError, Batch, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
-const KEYS = ['id', 'transactionId', 'partitionId', 'queue', 'partition', 'consumerGroup', 'errorMessage', 'retryCount', 'data', 'producerSub', 'createdAt', 'failedAt'];
+const KEYS = ['id', 'transactionId', 'partitionId', 'queue', 'partition', 'offset', 'consumerGroup', 'errorMessage', 'retryCount', 'data', 'producerSub', 'createdAt', 'failedAt'];
 
 describe('dlq listing', { concurrency: 4 }, () => {
     const c = useQueen();

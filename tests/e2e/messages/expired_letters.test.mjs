@@ -69,7 +69,7 @@ describe('the dead letter of an expired message', () => {
         const found = await api(`messages/search?queue=${queue}&transactionId=a`);
         assert.deepEqual([found.messages.map((hit) => hit.payloadExpired), found.unreadable.damaged], [[true], 0]);
         await assertCopyRefused(found, /had expired/);
-        assert.match((await finish(c, ['dlq', 'list', queue])).out, /\(expired\)$/m);
+        assert.match((await finish(c, ['dlq', 'list', queue])).out, /\(expired\) +\d+$/m);
     });
 
     it('says so as a dead job', async () => {

@@ -6,7 +6,7 @@ import { ageSegments, deleteSegments } from '../../lib/internals/segments.mjs';
 import { purgeHashes } from '../../lib/internals/txns.mjs';
 import { assertError, Batch, query, TIME, unique, useQueen, UUID } from '../../lib/queen.mjs';
 
-const KEYS = ['id', 'transactionId', 'txnHash', 'partitionId', 'queuePath', 'queue', 'partition', 'namespace', 'task', 'status', 'queueStatus',
+const KEYS = ['id', 'transactionId', 'txnHash', 'partitionId', 'queuePath', 'queue', 'partition', 'offset', 'namespace', 'task', 'status', 'queueStatus',
     'busStatus', 'traceId', 'producerSub', 'queuePriority', 'payloadAvailable', 'segment', 'createdAt', 'leaseExpiresAt', 'data', 'payload', 'isEncrypted'];
 const DETAIL_KEYS = [...KEYS, 'errorMessage', 'retryCount', 'consumerGroups', 'queueConfig', 'mode'];
 const NOBODY = '00000000-0000-7000-8000-000000000000';
