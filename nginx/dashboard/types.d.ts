@@ -52,7 +52,7 @@ declare namespace Api {
         head: { offset: number; transactionId: string | null; data: unknown } | null;
     }
     interface Message {
-        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; status: string;
+        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null; status: string;
         createdAt: string; traceId: string | null; producerSub: string | null; errorMessage?: string | null; attempts?: number; nextRetryAt?: string;
         payloadAvailable: boolean; data: unknown; headers?: object; replayOf?: { id: string; transactionId: string };
         consumerGroups?: { name: string; consumed: boolean; state?: string; leaseExpiresAt: string | null }[];
@@ -110,7 +110,7 @@ declare namespace Api {
     interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[] }
     interface NamedTrace extends Trace { transaction_id: string; partition_id: string; queue_name: string }
     interface DeadLetter {
-        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string;
+        id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null;
         consumerGroup: string; errorMessage: string | null; failedAt: string; data: unknown;
         payloadAvailable?: boolean; payloadExpired?: boolean;
     }
@@ -118,7 +118,7 @@ declare namespace Api {
     interface Replay { replayed: number; remaining: number; unreadable: number; expired?: number; to: string; next?: string; groups: string[] }
     interface LeaseEnd extends Effects { ended: boolean; exhausted?: { outcome: 'dead_letter' | 'dropped'; certain: boolean } }
     interface Effects { skipped: number; redelivered: number }
-    interface SeekPlan extends Effects { partitions: number; leases: number }
+    interface SeekPlan extends Effects { partitions: number; leases: number; targetOffset?: number }
     interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null }
     interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
     interface Host {

@@ -1,6 +1,6 @@
 // Changes to a consumer group of a queue: its position, its pause and its removal.
 import { get, path, post, remove } from '../core/api.js';
-import { count, groupPhrase, localTime, number } from '../core/format.js';
+import { count, groupPhrase, localTime, number, offsetText } from '../core/format.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { choice, cursorEffects, facts, field, notice } from '../ui/parts.js';
@@ -9,7 +9,11 @@ import { choice, cursorEffects, facts, field, notice } from '../ui/parts.js';
 function confirmSeek(title, route, target, plan) {
     ask({
         title: `${title}?`,
-        body: cursorEffects(plan, { 'Leases ended': number(plan.leases), 'Partitions': number(plan.partitions) }),
+        body: cursorEffects(plan, {
+            'Next offset': plan.targetOffset !== undefined && offsetText(plan.targetOffset),
+            'Leases ended': number(plan.leases),
+            'Partitions': plan.targetOffset === undefined && number(plan.partitions),
+        }),
         confirm: 'Seek',
         danger: true,
         async run() {
@@ -19,22 +23,42 @@ function confirmSeek(title, route, target, plan) {
     });
 }
 
+/** The body of the seek that the dialog's values describe. The broker checks the offset. @param {Record<string, string>} values */
+function seekTarget({ position, time, offset }) {
+    if (position === 'end') return { toEnd: true };
+    if (position === 'start') return { timestamp: new Date(0) };
+    if (position === 'offset') {
+        if (!offset.trim()) throw new Error('Enter an offset.');
+        return { offset: offset.trim() };
+    }
+    if (!time) throw new Error('Enter a time.');
+    return { timestamp: new Date(time) };
+}
+
 /** @param {string} queue @param {string} group @param {string} [partition] all if absent */
 export function seek(queue, group, partition) {
     const route = `${path`consumer-groups/${group}/queues/${queue}`}${partition ? path`/partitions/${partition}` : ''}/seek`;
     const title = `Seek ${groupPhrase(group)} in ${queue}${partition ? ` / ${partition}` : ''}`;
-    const position = choice('Move to', 'position', { time: 'A point in time', start: 'The oldest stored message', end: 'The end, skipping everything pending' });
+    const position = choice('Move to', 'position', {
+        time: 'A point in time',
+        ...(partition && { offset: 'An offset' }),
+        start: 'The oldest stored message',
+        end: 'The end, skipping everything pending',
+    });
     const moment = field('Local time', 'time', { type: 'datetime-local', step: '1', value: localTime(Date.now() - 3_600_000) });
+    const offset = field('Offset', 'offset', { inputMode: 'numeric', placeholder: 'Of the next message to receive' });
+    offset.hidden = true;
     position.onchange = () => {
-        moment.hidden = position.querySelector('select')?.value !== 'time';
+        const chosen = position.querySelector('select')?.value;
+        moment.hidden = chosen !== 'time';
+        offset.hidden = chosen !== 'offset';
     };
     ask({
         title,
-        body: [position, moment],
+        body: [position, moment, offset],
         confirm: 'Preview',
         async run(values) {
-            if (values.position === 'time' && !values.time) throw new Error('Enter a time.');
-            const target = values.position === 'end' ? { toEnd: true } : { timestamp: new Date(values.position === 'start' ? 0 : values.time) };
+            const target = seekTarget(values);
             const plan = await post(route, { ...target, dryRun: true });
             return () => confirmSeek(title, route, target, plan);
         },

@@ -4,6 +4,9 @@
 
 export const NONE = '–';
 
+/** Without separators, so that it can be copied into a seek. @param {Figure} offset */
+export const offsetText = (offset) => (offset == null ? NONE : String(offset));
+
 /** @param {Figure} value */
 export function number(value) {
     if (value == null || !Number.isFinite(value)) return NONE;

@@ -1,7 +1,7 @@
 // Dead letters grouped by cause or by exact reason, and the letters of one such group.
 import { purge, replayAll, replayOne } from '../actions/dead_letters.js';
 import { get } from '../core/api.js';
-import { groupName, number } from '../core/format.js';
+import { groupName, number, offsetText } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -71,6 +71,7 @@ export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
             render: (rows) => table(rows, [
                 ['Message', jobOrMessageLink],
                 ['Partition', (row) => row.partition],
+                ['Offset', (row) => offsetText(row.offset), 'figure'],
                 ['Group', (row) => groupName(row.consumerGroup)],
                 ['Failed', (row) => time(row.failedAt)],
                 ['Error', (row) => row.errorMessage && textPreview(row.errorMessage, 'Error')],

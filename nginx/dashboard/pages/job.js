@@ -3,7 +3,7 @@ import { jobButtons } from '../actions/jobs.js';
 import { loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { path } from '../core/api.js';
-import { groupName, groupPhrase, number } from '../core/format.js';
+import { groupName, groupPhrase, number, offsetText } from '../core/format.js';
 import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
 import { flowLink, jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
@@ -64,6 +64,7 @@ function details(queue, job, { options }) {
         el('div', 'columns', payloadCard(job), card('Details', facts({
             'Pushed': time(job.createdAt),
             'Partition': isInPartition(job) && link(job.partition, 'queue', { queue, tab: 'jobs', consumerGroup: job.consumerGroup, partition: job.partition }),
+            'Offset': job.offset !== null && offsetText(job.offset),
             'Message id': job.id && job.partitionId ? link(job.id, 'message', { partitionId: job.partitionId, transactionId: job.transactionId }) : job.id,
             'Replay of': job.replayOf?.transactionId,
             'Trace id': job.traceId,

@@ -1,6 +1,6 @@
 // One message: its payload, each group's progress, and its traces.
 import { get, path } from '../core/api.js';
-import { groupName, number } from '../core/format.js';
+import { groupName, number, offsetText } from '../core/format.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { badge, card, empty, facts, heading, link, queueLink, time } from '../ui/parts.js';
@@ -20,6 +20,7 @@ function details(message) {
                 'Next retry': message.nextRetryAt && time(message.nextRetryAt),
                 'Queue': queueLink(queue),
                 'Partition': link(partition, 'queue', { queue, partition }),
+                'Offset': offsetText(message.offset),
                 'Pushed': time(message.createdAt),
                 'Message id': message.id,
                 'Replay of': message.replayOf?.transactionId,

@@ -1,5 +1,6 @@
 // Stored messages, newest first.
 import { get } from '../core/api.js';
+import { offsetText } from '../core/format.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
 import { badge, choice, field, heading, queueLink, time } from '../ui/parts.js';
@@ -31,6 +32,7 @@ export function messagesPage(query) {
                 ['Message', jobOrMessageLink],
                 ['Queue', (row) => queueLink(row.queue)],
                 ['Partition', (row) => row.partition],
+                ['Offset', (row) => offsetText(row.offset), 'figure'],
                 ['Status', (row) => badge(row.status)],
                 ['Pushed', (row) => time(row.createdAt)],
                 ['Payload', (row) => (row.payloadAvailable ? payloadPreview(row, 'data') : 'Not available')],

@@ -1,7 +1,7 @@
 // Finds messages. The broker searches in bounded steps, and this page asks for one after the other.
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
-import { bytes, count, errorText, groupName, NONE, number } from '../core/format.js';
+import { bytes, count, errorText, groupName, NONE, number, offsetText } from '../core/format.js';
 import { jobOffset } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { jobLink, jobOrMessageLink } from '../ui/job_parts.js';
@@ -69,6 +69,7 @@ function unreadableNotice({ encrypted, damaged }) {
 const hitTable = (hits) => table(hits, [
     ['Message', hitLink],
     ['Queue', (row) => [queueLink(row.queue), el('div', 'muted', row.partition)]],
+    ['Offset', (row) => offsetText(row.offset), 'figure'],
     ['Groups', (row) => (row.timer ? timerState(row.timer) : groupStates(row))],
     ['Pushed', (row) => time(row.createdAt)],
     ['Payload', hitPayload],
