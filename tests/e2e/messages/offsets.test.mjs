@@ -1,6 +1,8 @@
 // Every view of a stored message shows the offset at which it is popped.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { deadLetters } from '../../lib/dead_letters.mjs';
+import { orphanLetters } from '../../lib/internals/letters.mjs';
 import { ackOf, jobQueue, wide } from '../../lib/jobs.mjs';
 import { query, unique, useQueen } from '../../lib/queen.mjs';
 import { search } from '../../lib/search.mjs';
@@ -31,6 +33,14 @@ describe('the offset of a message', { concurrency: 3 }, () => {
             assert.match((await finish(c, ['dlq', 'list', queue])).out, /^FAILED .* PAYLOAD +OFFSET\n.*\{"t":"d"\} +3\n$/);
         });
     }
+
+    it('is null for a dead letter that an upgrade found without its partition', async () => {
+        const queue = unique();
+        await deadLetters(c.queen, queue, ['a']);
+        await orphanLetters(c.instance, queue);
+        assert.deepEqual(offsetsOf((await c.queen.dlq({ queue })).json.messages), { a: null });
+        assert.match((await finish(c, ['dlq', 'list', queue])).out, / -\n$/);
+    });
 
     it('is printed for a job, unless the job has not reached the log', async () => {
         const queue = await jobQueue(c.queen, IDS);

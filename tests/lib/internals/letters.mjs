@@ -20,6 +20,10 @@ export const addNumberedLetters = (instance, queue, count) => instance.psql(`
     insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at)
     select p.id, 'g', n, n::text::bytea, 'boom', now() - n * interval '1 ms' from ${partitionsOf(queue)} as p, generate_series(1, ${count}) as n`);
 
+/* Gives the letters the offsets that the upgrade of old retries chooses when their partition is gone. */
+export const orphanLetters = (instance, scope) => instance.psql(
+    `update queen.log_dlq set "offset" = "offset" + (1::bigint << 52) where partition_id in ${partitionsOf(scope)}`);
+
 /* Gives the letters from an offset on a number of so many digits, and takes the payloads of the others. */
 export const replaceLetterPayloads = (instance, scope, { from = null, digits = 0 } = {}) => instance.psql(
     `update queen.log_dlq set payload = case when "offset" >= ${from} then repeat('1', ${digits})::bytea end where partition_id in ${partitionsOf(scope)}`);
