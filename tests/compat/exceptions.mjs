@@ -390,6 +390,22 @@ const ADDITIONS = [
     },
 ];
 
+const UNTIL_OFFSETS = [...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'];
+const LISTED_OFFSETS = [
+    ...[
+        ['messages', 'lists with the keys of the contract, payload bytes as sent', "'namespace', ... 'payload', 'isEncrypted'"],
+        ['messages', 'shows one message', "'namespace', ... 'queueConfig', 'mode'"],
+        ['dlq', 'has the keys of the contract', "'consumerGroup', ... 'createdAt', 'failedAt'"],
+    ].flatMap(([name, test, rest]) => [[BOTH, name], [UNTIL_OFFSETS, `messages/${name}`]].map(([releases, file]) => ({
+        releases, file, test, error: `[ 'id', ... 'queue', 'partition', + 'offset', ${rest} ]`,
+        corrects: 'Listed messages and dead letters lacked their offsets. The test compares the whole list of keys.',
+    }))),
+    ...[[SECOND, 'cli'], [UNTIL_OFFSETS, 'ctl/cli']].map(([releases, file]) => ({
+        releases, file, test: 'dlq lists, counts and purges by reason', error: "[…]Input: 'FAILED QUEUE PARTITION GROUP ERROR PAYLOAD OFFSET[…]",
+        corrects: 'The table of dead letters lacked their offsets. The test expects the payload to end the line.',
+    })),
+];
+
 // 0.4.0 imitated jobs with hidden partitions, and retries with copies of their messages.
 const HIDDEN_PARTITIONS = [
     ...[
@@ -545,7 +561,7 @@ const ENDLESS_CUTS = [
 }));
 
 export const EXCEPTIONS = [
-    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...HIDDEN_PARTITIONS, ...HORIZON,
+    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
     ...FIRST_BATCHES, ...WAITING_PIGGYBACKS,
 ];
