@@ -31,7 +31,7 @@ describe('links', () => {
         const byName = { type: 'link', queue: target, from: { queue, offset: 0, transactionId: 't0', consumerGroup: 'g' }, headers: { region: 'us', by: 'x' } };
         const answer = await commit([ack(b), link(target, b), byName]);
         assert.equal(answer.headers['queen-warning'], undefined);
-        assert.deepEqual(answer.json.results[1], { index: 1, type: 'link', success: true, transactionId: 't1', messageId: b.id, queueName: target });
+        assert.deepEqual(answer.json.results[1], { index: 1, type: 'link', success: true, transactionId: 't1', messageId: b.id, queueName: target, offset: 0 });
         assert.deepEqual((await popAll(target)).map(content), [content(b), { ...content(a), headers: { kind: 'order', region: 'us', by: 'x' } }]);
         await c.queen.nothing(queue);
     });

@@ -77,7 +77,7 @@ describe('transaction', () => {
                 "timers":[{"op":"schedule","queue":"${target}","key":"k","delaySeconds":3600,"txn":"later","payload":{"n":1}}]}`;
             const r = await committed(body);
             assert.deepEqual(r.map((x) => x.type), ['push', 'push', 'ack', 'push', 'ack', 'kv', 'kv', 'timer']);
-            assert.deepEqual(Object.keys(r[0]), ['index', 'type', 'success', 'transactionId', 'messageId', 'queueName']);
+            assert.deepEqual(Object.keys(r[0]), ['index', 'type', 'success', 'transactionId', 'messageId', 'queueName', 'offset']);
             assert.deepEqual([r[0].transactionId, r[0].queueName, r[0].success], ['t1', target, true]);
             assert.match(r[0].messageId, UUID_V7);
             assert.equal(r[1].transactionId, r[1].messageId);
