@@ -1203,6 +1203,7 @@ paths:
         | `encryptionEnabled`, `protected` | Turned off |
         | `retentionSeconds`, `completedRetentionSeconds`, `maxWaitTimeSeconds` | Turned off or raised, which keeps messages longer; lowered, which deletes them sooner |
         | `maxSize` | Turned off or raised |
+        | `retentionKeepLast` | Turned off or lowered |
 
         Only values in effect count. `"retentionEnabled":false` turns off the first two periods, and an `enforce` without `maxSize` turns off the limit.
         For a queue without `enforce`, the answering host's `QUEEN_DEFAULT_ENFORCE` decides.
@@ -1224,7 +1225,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, jobHistory, postponeByPush and sqs. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush and sqs. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -1513,7 +1514,7 @@ paths:
         | Of each of `groups` | Meaning |
         |---|---|
         | `holdsBack` | How far the queue's `pending` would fall if the group were removed |
-        | `holdsRetention` | It keeps `completedRetentionSeconds` from deleting messages. |
+        | `holdsRetention` | It keeps `completedRetentionSeconds` from deleting messages. Those that `retentionKeepLast` spares do not count. |
         | `lastActiveAt` | Its last lease, release or seek. A group in a retry pause counts as active now. |
         | `paused` | The group itself is paused. |
         | `idle`, `redeliveredIfRemoved`, `skippedIfRemoved` | See "Idle groups" below. |
@@ -6402,6 +6403,7 @@ components:
         retentionSeconds: {type: integer, format: int32}
         completedRetentionSeconds: {type: integer, format: int32}
         maxWaitTimeSeconds: {type: integer, format: int32}
+        retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647} # configure ignores an invalid value with a warning.
         dedupWindowSeconds: {type: integer, format: int32}
         delayedProcessing: {type: integer, format: int32}
         windowBuffer: {type: integer, format: int32}

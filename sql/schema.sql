@@ -60,6 +60,7 @@ create table queen.queues (
     sqs_changed_at timestamptz,                       -- when SetQueueAttributes last changed something
     sqs_closed_until timestamptz,                     -- DeleteQueue has begun, and SQS does not find the queue until then
     unconfigured boolean,                             -- its first use created it, and nobody has configured it since
+    retention_keep_last int,                          -- messages that retention spares in each partition
     primary key (id),
     unique (name)
 );
@@ -110,12 +111,13 @@ create table queen.log_partitions (
     dormant boolean not null default true,   -- some group may lack a row in log_work, so the next push lists the partition
     epoch bigint not null default 0,         -- of the newest segment
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
+    spared_until bigint,                     -- the offset whose push ends its row in log_spared; NULL = it never had one
     primary key (id, generation)
 );
 create index log_partitions_empty on log_partitions (last_write_at) where oldest_live_at is null;
 create index log_partitions_last_write on log_partitions (last_write_at) where queue_id <> '00000000-0000-0000-0000-000000000000';
 create index log_partitions_queue_write on log_partitions (queue_id, last_write_at);
-create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at) execute function log_partition_changed_v1();
+create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at or old.last_offset < old.spared_until and new.last_offset >= old.spared_until) execute function log_partition_changed_v1();
 create trigger log_partition_deleted after delete on log_partitions referencing old table as deleted for each statement execute function log_partition_deleted_v1();
 
 -- A time in microseconds that no safeTime of partitions/changed exceeds (functions/fetch/README.md).
@@ -132,7 +134,7 @@ create table queen.clock_steps (
 create table queen.log_catalog (
     id uuid not null default gen_random_uuid(),
     queue_id uuid not null,
-    oldest_live_at timestamptz,       -- this and the next column are copies from log_partitions
+    oldest_live_at timestamptz,       -- this and the next column are copies from log_partitions; this one is NULL while log_spared has it
     oldest_txn_at timestamptz,
     total bigint not null default 0,  -- messages stored
     pushed bigint not null default 0,
@@ -147,6 +149,18 @@ create index log_catalog_dead on log_catalog (queue_id) where dead > 0;
 create index log_catalog_oldest_live on log_catalog (queue_id, oldest_live_at) where oldest_live_at is not null;
 create index log_catalog_oldest_txn on log_catalog (queue_id, oldest_txn_at) where oldest_txn_at is not null;
 create index log_catalog_walk on log_catalog (queue_id, id) where id <> '00000000-0000-0000-0000-000000000000';
+
+-- A partition that retention does not visit, because retentionKeepLast spares its oldest segment (functions/retention/README.md).
+create table queen.log_spared (
+    partition_id uuid not null,
+    queue_id uuid not null,
+    oldest_live_at timestamptz not null,  -- a copy from log_partitions
+    keep_last int not null,               -- the queue's retentionKeepLast when the partition was spared
+    primary key (partition_id),
+    foreign key (partition_id) references log_catalog(id) on delete cascade
+);
+create index log_spared_keep_last on log_spared (queue_id, keep_last);
+create index log_spared_oldest_live on log_spared (queue_id, oldest_live_at);
 
 -- Consecutive messages of one partition, compressed into one row. Offsets have no gaps, and segments go only from the low end.
 -- There is no foreign key: a function that deletes a partition must delete these rows, or add it to log_deleted_partitions.

@@ -209,13 +209,13 @@ struct upkeep *upkeep_new(struct keeper *keeper)
                                     .arguments = {200},
                                     .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u, (struct upkeep_task){
-                      .what = "segments past their retention deleted",
+                      .what = "segments past their retention deleted, or partitions spared",
                       .statement = {.name = "retention_expired",
                                     .sql = "select queen.log_retention_expired_v1($1, $2)"},
                       .arguments = {100, (int32_t)s->retention_batch_size},
                       .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u, (struct upkeep_task){
-                      .what = "consumed segments deleted",
+                      .what = "consumed segments deleted, or partitions spared",
                       .statement = {.name = "retention_completed",
                                     .sql = "select queen.log_retention_completed_v1($1, $2)"},
                       .arguments = {1000, (int32_t)s->retention_batch_size},

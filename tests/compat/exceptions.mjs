@@ -304,17 +304,25 @@ const ADDITIONS = [
             'A poll by namespace did not use the ready board, so a message cost a second search.'],
     ].map(([test, error, corrects]) => ({ releases: SIXTH, file: 'pop/everyday', test, error, corrects })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... }, paused: { - type: 'boolean' - }, - postponeByPush: { type: 'boolean' ... type: 'integer' } }"],
+        ['the names', "[ 'completedRetentionSeconds', ... 'rateLimit', 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... retentionEnabled: { type: 'boolean' - }, "
+            + "- retentionKeepLast: { - maximum: 2147483647, - minimum: 0, - type: 'integer' }, ... type: 'integer' } }"],
+    ].map(([test, error]) => ({
+        releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'docs/queue_options', test, error,
+        corrects: "There was no option retentionKeepLast. The test compares the list with its release's manual.",
+    })),
+    ...[
+        ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', […] - 'postponeByPush', […] - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'boolean' }, […] - postponeByPush: { - type: 'boolean' - }, […]"],
     ].map(([test, error]) => ({
         releases: SIXTH, file: 'docs/queue_options', test, error,
-        corrects: "There was no option postponeByPush. The test compares the list with its release's manual.",
+        corrects: "There were no options postponeByPush and retentionKeepLast. The test compares the list with its release's manual.",
     })),
     ...[
         ['jobs/routes', 'counts, lists and shows every state, with decrypted payloads', "[ [ ... [ 'completed', + 1, - null, null ] ]"],
         ['jobs/profile', 'shows its values in the answers, and none restores the usual ones',
             "{ completedRetentionSeconds: 604800, ... 'priority' ], + jobHistory: true, leaseScope: 'message', ... ttl: 3600, windowBuffer: 0 }"],
-        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', […] - 'postponeByPush', 'priority', ... 'ttl', 'windowBuffer' ]"],
+        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', […] - 'postponeByPush', […] - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
         ['docs/queue_options', 'the schema in docs/openapi.yaml',
             "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, […]"],
     ].map(([file, test, error]) => ({ releases: FIFTH, file, test, error, corrects: 'There was no option jobHistory, and a completed job had no attempts.' })),

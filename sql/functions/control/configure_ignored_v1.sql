@@ -43,6 +43,12 @@ as $$
                     (p_stored ->> 'spread')::int, p_stored ->> 'leaseScope') >= 0
                 then 'option jobHistory applies only to jobs without a partition, '
                      'which need profile jobs or leaseScope message'
+            when sent.key = 'retentionKeepLast'
+                and p_stored -> 'maxWaitTimeSeconds' = '0'
+                and (p_stored -> 'retentionEnabled' = 'false'
+                     or p_stored @> '{"retentionSeconds": 0, "completedRetentionSeconds": 0}')
+                then 'option retentionKeepLast has no effect until retentionSeconds, '
+                     'completedRetentionSeconds or maxWaitTimeSeconds deletes messages'
             when spec.is_unused
                 then concat_ws(
                     '; ', format('option %s is stored but has no effect', sent.key), spec.instead)

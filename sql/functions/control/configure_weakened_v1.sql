@@ -22,7 +22,8 @@ as $$
                    (4, 'maxWaitTimeSeconds', (s.q).max_wait_time_seconds),
                    (5, 'maxSize',
                     (s.q).max_size * queen.queue_enforces_v1((s.q).enforce, 'maxSize')::int),
-                   (6, 'protected', ((s.q).protected is true)::int)
+                   (6, 'protected', ((s.q).protected is true)::int),
+                   (7, 'retentionKeepLast', coalesce((s.q).retention_keep_last, 0))
         ) as e
     )
     select array(
@@ -40,6 +41,7 @@ as $$
         where o.amount > 0
           and n.amount <> o.amount
           and not (o.option = 'maxSize' and n.amount between 1 and o.amount)
+          and not (o.option = 'retentionKeepLast' and n.amount > o.amount)
         order by o.place
     );
 $$;

@@ -2,9 +2,9 @@
 --
 -- Parameters, Returns: as configure_v2
 -- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the
---             name sqs.
---             An invalid value of that option is left out with a warning. A lack of access stays an
---             error.
+--             name of an option that a later release has added.
+--             An invalid value of such an option is left out with a warning. A lack of access stays
+--             an error. Each repeat leaves out one more option.
 -- Tables, Locks: those of configure_v2
 create or replace function queen.lenient_configure_v1(
     p_queue text,
@@ -18,7 +18,9 @@ create or replace function queen.lenient_configure_v1(
 language plpgsql
 as $$
 declare
+    c_added constant text[] := '{sqs,retentionKeepLast}';
     v_constraint text;
+    v_option text;
     v_rest jsonb;
 begin
     select *
@@ -26,16 +28,17 @@ begin
     from queen.configure_v2(p_queue, p_body, p_admin);
 exception when invalid_parameter_value then
     get stacked diagnostics v_constraint = constraint_name;
+    v_option := split_part(sqlerrm, ' ', 1);
     v_rest := case
-        when jsonb_typeof(p_body -> 'options') = 'object' then p_body #- '{options,sqs}'
-        else p_body - 'sqs'
+        when jsonb_typeof(p_body -> 'options') = 'object' then p_body #- array['options', v_option]
+        else p_body - v_option
     end;
-    if split_part(sqlerrm, ' ', 1) <> 'sqs' or v_constraint = 'access' or v_rest = p_body then
+    if v_option <> all (c_added) or v_constraint = 'access' or v_rest = p_body then
         raise;
     end if;
     select *
     into answer, warnings, changed, weakened
-    from queen.configure_v2(p_queue, v_rest, p_admin);
-    warnings := warnings || to_jsonb('option sqs was ignored: ' || sqlerrm);
+    from queen.lenient_configure_v1(p_queue, v_rest, p_admin);
+    warnings := warnings || to_jsonb(format('option %s was ignored: %s', v_option, sqlerrm));
 end
 $$;

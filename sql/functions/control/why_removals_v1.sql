@@ -7,8 +7,8 @@
 --             how much comes again.
 --             A group that restarts at a time is spared the older messages, and the resting
 --             partitions that hold some are read for that, up to a limit.
--- Tables:     log_groups, consumer_groups_metadata, log_catalog, log_work, those of queue_rest_v1
---             and group_delete_effect_v1 (read)
+-- Tables:     log_groups, consumer_groups_metadata, log_work, those of log_filled_v1,
+--             queue_rest_v1 and group_delete_effect_v1 (read)
 -- Locks:      none
 create or replace function queen.why_removals_v1(p_queue_id uuid, p_metadata boolean)
 returns table (consumer_group text, skipped bigint, redelivered bigint, exact boolean)
@@ -49,7 +49,7 @@ begin
         if v_group.restart > 'epoch' and v_group.restart < 'infinity' then
             v_older := array(
                 select k.id
-                from queen.log_catalog k
+                from queen.log_filled_v1() as k
                 where k.queue_id = p_queue_id
                   and k.oldest_live_at < v_group.restart
                   and not exists (select from queen.log_work w where w.partition_id = k.id)

@@ -1,7 +1,7 @@
 -- queue_idle_oldest_v1: when the oldest stored message of a queue was pushed. It dates what
 -- queue_idle_v1 calls pending.
 --
--- Tables:     log_catalog, log_segments (read)
+-- Tables:     log_segments, those of log_filled_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_idle_oldest_v1(p_queue_id uuid)
 returns timestamptz
@@ -13,7 +13,7 @@ begin
         select h.created_at
         from (
                  select x.id
-                 from queen.log_catalog x
+                 from queen.log_filled_v1() as x
                  where x.queue_id = p_queue_id and x.oldest_live_at is not null
                  order by x.oldest_live_at
                  limit 1

@@ -3,8 +3,8 @@
 -- Returns:    their rows of the catalog
 -- Algorithm:  the catalog goes first, which waits for whoever is making a cursor. log_sweep_v1
 --             removes their work.
--- Tables:     log_catalog, dlq_copies (by cascade), log_partitions, log_consumers (delete), that of
---             queue_size_forget_v1
+-- Tables:     log_catalog, dlq_copies and log_spared (by cascade), log_partitions, log_consumers
+--             (delete), that of queue_size_forget_v1
 -- Locks, in order: log_catalog rows, log_consumers FOR UPDATE ascending by (partition_id,
 --             consumer_group)
 create or replace function queen.log_partitions_drop_v1(p_ids uuid[])

@@ -1,17 +1,19 @@
 -- log_retention_completed_v1: one bounded step of completedRetentionSeconds: consumed by every group.
 --
 -- Parameters: p_max_partitions  looked at per step; p_max_segments  deleted per partition
--- Returns:    segments deleted; 0 = nothing among those looked at, or another host is at it
+-- Returns:    segments deleted, plus partitions spared (README.md);
+--             0 = nothing among those looked at, or another host is at it
 -- Algorithm:  whether a segment is consumed stands in the cursors, which no index follows, so this walks
 --             the partitions with something old enough in id order, a bounded number per step, and goes on
 --             where the last step ended (system_state 'retention_walk'). A backlog that nobody has consumed
 --             costs two index probes per partition and walk. upkeep_until_v1 ends the step.
 -- Tables:     queues, log_catalog, log_consumers (read), log_partitions (update), log_segments (delete),
---             retention_history (insert), system_state (upsert)
+--             retention_history (insert), system_state (upsert), those of log_spare_v1
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id, system_state.
 create or replace function queen.log_retention_completed_v1(p_max_partitions int, p_max_segments int)
 returns bigint
 language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_total bigint := 0;
@@ -44,7 +46,7 @@ begin
         where k.retention_enabled and k.completed_retention_seconds > 0
         limit 10 * p_max_partitions);
     for v_row in
-        select p.id, p.queue_id,
+        select p.id, p.queue_id, q.retention_keep_last as keep_last,
                clock_timestamp() - make_interval(secs => q.completed_retention_seconds) as before
         from ((select u.id from unnest(v_due) as u (id)
                where cardinality(v_due) < 10 * p_max_partitions and u.id > v_after
@@ -70,6 +72,10 @@ begin
             v_total := v_total + v_cut.segments;
             insert into queen.retention_history (queue_id, retention_type, segments, messages)
             values (v_row.queue_id, 'completed_retention', v_cut.segments, v_cut.messages);
+        end if;
+        if v_row.keep_last > 0 and queen.log_spare_v1(v_row.id, v_row.before) then
+            v_until := coalesce(v_until, queen.upkeep_until_v1(v_started, v_found));
+            v_total := v_total + 1;
         end if;
         v_more := v_cut.segments = p_max_segments;
         exit when v_more; -- the next step takes the rest of this partition first

@@ -4,7 +4,8 @@
 -- Returns:    the last offset; NULL = nothing may go
 -- Algorithm:  created_at never goes back within a partition and cursors are prefixes, so what may go is a
 --             prefix: one range. A partition without groups has consumed nothing, and a message with an open row is not consumed.
--- Tables:     log_segments, log_partitions, log_jobs, those of log_cursors_v1 (read)
+--             No rule deletes a segment that retentionKeepLast spares.
+-- Tables:     queues, log_segments, log_partitions, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_retention_end_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int)
@@ -13,6 +14,9 @@ language plpgsql
 as $$
 declare
     v_consumed bigint := -1;
+    v_ends bigint[];
+    v_last_offset bigint;
+    v_keep_last int;
 begin
     if p_completed_before is not null then
         select coalesce(min(least(c.committed, case when (c.cursor).jobs_floor is not null then (
@@ -25,11 +29,21 @@ begin
         into v_consumed
         from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c;
     end if;
-    return (select max(t.end_offset)
-            from (select s.end_offset, s.created_at from queen.log_segments s
-                  where s.partition_id = p_partition_id
-                  order by s.base_offset
-                  limit p_max_segments) as t
-            where t.created_at < p_before or (t.created_at < p_completed_before and t.end_offset <= v_consumed));
+    v_ends := array(select t.end_offset
+                    from (select s.end_offset, s.created_at from queen.log_segments s
+                          where s.partition_id = p_partition_id
+                          order by s.base_offset
+                          limit p_max_segments) as t
+                    where t.created_at < p_before
+                       or (t.created_at < p_completed_before and t.end_offset <= v_consumed));
+    if v_ends = '{}' then
+        return null;
+    end if;
+    select part.last_offset, queue.retention_keep_last
+    into v_last_offset, v_keep_last
+    from queen.log_partition_v1(p_partition_id) as part,
+         queen.log_queue_of_v1(p_partition_id) as queue;
+    return (select max(due.end_offset) from unnest(v_ends) as due (end_offset)
+            where queen.log_spared_until_v1(due.end_offset, v_last_offset, v_keep_last) is null);
 end
 $$;

@@ -1,14 +1,15 @@
 -- log_retention_expired_v1: one bounded step of the rules that look at age alone.
 --
 -- Parameters: p_max_partitions, p_max_segments (per partition)
--- Returns:    segments deleted; 0 = nothing is due, or another host is at it
+-- Returns:    segments deleted, plus partitions spared or put back (README.md);
+--             0 = nothing is due, or another host is at it
 -- Algorithm:  per queue the later of two moments: retentionSeconds ago when retention is enabled, and
 --             maxWaitTimeSeconds ago, which needs no switch and ignores leases. The work list is the index
 --             (queue_id, oldest_live_at), read from queue to queue: the cost follows the queues that hold
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
 -- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert),
---             group_losses (upsert)
+--             group_losses (upsert), those of log_spare_v1 and log_spared_return_v1
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
@@ -26,6 +27,7 @@ begin
     if not queen.age_limits_turn_v1() then
         return 0;
     end if;
+    v_total := queen.log_spared_return_v1(p_max_partitions); -- also for log_retention_completed_v1
     for v_row in
         with recursive live as (
             (select p.queue_id from queen.log_catalog p where p.oldest_live_at is not null order by p.queue_id limit 1)
@@ -34,9 +36,9 @@ begin
                     where p.oldest_live_at is not null and p.queue_id > l.queue_id order by p.queue_id limit 1)
             from live l where l.queue_id is not null
         )
-        select p.id, p.queue_id, d.before, d.kind
-        from (select w.id, k.before, k.kind
-              from (select q.id as queue_id,
+        select p.id, p.queue_id, d.before, d.kind, d.keep_last
+        from (select w.id, k.before, k.kind, k.keep_last
+              from (select q.id as queue_id, q.retention_keep_last as keep_last,
                            greatest(r.retention, r.wait) as before,
                            case when r.wait is not null and r.wait >= coalesce(r.retention, r.wait)
                                 then 'max_wait_time_eviction' else 'retention' end as kind
@@ -67,6 +69,10 @@ begin
             v_total := v_total + v_cut.segments;
             insert into queen.retention_history (queue_id, retention_type, segments, messages)
             values (v_row.queue_id, v_row.kind, v_cut.segments, v_cut.messages);
+        end if;
+        if v_row.keep_last > 0 and queen.log_spare_v1(v_row.id, v_row.before) then
+            v_until := coalesce(v_until, queen.upkeep_until_v1(v_started, v_found));
+            v_total := v_total + 1;
         end if;
     end loop;
     return v_total;

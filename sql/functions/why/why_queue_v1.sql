@@ -19,8 +19,8 @@
 --             nothing else in that time, here or on a queue that comes first.
 --             The hour starts again when maintenance, a pause or the window of a rate ends.
 -- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
---             why_summary_v1, why_removals_v1, why_outranked_v1, groups_idle_v1 and queue_load_v1;
---             consumer_groups_metadata, system_state (read)
+--             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1 and
+--             queue_load_v1; consumer_groups_metadata, log_catalog, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(
     p_queue text,
@@ -44,6 +44,7 @@ declare
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
     c_job constant uuid := queen.job_id_read_v1(p_partition);
     v_queue queen.queues;
+    v_completed_before timestamptz; -- older messages go once they are consumed; NULL = none
     v_delivering_since timestamptz;
     v_maintenance record;
     v_load record;
@@ -52,6 +53,9 @@ begin
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         return;
+    end if;
+    if v_queue.retention_enabled and v_queue.completed_retention_seconds > 0 then
+        v_completed_before := v_now - make_interval(secs => v_queue.completed_retention_seconds);
     end if;
     select * into v_maintenance from queen.maintenance_get_v1();
     select * into v_load from queen.queue_load_v1(array[v_queue.id]);
@@ -90,7 +94,14 @@ begin
                cursors.pending,
                least(cursors.pending, 1) as partitions_pending,
                cursors.leases, cursors.oldest, cursors.active_at, cursors.holds_back,
-               cursors.lease_expires_at, cursors.ready_at, cursors.retrying, cursors.next_at
+               cursors.lease_expires_at, cursors.ready_at, cursors.retrying, cursors.next_at,
+               case
+                   when v_queue.retention_keep_last > 0 and cursors.oldest < v_completed_before
+                       then queen.why_spared_v1(
+                           cursors.partition_id, cursors.group_id,
+                           case when cursors.unread > 0 then cursors.head end,
+                           v_queue.retention_keep_last)
+               end as is_spared
         from cursors
         union all
         -- 4b. The resting partitions, in one row for each group.
@@ -98,13 +109,21 @@ begin
                null as leases,
                case when resting.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end,
                resting.active_at, null as holds_back, null as lease_expires_at, null as ready_at,
-               null as retrying, null as next_at
+               null as retrying, null as next_at,
+               v_queue.retention_keep_last > 0
+               and not exists (
+                   select
+                   from queen.log_catalog
+                   where log_catalog.queue_id = v_queue.id
+                     and log_catalog.oldest_live_at < v_completed_before
+               ) as is_spared
         from queen.groups_idle_v1(v_queue.id) as resting
         union all
         -- 4c. What a group holds back in the partitions that step 2 left out.
         select log_groups.consumer_group, 0 as cursors, 0 as pending, 0 as partitions_pending,
                null as leases, null as oldest, null as active_at, held.messages as holds_back,
-               null as lease_expires_at, null as ready_at, null as retrying, null as next_at
+               null as lease_expires_at, null as ready_at, null as retrying, null as next_at,
+               null as is_spared
         from (
             select cursors.partition_id
             from cursors
@@ -117,7 +136,8 @@ begin
         -- 4d. A paused group is shown even if it has no cursor.
         select paused_group.name, 1 as cursors, 0 as pending, 0 as partitions_pending,
                null as leases, null as oldest, null as active_at, null as holds_back,
-               null as lease_expires_at, null as ready_at, null as retrying, null as next_at
+               null as lease_expires_at, null as ready_at, null as retrying, null as next_at,
+               null as is_spared
         from unnest(v_queue.paused_groups) as paused_group (name)
     ),
     -- 5. Add them up for each group, and decide whether it is idle.
@@ -127,6 +147,7 @@ begin
                sum(counted.partitions_pending) as partitions_pending,
                coalesce(sum(counted.leases), 0) as leases,
                min(counted.oldest) as oldest,
+               min(counted.oldest) filter (where counted.is_spared is not true) as oldest_unspared,
                max(counted.active_at) as active_at,
                coalesce(sum(counted.holds_back), 0) as holds_back,
                sum(counted.retrying) as retrying,
@@ -346,10 +367,7 @@ begin
                                                queen.time_text_v1(by_group.active_at)::json,
                                            'holdsBack', by_group.holds_back,
                                            'holdsRetention', (
-                                               v_queue.retention_enabled
-                                               and v_queue.completed_retention_seconds > 0
-                                               and by_group.oldest < v_now - make_interval(
-                                                   secs => v_queue.completed_retention_seconds)
+                                               by_group.oldest_unspared < v_completed_before
                                            ) is true,
                                            'paused', (
                                                by_group.consumer_group = any (v_queue.paused_groups)

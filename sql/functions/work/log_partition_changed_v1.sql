@@ -3,7 +3,8 @@
 -- It also lists a partition that has lost messages, and copies the times of the oldest rows to the
 -- catalog.
 -- Algorithm:  the updater holds the partition, so no existing row of log_work can be leaving.
--- Tables:     log_work (insert), log_catalog (update), log_groups (read)
+-- Tables:     log_work (insert), log_catalog (update), log_groups (read), those of
+--             log_spared_changed_v1
 -- Locks:      the log_catalog row; that of log_work_hold_v1
 create or replace function queen.log_partition_changed_v1()
 returns trigger
@@ -11,7 +12,9 @@ language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-    if (old.oldest_live_at, old.oldest_txn_at) is distinct from (
+    if old.spared_until is not null then
+        perform queen.log_spared_changed_v1(old, new);
+    elsif (old.oldest_live_at, old.oldest_txn_at) is distinct from (
             new.oldest_live_at, new.oldest_txn_at)
     then
         update queen.log_catalog k
@@ -41,5 +44,6 @@ $$;
 
 create or replace trigger log_partition_changed after update on queen.log_partitions for each row
 when (old.dormant or (old.log_start, old.oldest_live_at, old.oldest_txn_at)
-                     is distinct from (new.log_start, new.oldest_live_at, new.oldest_txn_at))
+                     is distinct from (new.log_start, new.oldest_live_at, new.oldest_txn_at)
+      or (old.last_offset < old.spared_until and new.last_offset >= old.spared_until))
 execute function queen.log_partition_changed_v1();

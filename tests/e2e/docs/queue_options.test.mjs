@@ -98,7 +98,7 @@ describe('the table of queue options', () => {
         assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000, retryBackoff: 100 }, 9), documented.retryDelayMax);
     });
 
-    for (const { option, range, numbers } of rows) {
+    for (const { option, range, numbers, meaning } of rows) {
         it(`${option}: ${range}`, async () => {
             const queue = unique();
             const accepts = async (value, result = value) => {
@@ -109,7 +109,9 @@ describe('the table of queue options', () => {
             };
             const refuses = async (value) => {
                 const earlier = await stored(queue);
-                assertError(await configure(queue, { [option]: value }), 400, new RegExp(option));
+                const answer = await configure(queue, { [option]: value });
+                if (meaning.includes('ignores an invalid value')) assert.match(answer.headers['queen-warning'], new RegExp(`${option} was ignored`));
+                else assertError(answer, 400, new RegExp(option));
                 assert.deepEqual(await stored(queue), earlier);
             };
             const words = [...range.matchAll(/`"(\w+)"`/g)].map((match) => match[1]);

@@ -1,4 +1,5 @@
 // What the release after 1.0.0 was the first to store.
+import assert from 'node:assert/strict';
 import { queen, take } from './client.mjs';
 
 export const FORMAT_11 = {
@@ -8,6 +9,15 @@ export const FORMAT_11 = {
         return async () => {
             await queen.push('followed.later', ['a']);
             await take('followed.later', ['a'], group);
+        };
+    },
+
+    async 'retentionKeepLast'() {
+        await queen.configure('sparing', { maxWaitTimeSeconds: 1, retentionKeepLast: 1 });
+        await queen.push('sparing', ['a']);
+        return async () => {
+            assert.equal((await queen.configure('sparing')).options.retentionKeepLast, 1);
+            await take('sparing', ['a']);
         };
     },
 };

@@ -1,0 +1,78 @@
+// The queue option retentionKeepLast, with the keeper's retention.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { ageMessages, segmentCount } from '../../lib/internals/segments.mjs';
+import { purgeHashes } from '../../lib/internals/txns.mjs';
+import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
+import { finish } from '../ctl/program.mjs';
+
+const DAY = 86400;
+const KEEP_ONE = { retentionEnabled: true, retentionSeconds: DAY, retentionKeepLast: 1 };
+
+describe('retentionKeepLast', { concurrency: true }, () => {
+    const c = useQueen();
+    const configure = (queue, options, rest) => c.queen.post('/api/v1/configure', { queue, options, ...rest });
+    const stored = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options.retentionKeepLast;
+    const leaves = (queue, count) => until(async () => await segmentCount(c.instance, queue) === count, `${count} segments are left`);
+
+    it('lets a new group read and ack the latest message of each partition, however old', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, KEEP_ONE);
+        for (const customer of ['ann', 'bob']) {
+            for (const version of [1, 2]) await c.queen.push(queue, [`${customer}${version}`], customer);
+        }
+        await ageMessages(c.instance, queue, '400 days');
+        await purgeHashes(c.instance, queue);
+        await leaves(queue, 2);
+
+        const group = { consumerGroup: 'rebuild', subscriptionMode: 'all' };
+        for (const customer of ['ann', 'bob']) {
+            for (const status of ['failed', 'completed']) { // only the hash can resolve a nack
+                const batch = new Batch(c.queen, (await c.queen.popPartition(queue, customer, group)).json);
+                assert.deepEqual(batch.messages.map((message) => message.transactionId), [`${customer}2`]);
+                assert.equal((await batch.ack([[`${customer}2`, status]]))[0].success, true);
+            }
+        }
+        await c.queen.nothing(queue, group);
+
+        await c.queen.push(queue, ['ann3'], 'ann');
+        await leaves(queue, 2);
+        await c.queen.configure(queue, { retentionKeepLast: null });
+        await leaves(queue, 1);
+        await c.queen.take(queue, ['ann3'], { consumerGroup: 'late', subscriptionMode: 'all' });
+    });
+
+    it('warns when it has no effect or is lowered, and outlasts a replace', async () => {
+        const queue = unique();
+        const warning = async (options, rest) => (await configure(queue, options, rest)).headers['queen-warning'];
+        assert.match(await warning({ retentionKeepLast: 1 }), /retentionKeepLast has no effect until retentionSeconds/);
+        assert.equal(await warning({ ...KEEP_ONE, retentionKeepLast: 5 }), undefined);
+        assert.match(await warning({ retentionKeepLast: 2 }), /retentionKeepLast was lowered from 5 to 2/);
+        await configure(queue, { maxWaitTimeSeconds: DAY }, { mode: 'replace' });
+        assert.equal(await stored(queue), 2);
+        assert.match(await warning({ retentionKeepLast: null }), /retentionKeepLast 2 is no longer in effect/);
+        assert.equal(await stored(queue), undefined);
+    });
+
+    it('keeps its value when a program sends one of its own, as releases have allowed', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, KEEP_ONE);
+        for (const [i, retentionKeepLast] of [-1, 'all', true, { days: 3 }].entries()) {
+            const { json, headers } = await configure(queue, { retentionKeepLast, sqs: 1, leaseTime: 10 + i });
+            assert.deepEqual([json.options.retentionKeepLast, json.options.leaseTime], [1, 10 + i]);
+            assert.match(headers['queen-warning'], /option retentionKeepLast was ignored: retentionKeepLast must be/);
+            assert.match(headers['queen-warning'], /option sqs was ignored/);
+        }
+    });
+
+    it('is set by queenctl, exported, and removed by a file that omits it', async () => {
+        const queue = unique();
+        await finish(c, ['configure', queue, `maxWaitTimeSeconds=${DAY}`, 'retentionKeepLast=3']);
+        const file = JSON.parse((await finish(c, ['export', queue])).out);
+        assert.equal(file.queues[queue].options.retentionKeepLast, 3);
+        delete file.queues[queue].options.retentionKeepLast;
+        const { err } = await finish(c, ['apply', '-'], { input: JSON.stringify(file), warns: true });
+        assert.match(err, /retentionKeepLast 3 is no longer in effect/);
+        assert.equal(await stored(queue), undefined);
+    });
+});
