@@ -6403,7 +6403,7 @@ components:
         retentionSeconds: {type: integer, format: int32}
         completedRetentionSeconds: {type: integer, format: int32}
         maxWaitTimeSeconds: {type: integer, format: int32}
-        retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647} # configure ignores an invalid value with a warning.
+        retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647} # configure ignores an invalid value with a warning, unless the call also changes retention.
         dedupWindowSeconds: {type: integer, format: int32}
         delayedProcessing: {type: integer, format: int32}
         windowBuffer: {type: integer, format: int32}

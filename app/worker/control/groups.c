@@ -30,8 +30,10 @@ PG_STATEMENT(subscription_statement, "group_subscription",
 enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_IS_PLACED };
 
 /* The target is an offset, or with NO_OFFSET a time, or with an empty time the end. An empty
- * partition is every partition. */
-#define SEEK_OFFSET_SQL " from queen.group_seek_offset_v1($2, $3, nullif($6, -1)) as next_offset"
+ * partition is every partition. The offset also counts in a partition that appears meanwhile. */
+#define SEEK_OFFSET_SQL                                                                            \
+    " from coalesce(queen.group_seek_offset_v1($2, $3, nullif($6, -1)), nullif($6, -1))"           \
+    " as next_offset"
 enum { NO_OFFSET = -1 };
 
 PG_STATEMENT(seek_statement, "group_seek",

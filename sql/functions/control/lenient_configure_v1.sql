@@ -4,7 +4,8 @@
 -- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the
 --             name of an option that a later release has added.
 --             An invalid value of such an option is left out with a warning. A lack of access stays
---             an error. Each repeat leaves out one more option.
+--             an error, and so does an invalid retentionKeepLast beside a change of retention, which
+--             could delete what it was meant to spare. Each repeat leaves out one more option.
 -- Tables, Locks: those of configure_v2
 create or replace function queen.lenient_configure_v1(
     p_queue text,
@@ -19,6 +20,8 @@ language plpgsql
 as $$
 declare
     c_added constant text[] := '{sqs,retentionKeepLast}';
+    c_retention constant text[] :=
+        '{retentionEnabled,retentionSeconds,completedRetentionSeconds,maxWaitTimeSeconds}';
     v_constraint text;
     v_option text;
     v_rest jsonb;
@@ -39,6 +42,9 @@ exception when invalid_parameter_value then
     select *
     into answer, warnings, changed, weakened
     from queen.lenient_configure_v1(p_queue, v_rest, p_admin);
+    if v_option = 'retentionKeepLast' and changed && c_retention then
+        raise;
+    end if;
     warnings := warnings || to_jsonb(format('option %s was ignored: %s', v_option, sqlerrm));
 end
 $$;

@@ -65,6 +65,16 @@ describe('retentionKeepLast', { concurrency: true }, () => {
         }
     });
 
+    it('refuses an invalid value beside a period, which would delete what it was meant to spare', async () => {
+        const [existing, missing] = [unique(), unique()];
+        await c.queen.push(existing, ['a']);
+        for (const queue of [existing, missing]) {
+            const answer = await c.queen.post('/api/v1/configure', { queue, options: { maxWaitTimeSeconds: DAY, retentionKeepLast: 'one' } });
+            assert.deepEqual([answer.status, /retentionKeepLast must be/.test(answer.json.error)], [400, true], answer.text);
+        }
+        assert.equal((await configure(existing, {})).json.options.maxWaitTimeSeconds, 0);
+    });
+
     it('is set by queenctl, exported, and removed by a file that omits it', async () => {
         const queue = unique();
         await finish(c, ['configure', queue, `maxWaitTimeSeconds=${DAY}`, 'retentionKeepLast=3']);
