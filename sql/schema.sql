@@ -857,6 +857,7 @@ create table queen.cancelled_timers (
 );
 create index cancelled_timers_expiry on cancelled_timers (kept_until);
 create index cancelled_timers_hash on cancelled_timers (hash);
+create index cancelled_timers_partition on cancelled_timers (hashtextextended(queue_id::text || partition, 0::bigint));
 
 -- A delayed push that was delivered, so that a repeat is a duplicate. Rows of a deleted queue are out of reach, and expire.
 create table queen.push_receipts (
@@ -866,6 +867,7 @@ create table queen.push_receipts (
     delivered_at timestamptz not null,
     kept_until timestamptz not null,
     undelayed_hash bytea,   -- the id's hash, if push_unique was given no time
+    partition_hash bigint,  -- by which an erase finds the row (partition_hash_v1); NULL = 1.0.0 or an earlier release wrote it
     primary key (queue_id, digest)
 );
 create index push_receipts_expiry on push_receipts (kept_until);
@@ -905,6 +907,7 @@ create table queen.schedules (
 );
 create index schedules_awaiting_key on schedules (next_at) where awaits_key;
 create index schedules_next on schedules (queue, next_at) where isfinite(next_at);
+create index schedules_partition on schedules (hashtextextended(queue || partition, 0::bigint));
 create index schedules_skipping on schedules (last_tick_at) where skipped_at > last_tick_at and not paused;
 create index schedules_visible on schedules (visible_at);
 create index schedules_written on schedules (written_by, visible_at) where written_by is not null;
@@ -984,6 +987,7 @@ create table queen.sqs_keys (
     expires_at timestamptz not null,
     created_at timestamptz,  -- this and the next give the SequenceNumber; they are set before the commit
     "offset" bigint,
+    partition_hash bigint,   -- as in push_receipts
     primary key (queue_id, digest)
 );
 create index sqs_keys_expiry on sqs_keys (expires_at);
@@ -1097,6 +1101,7 @@ create index ephemeral_leases_due on ephemeral_leases (queue_id, consumer_group,
 -- A deleted queue whose partitions the keeper has yet to delete.
 create table queen.log_deleted_queues (
     queue_id uuid not null,
+    name text,  -- stored name; NULL = 1.0.0 or an earlier release deleted it
     primary key (queue_id)
 );
 
@@ -1106,6 +1111,18 @@ create table queen.log_deleted_partitions (
     deleted_at timestamptz not null default clock_timestamp(),
     primary key (partition_id)
 );
+
+-- A deleted partition that had traces, or that was erased (functions/erase/README.md). The row goes with the traces of its age.
+create table queen.dropped_partitions (
+    id uuid not null,
+    tenant uuid not null,
+    digest bytea,             -- of its queue and name (dropped_partition_digest_v1); NULL = an erase has finished
+    erased boolean not null,  -- it takes no more traces
+    dropped_at timestamptz not null default clock_timestamp(),
+    primary key (id)
+);
+create index dropped_partitions_digest on dropped_partitions (digest) where digest is not null;
+create index dropped_partitions_time on dropped_partitions (dropped_at);
 
 -- Who deleted a large queue. The row stays until the keeper has written the audit line.
 create table queen.queue_deletions (

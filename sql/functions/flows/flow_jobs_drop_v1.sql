@@ -19,8 +19,9 @@ begin
                   f.undelayed,
                   queen.push_digest_v1('Default', coalesce(f.job_id, f.timer_key)) as digest
     )
-    insert into queen.push_receipts (queue_id, digest, message_id, delivered_at, kept_until)
-    select q.id, d.digest, d.message_id, d.due_at, w.ends_at
+    insert into queen.push_receipts (
+        queue_id, digest, message_id, delivered_at, kept_until, partition_hash)
+    select q.id, d.digest, d.message_id, d.due_at, w.ends_at, queen.partition_hash_v1('Default')
     from (
         select distinct on (x.queue, x.digest) x.*
         from dropped x
@@ -42,6 +43,7 @@ begin
     set message_id = excluded.message_id,
         delivered_at = excluded.delivered_at,
         kept_until = excluded.kept_until,
-        undelayed_hash = null;
+        undelayed_hash = null,
+        partition_hash = excluded.partition_hash;
 end
 $$;

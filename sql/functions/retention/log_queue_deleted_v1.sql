@@ -6,7 +6,7 @@ returns trigger
 language plpgsql
 as $$
 begin
-    insert into queen.log_deleted_queues values (old.id);
+    insert into queen.log_deleted_queues (queue_id, name) values (old.id, old.name);
     return null;
 end
 $$;

@@ -120,7 +120,9 @@ begin
     -- 6. Record each message's time and offset with its key, for the answer to a duplicate.
     return query
     update queen.sqs_keys dedup_key
-    set created_at = v_times[message.segment], "offset" = v_bases[message.segment] + message.step
+    set created_at = v_times[message.segment],
+        "offset" = v_bases[message.segment] + message.step,
+        partition_hash = queen.partition_hash_v1(p_partitions[message.segment])
     from unnest(v_queue_ids, p_keys, v_segments, v_steps)
         with ordinality as message (queue_id, digest, segment, step, ord)
     cross join lateral (

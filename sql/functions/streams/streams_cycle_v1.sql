@@ -14,8 +14,8 @@
 -- Algorithm:  failures are raised and caught here, which takes back what was done before them.
 -- Tables:     those of log_push_multi_v1, streams_ack_v1 and streams_state_apply_v1;
 --             queen.stream_queries (read), queen.stream_cycles (insert, update)
--- Locks, in order: those of log_push_multi_v1, the log_consumers row FOR UPDATE (also without an ack, if it
---             exists: the partition is not deleted meanwhile), the query's row KEY SHARE, the
+-- Locks, in order: those of log_push_multi_v1, the source's log_catalog row KEY SHARE (the partition is not
+--             deleted meanwhile), the log_consumers row FOR UPDATE (also without an ack, if it exists), the query's row KEY SHARE, the
 --             queen.stream_cycles row, state rows.
 create or replace function queen.streams_cycle_v1(p_request_id uuid, p_retry boolean, p_query_id uuid,
                                                   p_partition_id uuid, p_group text, p_types text[],
@@ -107,6 +107,10 @@ begin
             end if;
         end if;
 
+        perform from queen.log_catalog where log_catalog.id = p_partition_id for key share;
+        if not found then
+            raise exception 'partition not found' using errcode = 'QS002';
+        end if;
         if p_ok is null then
             perform from queen.log_cursors_lock_v1(array[p_partition_id], array[p_group]);
         else

@@ -50,6 +50,7 @@ declare
     v_hashes bytea[];
     v_blobs bytea[];
     v_receipt_queues text[];
+    v_receipt_partitions text[];
     v_digests bytea[];
     v_message_ids uuid[];
     v_undelayed bytea[];
@@ -88,14 +89,14 @@ begin
         )
         select s.*, r.*
         into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_flows,
-             v_receipt_queues, v_digests, v_message_ids, v_undelayed, v_reopening
+             v_receipt_queues, v_receipt_partitions, v_digests, v_message_ids, v_undelayed, v_reopening
         from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob),
                      jsonb_object_agg(array[g.queue, g.partition]::text, array(
                          select case when k.in_flow then k.message_id end from taken k
                          where k.queue = g.queue and k.partition = g.partition and not k.reopens
                          order by k.deliver_at, k.updated_at, k.message_id, k.timer_key)) filter (where g.has_flows)
               from segments g) as s,
-             (select array_agg(queue), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash),
+             (select array_agg(queue), array_agg(partition), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash),
                      array_agg(timer) filter (where reopens)
               from taken where digest is not null) as r;
         v_next := (queen.timers_next_v1(null, v_first, v_until)).visible_at;
@@ -123,7 +124,7 @@ begin
         v_flows_at := least(v_flows_at, v_now + queen.flows_interval_v1());
     end if;
     if v_digests is not null then
-        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed);
+        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed, v_receipt_partitions);
     end if;
     if v_next <= v_now then
         v_prompt := v_next;

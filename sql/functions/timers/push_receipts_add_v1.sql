@@ -2,7 +2,7 @@
 -- duplicate.
 --
 -- Parameters: p_queues, p_digests (from push_digest_v1), p_message_ids,
---                 p_undelayed_hashes  aligned; the queues exist
+--                 p_undelayed_hashes, p_partitions  aligned; the queues exist
 -- Algorithm:  a receipt is kept for at least 10 minutes, so that a worker's retry finds its own
 --             message without a dedup window.
 -- Tables:     queues (read), push_receipts (insert, update)
@@ -12,18 +12,20 @@ create or replace function queen.push_receipts_add_v1(
     p_queues text[],
     p_digests bytea[],
     p_message_ids uuid[],
-    p_undelayed_hashes bytea[] default null
+    p_undelayed_hashes bytea[] default null,
+    p_partitions text[] default null
 )
 returns void
 language plpgsql
 as $$
 begin
     insert into queen.push_receipts (
-        queue_id, digest, message_id, undelayed_hash, delivered_at, kept_until)
-    select distinct on (q.id, u.digest) q.id, u.digest, u.message_id, u.hash, clock_timestamp(),
+        queue_id, digest, message_id, undelayed_hash, partition_hash, delivered_at, kept_until)
+    select distinct on (q.id, u.digest) q.id, u.digest, u.message_id, u.hash,
+                    queen.partition_hash_v1(u.partition), clock_timestamp(),
                     clock_timestamp() + make_interval(secs => greatest(q.dedup_window_seconds, 600))
-    from unnest(p_queues, p_digests, p_message_ids, p_undelayed_hashes) as u (
-        queue, digest, message_id, hash)
+    from unnest(p_queues, p_digests, p_message_ids, p_undelayed_hashes, p_partitions) as u (
+        queue, digest, message_id, hash, partition)
     cross join lateral (
         select *
         from queen.queues x
@@ -35,6 +37,7 @@ begin
     set message_id = excluded.message_id,
         delivered_at = excluded.delivered_at,
         kept_until = excluded.kept_until,
-        undelayed_hash = excluded.undelayed_hash;
+        undelayed_hash = excluded.undelayed_hash,
+        partition_hash = excluded.partition_hash;
 end
 $$;

@@ -1,0 +1,58 @@
+-- erase_drop_v1: deletes the partitions of a name with their cursors, and records them as erased.
+--
+-- Returns:    the messages that they still stored; NULL = a lock was not free, and nothing changed
+-- Algorithm:  its waits end before PostgreSQL looks for a deadlock. A transaction with positions
+--             holds a row of the catalog while it waits for a partition, and must not be the one
+--             that fails.
+-- Tables:     log_deleted_partitions (insert), job_attempts (delete), those of the functions called
+-- Locks, in order: that of log_sweep_turn_await_v1, the queues row KEY SHARE, log_partitions FOR NO
+--             KEY UPDATE ascending by id, those of log_partitions_drop_v1, jobs_delete_v1 and
+--             log_settle_v1, waiting at most 0.2 s for each
+create or replace function queen.erase_drop_v1(p_queue_id uuid, p_partition text)
+returns bigint
+language plpgsql
+set lock_timeout = '200ms'
+as $$
+declare
+    v_ids uuid[] := array(select queen.partitions_named_v1(p_queue_id, p_partition));
+    v_group_ids bigint[];
+    v_rows queen.log_catalog[];
+    v_messages bigint;
+begin
+    if v_ids = '{}' then
+        return 0;
+    end if;
+
+    -- 1. Lock the partitions, and count what was pushed since the clear.
+    perform queen.log_sweep_turn_await_v1();
+    perform from queen.queues where queues.id = p_queue_id for key share;
+    if not found then
+        return 0;
+    end if;
+    v_ids := queen.log_partitions_lock_v1(v_ids, p_wait => true);
+    select coalesce(sum(partition.last_offset + 1 - partition.log_start), 0)
+    into v_messages
+    from unnest(v_ids) as locked (id), queen.log_partition_v1(locked.id) as partition;
+
+    -- 2. Delete them as the cleanup does. If no step follows, the keeper deletes their messages.
+    v_rows := queen.log_partitions_drop_v1(v_ids);
+    perform queen.log_totals_add_v1(v_rows, p_after => null, p_activity => null);
+    perform queen.dropped_partitions_add_v1(v_rows, p_erased => true);
+    insert into queen.log_deleted_partitions (partition_id) select unnest(v_ids);
+
+    -- 3. Delete the rows that groups have added since the clear. History names no partition, so it
+    --    would pass to the jobs that get these offsets next.
+    v_group_ids := array(
+        select log_groups.id from queen.log_groups where log_groups.queue_id = p_queue_id
+    );
+    perform queen.jobs_delete_v1(reader.id, dropped.id)
+    from unnest(0::bigint || v_group_ids) as reader (id), unnest(v_ids) as dropped (id);
+    if exists (select from unnest(v_ids) as id where queen.job_partition_is_v1(id)) then
+        delete from queen.job_attempts where job_attempts.group_id = any (v_group_ids);
+    end if;
+    perform queen.log_settle_v1(v_ids);
+    return v_messages;
+exception when lock_not_available then
+    return null;
+end
+$$;
