@@ -1755,6 +1755,59 @@ paths:
                   redelivered: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/queues/{queue}/erase:
+    post:
+      operationId: erasePartition
+      summary: Erase all that is stored of a partition
+      description: |
+        - The erase commits in steps, and goes on if the client leaves. After a 503, a part may be erased: send it again.
+        - A partition or queue that does not exist gets 200, because timers can precede it and traces can outlast it. A missing queue also gets a warning.
+        - Its leases end, and acks, stream cycles and traces that name its `partitionId` are refused. A later push creates it again, with another id and from offset 0.
+        - The call first waits until this host's spool has no message of the partition.
+        - `Default` includes a queue's jobs. recipes/erasing.md lists what stays.
+      tags: [Queues]
+      x-access: admin
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [partition]
+              properties:
+                partition: {$ref: '#/components/schemas/Name'}
+                dryRun: {type: boolean, default: false, description: Only count.}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, dryRun, queue, partition, counts]
+                properties:
+                  success: {type: boolean}
+                  dryRun: {type: boolean}
+                  queue: {type: string}
+                  partition: {type: string}
+                  counts:
+                    type: object
+                    required: [messages, retries, deadLetters, timers, schedules, outbox, traces, cursors, streamState, jobHistory, dedupRecords]
+                    properties:
+                      messages: {type: integer, description: Consumed ones included.}
+                      retries: {type: integer, description: 'Open retries, replays and running jobs, once for each group.'}
+                      deadLetters: {type: integer}
+                      timers: {type: integer, description: 'Timers and delayed pushes, also cancelled and held jobs.'}
+                      schedules: {type: integer}
+                      outbox: {type: integer, description: Messages of the SQL outbox that have not reached the log.}
+                      traces: {type: integer}
+                      cursors: {type: integer}
+                      streamState: {type: integer, description: Keys of stream queries.}
+                      jobHistory: {type: integer, description: Attempts with their results.}
+                      dedupRecords: {type: integer, description: 'The hashes of a pushed batch count as one, as does a receipt or a key.'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/partitions:
     get:
       operationId: listPartitions

@@ -234,6 +234,11 @@ static const struct command commands[] = {
      "Options, groups, dead letters, timers and schedules stay. A protected queue needs "
      "--override.",
      remote_command},
+    {TASK_QUEUES, "erase", "QUEUE --partition NAME [--dry-run] [--yes] [--override]",
+     "Erase all that Queen holds of one partition.\n"
+     "That includes its dead letters, timers, schedules and traces. A protected queue needs "
+     "--override.",
+     remote_command},
     {TASK_QUEUES, "delete", "QUEUE [--dry-run] [--yes] [--override]",
      "Delete a queue with everything in it.\n"
      "That includes its groups, dead letters, timers and schedules. A protected queue needs "

@@ -12,6 +12,7 @@
 #include "worker/ack/ack_route.h"
 #include "worker/ack/renew_route.h"
 #include "worker/admission/admission.h"
+#include "worker/control/erase.h"
 #include "worker/control/group_pause.h"
 #include "worker/control/groups.h"
 #include "worker/control/lease_end.h"
@@ -130,6 +131,9 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/queues/:/clear", ACCESS_ADMIN, WORK_BULK, queue_handle_clear,
      .reach = BY_QUEUE,
      .deletion = {.filters = FILTERS("partition", "counts"), .path_fields = {"queue"}},
+     .labels = {.queue_part = 1}},
+    {"POST", "api/v1/queues/:/erase", ACCESS_ADMIN, WORK_BULK, erase_handle, .reach = BY_QUEUE,
+     .flags = ROUTE_QUEUE_FIRST, .change = {TARGET_MESSAGES, .has_dry_run = true},
      .labels = {.queue_part = 1}},
     {"GET", "api/v1/resources/overview", ACCESS_READ, WORK_REPORT, resources_handle_overview,
      .reach = BY_QUEUE},

@@ -1,4 +1,4 @@
-/* queenctl delete and clear: each says what would be lost, and asks. */
+/* queenctl delete, clear and erase: each says what would be lost, and asks. */
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
@@ -41,9 +41,9 @@ static const char *removal_note_held(struct client *client, long long held)
     return answer_format(&client->arena, ",\"held\":%lld", held);
 }
 
-/* Sends the DELETE for the current path, unless this is a dry run. */
-static bool removal_send(struct client *client, const struct options *options,
-                         struct json_value queue)
+/* Checks the queue's protection, and asks unless this is a dry run. */
+static bool removal_confirm(struct client *client, const struct options *options,
+                            struct json_value queue)
 {
     client->exit_code = CTL_FAILED;
     if (answer_is_true(queue, "options.protected") && options->value[OPT_OVERRIDE] == NULL) {
@@ -52,8 +52,15 @@ static bool removal_send(struct client *client, const struct options *options,
                 "%s is protected and was not changed; an admin can add --override", options->queue);
         terminal_note("%s is protected, so this needs --override.", options->queue);
     }
-    return options->value[OPT_DRY_RUN] != NULL ||
-           (terminal_confirm(options->value[OPT_YES]) && client_call(client, "DELETE", NULL));
+    return options->value[OPT_DRY_RUN] != NULL || terminal_confirm(options->value[OPT_YES]);
+}
+
+/* Sends the DELETE for the current path, unless this is a dry run. */
+static bool removal_send(struct client *client, const struct options *options,
+                         struct json_value queue)
+{
+    return removal_confirm(client, options, queue) &&
+           (options->value[OPT_DRY_RUN] != NULL || client_call(client, "DELETE", NULL));
 }
 
 bool command_delete(struct client *client, const struct options *options)
@@ -142,5 +149,56 @@ bool command_clear(struct client *client, const struct options *options)
         terminal_print("{\"messages\":%lld,\"cleared\":%lld%s}", stored, cleared, held);
     else if (!dry_run)
         terminal_print("Cleared %lld.", cleared);
+    return true;
+}
+
+static bool erase_call(struct client *client, const struct options *options, bool dry_run)
+{
+    struct json_object *body = json_tree_new();
+    json_tree_add_text(body, "partition", options->value[OPT_PARTITION]);
+    json_tree_add_bool(body, "dryRun", dry_run);
+    client_path(client, "queues/:/erase", options->queue);
+    client_allow_repeat(client, dry_run);
+    return client_call(client, "POST", body);
+}
+
+/* The counts of the last answer that are not zero, as "messages 3, traces 1"; NULL if all are. */
+static const char *erase_counts_text(struct client *client)
+{
+    const char *text = NULL;
+    struct json_value kind, count;
+    for (struct json_iter it = json_iterate(answer_get(client->answer, "counts"));
+         json_next_member(&it, &kind, &count);) {
+        if (slice_is(count.raw, "0"))
+            continue;
+        struct slice name = json_prose(kind, &client->arena);
+        text = answer_format(&client->arena, "%s%s%.*s %.*s", text != NULL ? text : "",
+                             text != NULL ? ", " : "", SLICE_ARGS(name), SLICE_ARGS(count.raw));
+    }
+    return text;
+}
+
+bool command_erase(struct client *client, const struct options *options)
+{
+    struct json_value queue;
+    client->expected_warning = "queue does not exist";
+    if (!queue_look_up(client, options->queue, &queue) || !erase_call(client, options, true))
+        return false;
+    const char *counts = erase_counts_text(client);
+    /* Timers can precede their queue, and traces can outlast it. */
+    if (!json_present(queue) && counts == NULL)
+        return client_not_found(client, "queue", options->queue);
+    terminal_note("To erase permanently: %s.", counts != NULL ? counts : "nothing");
+    terminal_note("Backups and copies in other queues stay. A later push creates the partition "
+                  "again.");
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!removal_confirm(client, options, queue) ||
+        (!dry_run && !erase_call(client, options, false)))
+        return false;
+    counts = erase_counts_text(client);
+    if (options->value[OPT_JSON])
+        terminal_print("%.*s", SLICE_ARGS(client->answer.raw));
+    else if (!dry_run)
+        terminal_print("Erased: %s.", counts != NULL ? counts : "nothing");
     return true;
 }

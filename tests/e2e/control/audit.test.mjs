@@ -31,6 +31,8 @@ const audited = {
     'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '2' }],
     'DELETE api/v1/queues/:/clear': (w) => [`${V1}/queues/${QUEUE}/clear?partition=${w.mark}`, undefined,
         { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
+    'POST api/v1/queues/:/erase': (w) => [`${V1}/queues/${QUEUE}/erase`, { partition: w.mark },
+        { message: 'partition.erase', count: '8', queue: QUEUE, partition: w.mark }],
     'DELETE api/v1/dlq': () => [`${V1}/dlq?queue=${QUEUE}&consumerGroup=g&from=${PAST}`, undefined,
         { message: 'dlq.purge', count: '1', queue: QUEUE, group: 'g', from: PAST }],
     'POST api/v1/dlq/replay': () => [`${V1}/dlq/replay`, { queue: QUEUE }, { message: 'dlq.replay', count: '1', queue: QUEUE }],
@@ -197,6 +199,7 @@ describe('the audit log', () => {
         for (const id of [
             await w.done('POST', seek, { toEnd: true, dryRun: true }),
             await w.done('POST', `${V1}/dlq/replay`, { queue: QUEUE, dryRun: true }),
+            await w.done('POST', `${V1}/queues/${QUEUE}/erase`, { partition: w.mark, dryRun: true }),
             await w.done('DELETE', `${V1}/queues/${QUEUE}/clear?partiton=x`),
             await w.done('DELETE', `${V1}/timers/${QUEUE}/absent`),
             await w.done('DELETE', `${V1}/schedules/${QUEUE}/absent`),

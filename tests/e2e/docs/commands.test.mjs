@@ -26,6 +26,7 @@ const PAGES = {
     'docs/queues.md': { sh: 6, text: 6 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
+    'docs/recipes/erasing.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
@@ -186,7 +187,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         streams: async () => assert.equal(await pending('readings', 'streams.usage'), 0),
     };
     /* The lines that a recipe may write to standard error. */
-    const NOTES = { 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
+    const NOTES = { erasing: [/^To erase permanently/, /^Backups and copies/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
     const WITH_OWN_TEST = ['README', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {

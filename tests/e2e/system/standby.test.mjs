@@ -175,6 +175,12 @@ const CALLS = {
         send: (queue) => remove(`consumer-groups/${queue}?deleteMetadata=true`),
         check: (queue) => queen.take(queue, ['a', 'b'], { batch: 2, consumerGroup: queue }),
     },
+    'partition-erase': {
+        statement: /partition_erase/,
+        prepare: deadLetter,
+        send: (queue) => queen.post(`/api/v1/queues/${queue}/erase`, { partition: 'Default' }),
+        check: noDeadLetters,
+    },
     'dead-letter-purge': {
         statement: /dlq_purge/,
         prepare: deadLetter,
