@@ -39,7 +39,7 @@ describe(`queenctl with a broker of ${RELEASE}`, { skip: skipUnlessBuilt(RELEASE
             [['pause', queue], /paused was not set/],
             [['configure', queue, 'maxConcurrency=2'], /maxConcurrency was not set/],
             [['dlq', 'add', ...cursor, '--end-lease'], /too old/],
-            ...[['pause', queue, '-g', 'g'], ['end-lease', ...cursor], ['search', queue, '--text', 'a'], ['schedule', 'list'],
+            ...[['pause', queue, '-g', 'g'], ['end-lease', ...cursor], ['erase', queue, '-p', 'Default', '--yes'], ['search', queue, '--text', 'a'], ['schedule', 'list'],
                 ['schedule', 'set', queue, 'k', '--every', '5', '--payload', '1']].map((words) => [words, /no such route/]),
         ]) {
             const { out, err } = await ctl(args, { code: 1 });
