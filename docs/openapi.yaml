@@ -1764,6 +1764,7 @@ paths:
         - A partition or queue that does not exist gets 200, because timers can precede it and traces can outlast it. A missing queue also gets a warning.
         - Its leases end, and acks, stream cycles and traces that name its `partitionId` are refused. A later push creates it again, with another id and from offset 0.
         - The call first waits until this host's spool has no message of the partition.
+        - Any other field or query parameter gets 400, because it may be a misspelt `dryRun`.
         - `Default` includes a queue's jobs. recipes/erasing.md lists what stays.
       tags: [Queues]
       x-access: admin

@@ -7,7 +7,7 @@
 --             counts   by kind, over all steps so far, as a JSON object
 --             counted  what this step has added to them
 --             queue_exists
--- Raises:     55P03 if the partition stays locked
+-- Raises:     55P03 if the partition stays locked; 22023 for a name that would mislead
 -- Algorithm:  README.md. The state has the stage, the place in it, the counts, and the ids of the
 --             dropped partitions. It only saves work: a call that starts again finds what is left.
 -- Tables:     dropped_partitions (update), those of erase_stages_v1 and the functions called
@@ -48,6 +48,13 @@ declare
 begin
     if p_partition = queen.job_partition_name_v1() then
         raise exception 'partition % is reserved; jobs are in Default', p_partition
+            using errcode = '22023';
+    end if;
+    if p_partition = 'Default'
+        and exists (select from queen.queues where queues.id = c_queue_id and queues.spread > 0)
+    then
+        raise exception 'the queue has the option spread, so the messages for Default are in the '
+            'partitions Default-0, Default-1 and so on; erase those'
             using errcode = '22023';
     end if;
     select *

@@ -232,9 +232,15 @@ describe('erasing a partition', () => {
             [{ partition: '__QUEEN_JOBS__' }, /reserved/],
             [{ partition: 'p', dry_run: true }, /dry_run/],
             [{ partition: 'p', dryRun: 'yes' }, /dryRun/],
-            [{ partition: 'p', before: '2020-01-01' }, /before would narrow/],
-            [{ partition: 'p', consumerGroup: 'g' }, /consumerGroup would narrow/],
+            [{ partition: 'p', before: '2020-01-01' }, /before is unknown/],
+            [{ partition: 'p', consumerGroup: 'g' }, /consumerGroup is unknown/],
         ]) assertError(await send(queue, body), 400, error);
+        for (const typo of [{ dry: true }, { 'dry run': true }, { dryRun: null }])
+            assertError(await send(queue, { partition: 'Default', ...typo }), 400, /dry/);
+        assertError(await c.queen.post(`/api/v1/queues/${queue}/erase?dry=true`, { partition: 'Default' }), 400, /dry is unknown/);
+        const spread = unique();
+        await c.queen.configure(spread, { spread: 4 });
+        assertError(await send(spread, { partition: 'Default' }), 400, /Default-0/);
         assertError(await send(queue, { partition: 'p'.repeat(513) }), 413, /partition.*512/);
         assert.equal((await ok(`/api/v1/queues/${queue}/erase?dryRun=true`, { partition: 'p' })).dryRun, true);
         await c.queen.take(queue, ['a'], G);
