@@ -2277,7 +2277,7 @@ paths:
                     time_lag_seconds: {type: integer}
                     lag_hours: {type: number}
                     oldest_unconsumed_at: {type: string, format: date-time}
-                    last_consumed_at: {type: [string, 'null'], format: date-time}
+                    last_consumed_at: {$ref: '#/components/schemas/LastConsumedAt'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}:
     get:
@@ -2311,7 +2311,7 @@ paths:
                         properties:
                           partition: {type: string}
                           workerId: {type: [string, 'null']}
-                          lastConsumedAt: {type: [string, 'null'], format: date-time}
+                          lastConsumedAt: {$ref: '#/components/schemas/LastConsumedAt'}
                           totalConsumed: {type: integer}
                           offsetLag: {type: integer}
                           timeLagSeconds: {type: number}
@@ -2343,7 +2343,100 @@ paths:
                   skipped: {type: integer}
                   redelivered: {type: integer}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/consumer-groups/{group}/queues/{queue}/lag:
+    get:
+      operationId: getGroupLag
+      summary: Show the lag of a group in one queue over time
+      description: There is a point for each minute in which the keeper has measured the group, oldest first. At most 1,000 groups with lag are measured at once.
+      tags: [Consumer groups]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+        - {name: minutes, in: query, description: Minutes of history., schema: {type: integer, minimum: 1, maximum: 1440, default: 60}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [consumerGroup, queueName, points]
+                properties:
+                  consumerGroup: {type: string}
+                  queueName: {type: string}
+                  points:
+                    type: array
+                    items:
+                      type: object
+                      required: [timestamp, totalLag, maxTimeLag]
+                      properties:
+                        timestamp: {type: string, format: date-time}
+                        totalLag: {type: integer}
+                        maxTimeLag: {type: integer, description: Seconds.}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}:
+    get:
+      operationId: getGroupInQueue
+      summary: Show a group in one queue, with a page of the partitions
+      description: |
+        Partitions without lag follow those with lag, by name. `limit` is 100 by default, and at most 1,000. An unknown group or queue gives 404.
+        A page reads the partitions that have work, and the names of others up to its end. So a search with few matches reads every name.
+      tags: [Consumer groups]
+      x-access: read
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+        - $ref: '#/components/parameters/search'
+        - {name: sort, in: query, description: 'By lag in messages, by lag in time, or by name.', schema: {type: string, enum: [lag, time, name], default: lag}}
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/offset'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [consumerGroup, queueName, timestamp, paused, queuePaused, totalLag, maxTimeLag, partitionsWithLag, lastPopAt, lastAckAt, waitingPolls, partitionCount, partitions, hasMore]
+                properties:
+                  consumerGroup: {type: string}
+                  queueName: {type: string}
+                  timestamp: {type: string, format: date-time}
+                  paused: {type: boolean}
+                  queuePaused: {type: boolean}
+                  totalLag: {type: integer}
+                  maxTimeLag: {type: integer, description: The age in seconds of the oldest pending message.}
+                  partitionsWithLag: {type: integer}
+                  lastPopAt: {type: [string, 'null'], format: date-time, description: 'An empty pop counts too, if it named only this queue.'}
+                  lastAckAt: {type: [string, 'null'], format: date-time, description: The last ack that completed a message or made a dead letter.}
+                  waitingPolls: {type: integer, description: 'On all hosts. Workers report this, pops and acks every five seconds.'}
+                  partitionCount: {type: integer, description: 'All partitions of the queue, whatever the search.'}
+                  expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
+                  lastExpiredAt: {type: string, format: date-time}
+                  partitions:
+                    type: array
+                    items:
+                      type: object
+                      required: [partition, partitionId, jobs, cursor, highWatermark, offsetLag, timeLagSeconds, lastConsumedAt, lease]
+                      properties:
+                        partition: {type: string}
+                        partitionId: {type: string, format: uuid}
+                        jobs: {type: boolean, description: The group leases each message of this partition by itself.}
+                        cursor: {type: [integer, 'null'], description: 'The offset of the next message to ack, or of the next job to hand out. Null, like the lags, where the group has no position.'}
+                        highWatermark: {type: integer, description: The offset that the next push gets.}
+                        offsetLag: {type: [integer, 'null'], description: 'The messages from the cursor on, and the open jobs and retries before it.'}
+                        timeLagSeconds: {type: [integer, 'null']}
+                        lastConsumedAt: {$ref: '#/components/schemas/LastConsumedAt'}
+                        lease:
+                          type: [object, 'null']
+                          description: For several running jobs, their number and the earliest times.
+                          properties:
+                            messages: {type: integer}
+                            acquiredAt: {type: string, format: date-time}
+                            expiresAt: {type: string, format: date-time}
+                  hasMore: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: deleteGroupFromQueue
       summary: Delete a group from one queue
@@ -7099,6 +7192,10 @@ components:
         jobQueueSize: {type: [number, 'null']}
         messagesProcessed: {type: [number, 'null']}
         lastSeen: {type: [string, 'null'], format: date-time}
+    LastConsumedAt:
+      type: [string, 'null']
+      format: date-time
+      description: When an ack last moved the group's cursor. An ack inside a batch counts from that batch's pop. The ack of a job shows within about five seconds.
     ExpiredUnread:
       type: integer
       description: >-

@@ -292,6 +292,7 @@ create table queen.log_consumers (
     passed_over bigint,                              -- due rows have had their share of the new messages up to here
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
+    consumption consumption,                         -- set by whatever changes released_at without consuming
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -313,6 +314,12 @@ create type queen.nack_error as (
     "offset" bigint,  -- of the message; the error no longer applies once the cursor passes it
     at timestamptz,
     error text
+);
+
+-- When an ack last moved a cursor (cursor_consumed_at_v1).
+create type queen.consumption as (
+    total bigint,  -- the time holds while the cursor has this total_consumed
+    at timestamptz
 );
 
 -- What a cursor remembers of a lease that autopilot sized.
@@ -1213,6 +1220,15 @@ create table queen.list_polls (
     primary key (queue_id, consumer_group)
 );
 
+-- A group's last pop and ack, which workers report every five seconds. The roll-up deletes a row with its group.
+create table queen.group_activity (
+    group_id bigint not null,  -- log_groups.id
+    popped_at timestamptz,
+    acked_at timestamptz,
+    job_acked_at timestamptz,  -- in the queue's job partition
+    primary key (group_id)
+);
+
 -- The long polls of one worker in a minute. A worker without any has no row.
 create table queen.parked_minute (
     minute timestamptz not null,
@@ -1220,6 +1236,7 @@ create table queen.parked_minute (
     worker int not null,                        -- its process id
     polls jsonb not null,                       -- by queue id, the most that waited at once
     latest jsonb not null default '{}'::jsonb,  -- by queue id, the last count
+    latest_by_group jsonb,                      -- the same by parked_group_key_v1
     primary key (minute, host, worker)
 );
 
@@ -1317,6 +1334,25 @@ create table queen.backlog_changes (
     primary key (queue_id, minute)
 );
 create index backlog_changes_minute on backlog_changes (minute);
+
+-- The minutes in which the lag of groups was measured. The roll-up deletes rows after a day.
+create table queen.group_lag_minutes (
+    minute timestamptz not null,
+    measured_at timestamptz not null,  -- its last measurement
+    complete boolean not null,         -- that covered every group with lag
+    primary key (minute)
+);
+
+-- Consecutive minutes in which a group had the same lag. The roll-up deletes a row a day after its end, or with its group.
+create table queen.group_lag_periods (
+    group_id bigint not null,     -- log_groups.id
+    since timestamptz not null,   -- its first minute
+    until timestamptz not null,   -- the minute after its last; infinity = it still lasts
+    lag bigint not null,          -- messages
+    oldest timestamptz not null,  -- when the first of them was pushed
+    primary key (group_id, since)
+);
+create index group_lag_periods_until on group_lag_periods (until);
 
 -- What one run of retention deleted from a queue under one rule.
 create table queen.retention_history (

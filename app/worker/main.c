@@ -14,6 +14,7 @@
 #include "worker/access/gate.h"
 #include "worker/ack/ack.h"
 #include "worker/admission/admission.h"
+#include "worker/core/group_activity.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
@@ -242,6 +243,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     w->timers_fifo = -1;
     queue_lists_start(w);
     parked_start(w);
+    group_activity_start(w);
     pop_served_start(w);
     pg_progress_start(w->loop, w->admin_lane);
     admission_start(w, routes_dispatch);

@@ -39,6 +39,7 @@
 #include "worker/schedules/schedules.h"
 #include "worker/sqs/endpoint.h"
 #include "worker/status/dashboard.h"
+#include "worker/status/group_progress.h"
 #include "worker/status/health.h"
 #include "worker/status/host.h"
 #include "worker/status/prometheus.h"
@@ -167,6 +168,10 @@ static const struct route routes[] = {
      .reach = BY_QUEUE},
     {"GET", "api/v1/consumer-groups/:", ACCESS_READ, WORK_REPORT, group_handle_detail,
      .reach = BY_QUEUE},
+    {"GET", "api/v1/consumer-groups/:/queues/:", ACCESS_READ, WORK_REPORT, group_progress_handle,
+     .reach = BY_QUEUE, .labels = {.queue_part = 2}},
+    {"GET", "api/v1/consumer-groups/:/queues/:/lag", ACCESS_READ, WORK_REPORT,
+     group_progress_handle_lag, .reach = BY_QUEUE, .labels = {.queue_part = 2}},
     {"DELETE", "api/v1/consumer-groups/:", ACCESS_ADMIN, WORK_BULK, group_handle_delete,
      .reach = BY_QUEUE,
      .deletion = {.filters = FILTERS("deleteMetadata", "counts"),

@@ -119,6 +119,8 @@ export const byQueue = {
     'GET api/v1/consumer-groups': () => [[`${V1}/consumer-groups`, (r) => r.length === 1]],
     'GET api/v1/consumer-groups/lagging': (w) => [[`${V1}/consumer-groups/lagging?minLagSeconds=0`, w.mark]],
     'GET api/v1/consumer-groups/:': (w) => [[`${V1}/consumer-groups/g`, w.mark]],
+    'GET api/v1/consumer-groups/:/queues/:': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}`, w.mark]],
+    'GET api/v1/consumer-groups/:/queues/:/lag': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}/lag`, (r) => r.queueName === w.queue]],
     'DELETE api/v1/consumer-groups/:': () => [[`${V1}/consumer-groups/g`, (r) => r.deletedPartitions === 1]],
     'DELETE api/v1/consumer-groups/:/queues/:': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}`, (r) => r.deletedPartitions === 1]],
     'POST api/v1/consumer-groups/:/subscription': () => [

@@ -2,6 +2,7 @@
 #include "worker/ack/ack.h"
 
 #include "log/job_id.h"
+#include "worker/core/group_activity.h"
 #include "worker/core/observe.h"
 
 enum {
@@ -114,6 +115,14 @@ static void ack_make_groups(struct ack_call *ack)
     }
 }
 
+static void ack_call_note_activity(const struct ack_call *ack)
+{
+    for (const struct ack_group *g = ack->groups; g != NULL; g = g->next) {
+        if (ack_items_consumed(g->items, g->count))
+            group_activity_note_ack(ack->w, g->queue, &g->partition_id, ack->consumer_group);
+    }
+}
+
 /* Logs the first refused item only: the items of a batch tend to fail for one reason. */
 void ack_call_observe(const struct ack_call *ack)
 {
@@ -127,6 +136,7 @@ void ack_call_observe(const struct ack_call *ack)
     }
     WORKER_COUNT(ack->w, ack_items, ack->count);
     WORKER_COUNT(ack->w, ack_failed, failed);
+    ack_call_note_activity(ack);
 }
 
 static void ack_finish(struct ack_call *ack)

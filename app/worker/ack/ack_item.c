@@ -49,6 +49,17 @@ void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *
     }
 }
 
+bool ack_items_consumed(struct ack_item *const *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct ack_item *item = items[i];
+        bool completed = item->status == ACK_COMPLETED && !item->noop && !item->redelivers;
+        if (item->error == ACK_NO_ERROR && (completed || item->dlq))
+            return true;
+    }
+    return false;
+}
+
 struct slice ack_status_word(enum ack_status status)
 {
     static const char *const words[] = {[ACK_COMPLETED] = "completed",

@@ -68,6 +68,9 @@ void ack_item_set_delay(struct ack_item *item, double seconds);
 void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *arena, bool is_job,
                          struct slice json);
 
+/* Whether one of these decided items has completed its message, or made it a dead letter. */
+bool ack_items_consumed(struct ack_item *const *items, size_t count);
+
 /* As SQL spells it. */
 struct slice ack_status_word(enum ack_status status);
 /* For clients and the log. Empty for ACK_NO_ERROR. */

@@ -20,6 +20,7 @@ struct cipher;
 struct queue_list;
 struct queue_lists;
 struct gate;
+struct group_activity;
 struct push_fusion;
 struct push_limiter;
 struct push_spool;
@@ -67,6 +68,7 @@ struct worker {
     struct fair_queue long_polls; /* long_poll.c */
     struct ack_pipe *ack;
     struct wake_out *wake;
+    struct group_activity *group_activity;
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
     struct cipher *cipher;

@@ -1,5 +1,5 @@
-/* Sends the number of long polls on each queue to PostgreSQL, while there are any, and once more
- * when the last has left. */
+/* Sends the number of long polls of each queue and group to PostgreSQL, while there are any, and
+ * once more when the last has left. */
 #include "worker/status/parked.h"
 
 #include "pg/periodic.h"
@@ -19,24 +19,39 @@ struct parked {
     bool stored_any; /* PostgreSQL may hold such a count */
 };
 
-PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4)", PG_TEXT,
-             PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY);
+PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4, $5, $6)",
+             PG_TEXT, PG_INT4, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BOOL_ARRAY);
 
-/* One element for each queue that a set of polls names: that name, or the size of the set. */
-static void parked_array(const struct table *sets, enum pg_oid element, struct pg_params *params)
+enum column { QUEUE, POLLS, GROUP, BY_LABELS };
+
+/* One element for each queue that a set of polls waits for. */
+static void parked_elements(const struct pop_set *set, enum column column, struct pg_params *params)
+{
+    const struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
+    if (call == NULL || (set->by_labels && set->labelled == NULL))
+        return;
+    const struct pop_entry *named = call->request->entries;
+    const struct pop_entry *queues = set->by_labels ? set->labelled->entries : named;
+    size_t count = set->by_labels ? set->labelled->count : call->request->count;
+    for (size_t i = 0; i < count; i++) {
+        if (column == QUEUE)
+            pg_array_bytes(params, queues[i].queue);
+        else if (column == POLLS)
+            pg_array_int4(params, (int32_t)set->members);
+        else if (column == GROUP)
+            pg_array_bytes(params, named[set->by_labels ? 0 : i].group);
+        else
+            pg_array_bool(params, set->by_labels);
+    }
+}
+
+static void parked_array(const struct table *sets, enum column column, enum pg_oid element,
+                         struct pg_params *params)
 {
     pg_array_begin(params, element);
     for (size_t i = 0; i < sets->bucket_count; i++) {
-        for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next) {
-            const struct pop_set *set = TABLE_OWNER(node, struct pop_set, node);
-            const struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
-            for (size_t k = 0; call != NULL && !set->by_labels && k < call->request->count; k++) {
-                if (element == PG_TEXT)
-                    pg_array_bytes(params, call->request->entries[k].queue);
-                else
-                    pg_array_int4(params, (int32_t)set->members);
-            }
-        }
+        for (struct table_node *node = sets->buckets[i]; node != NULL; node = node->next)
+            parked_elements(TABLE_OWNER(node, struct pop_set, node), column, params);
     }
     pg_array_end(params);
 }
@@ -47,8 +62,10 @@ static void parked_build(struct pg_job *job, struct pg_params *params)
     p->sent_any = p->w->pop->long_polls > 0;
     pg_param_text(params, slice_of(p->host));
     pg_param_int4(params, getpid());
-    parked_array(&p->w->pop->sets, PG_TEXT, params);
-    parked_array(&p->w->pop->sets, PG_INT4, params);
+    parked_array(&p->w->pop->sets, QUEUE, PG_TEXT, params);
+    parked_array(&p->w->pop->sets, POLLS, PG_INT4, params);
+    parked_array(&p->w->pop->sets, GROUP, PG_TEXT, params);
+    parked_array(&p->w->pop->sets, BY_LABELS, PG_BOOL, params);
 }
 
 static uint64_t parked_skip(struct pg_job *job)

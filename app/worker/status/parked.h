@@ -1,4 +1,4 @@
-/* Counts this worker's long polls by queue, for GET /api/v1/analytics/queue-parked-replicas. */
+/* Counts this worker's long polls by queue and group, for the reports that show them. */
 #ifndef WORKER_PARKED_H
 #define WORKER_PARKED_H
 

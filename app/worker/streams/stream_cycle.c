@@ -1,6 +1,7 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
 #include "worker/admission/admission.h"
 #include "worker/access/key_guard.h"
+#include "worker/core/group_activity.h"
 #include "worker/streams/streams.h"
 
 #include "base/logger.h"
@@ -307,6 +308,9 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
     stream_sinks_write(&c->sinks, &body);
     BUF_PUT_LITERAL(&body, ",\"ack_result\":");
     cycle_write_ack(c, r, row, &body);
+    if (c->acks && c->ok && pg_get_int4(r, row, CYCLE_ACK_COUNT) > 0)
+        group_activity_note_ack(c->w, table_hash(queue, (struct slice){0}), &c->partition_uuid,
+                                c->group);
     if (pg_get_bool(r, row, CYCLE_RELEASED))
         cycle_released(c, queue);
     buf_putc(&body, '}');

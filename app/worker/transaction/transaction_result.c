@@ -2,9 +2,11 @@
 #include "worker/transaction/transaction.h"
 
 #include "fcgi/request_input.h"
+#include "log/job_id.h"
 #include "wire/hex.h"
 #include "wire/json_write.h"
 #include "worker/ack/ack_tokens.h"
+#include "worker/core/group_activity.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/flow_params.h"
 #include "worker/push/push_delay.h"
@@ -88,8 +90,13 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);
+        uint64_t queue_hash = table_hash(name, (struct slice){0});
+        if (ack_items_consumed(c->acks, c->count)) {
+            struct uuid partition = job_id_partition(&c->partition_id);
+            group_activity_note_ack(w, queue_hash, &partition, c->group);
+        }
         if (released.type == JSON_TRUE)
-            wake_released(w, table_hash(name, (struct slice){0}), c->group, &c->partition_id,
+            wake_released(w, queue_hash, c->group, &c->partition_id,
                           !c->all_completed || !t->names_leases);
     }
     WORKER_COUNT(w, ack_items, t->ack_count);

@@ -42,6 +42,11 @@ begin
             when p_signal in ('failed', 'retry') then p_pause > interval '0'
             else c.released_pauses
         end,
+        consumption = case
+            when p_new <= p_row.committed then queen.cursor_consumption_v1(p_row, p_now)
+            when p_pause > interval '0'
+                then row(p_row.total_consumed + p_new - p_row.committed, p_now)::queen.consumption
+        end,
         failed_offset = p_row.failed_offset,
         last_error = queen.nack_error_v1(p_row.last_error, p_new),
         shelved = queen.log_unshelve_v1(row(c.*))

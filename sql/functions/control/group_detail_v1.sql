@@ -4,8 +4,8 @@
 --             p_limit, p_offset  cursors, counted over all queues in order of (queue, partition)
 -- Returns:    the answer of GET /api/v1/consumer-groups/:group (contract 2, section 2), as text; {} when
 --             the group has no cursor. The first page has every queue in which the group is paused.
--- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1
---             and group_losses_json_v1 (read)
+-- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1,
+--             group_consumed_at_v1 and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
 returns text
@@ -44,7 +44,8 @@ as $$
           from page p
           cross join lateral queen.cursor_lag_v1(p.id, p_group) as c
           cross join lateral json_build_object(
-                     'partition', c.partition, 'workerId', (c.cursor).worker_id, 'lastConsumedAt', null,
+                     'partition', c.partition, 'workerId', (c.cursor).worker_id,
+                     'lastConsumedAt', queen.time_text_v1(queen.group_consumed_at_v1(c.group_id, c.cursor))::json,
                      'totalConsumed', c.consumed, 'offsetLag', c.lag,
                      'timeLagSeconds', queen.seconds_since_v1(c.oldest),
                      'leaseActive', c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry

@@ -155,6 +155,7 @@ begin
             last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(consumer.*), seek.target)),
             last_error = null,
+            consumption = queen.cursor_consumption_v1(row(consumer.*), v_now),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         from unnest(v_ids) as sought (id),
              queen.log_partition_v1(sought.id) as stored,

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_min_seconds, p_limit, p_offset
 -- Returns:    the answer of GET /api/v1/consumer-groups/lagging (contract 2, section 2), as text
--- Tables:     queues, those of log_active_v1 and cursor_lag_v1 (read)
+-- Tables:     queues, those of log_active_v1, cursor_lag_v1 and group_consumed_at_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_lagging_v1(p_min_seconds int, p_limit int, p_offset int)
 returns text
@@ -13,7 +13,8 @@ as $$
                'consumer_group', t.consumer_group, 'queue_name', t.queue, 'partition_name', t.partition,
                'partition_id', t.partition_id, 'worker_id', (t.cursor).worker_id, 'offset_lag', t.lag,
                'time_lag_seconds', t.age, 'lag_hours', round(t.age / 3600.0, 2),
-               'oldest_unconsumed_at', queen.time_text_v1(t.oldest)::json, 'last_consumed_at', null)
+               'oldest_unconsumed_at', queen.time_text_v1(t.oldest)::json,
+               'last_consumed_at', queen.time_text_v1(queen.group_consumed_at_v1(t.group_id, t.cursor))::json)
                order by t.oldest, t.partition_id, t.consumer_group), '[]')::text
     from (select c.*, queen.name_plain_v1(q.name) as queue, queen.seconds_since_v1(c.oldest) as age
           from queen.queues q, queen.log_active_v1(q.id) as a, queen.cursor_lag_v1(a.id) as c

@@ -2,7 +2,7 @@
 -- each running job.
 --
 -- Returns:    job_id  the partitionId of a job; NULL for an ordered partition
--- Tables:     those of log_active_v1, log_cursors_v1 and jobs_in_state_v1 (read)
+-- Tables:     those of log_active_v1, log_cursors_v1 and cursor_leases_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_leases_v1(p_queue_id uuid)
 returns table (
@@ -20,16 +20,5 @@ as $$
     cross join lateral queen.log_partition_v1(a.id) as p
     cross join lateral queen.log_cursors_v1(row(p.*)) as c
     cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as w
-    cross join lateral (
-        select queen.delivery_size_v1(c.cursor, w.head),
-               (c.cursor).lease_acquired_at, (c.cursor).lease_expires_at, null::uuid
-        where queen.lease_is_live_v1(c.cursor, statement_timestamp())
-          and (c.cursor).batch_end >= w.head
-        union all
-        select 1, j.leased_at, j.due_at,
-               nullif(queen.message_partition_id_v1(p.id, j."offset"), p.id)
-        from queen.jobs_in_state_v1(c.group_id, p.id, (c.cursor).jobs_floor, 'running') as j
-        where (c.cursor).jobs_floor is not null
-        offset 0
-    ) as l;
+    cross join lateral queen.cursor_leases_v1(p.id, c.group_id, c.cursor, w.head) as l;
 $$;

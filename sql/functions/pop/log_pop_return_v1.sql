@@ -23,6 +23,7 @@ as $$
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
             = (select * from queen.cursor_unleased_v1(clock_timestamp())),
+            consumption = queen.cursor_consumption_v1(row(c.*), clock_timestamp()),
             last_change = nextval('queen.log_cursor_changes'),
             attempt_offset = case when c.attempt_count > 1 then c.attempt_offset end,
             attempt_count = greatest(c.attempt_count - 1, 0),

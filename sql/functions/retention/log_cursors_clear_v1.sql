@@ -18,6 +18,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, expiries)
             = (select * from queen.cursor_reset_v1(v_now, t.upto)),
+        consumption = queen.cursor_consumption_v1(row(c.*), v_now),
         last_change = nextval('queen.log_cursor_changes'),
         (skips) = (select * from queen.cursor_skips_v1(row(c.*), t.upto)),
         last_error = null,

@@ -60,6 +60,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, expiries)
             = (select * from queen.cursor_reset_v1(now(), c.batch_end)),
+        consumption = queen.cursor_consumption_v1(row(c.*), now()),
         last_change = nextval('queen.log_cursor_changes'),
         shelved = queen.log_unshelve_v1(row(c.*))
     from queen.log_cursor_row_v1(p_partition_id, '__QUEUE_MODE__') as r

@@ -3,12 +3,19 @@
 -- Parameters: p_worker  its process id
 --             p_queues, p_polls  aligned; a queue may occur several times. Empty once the last poll
 --                 has left.
+--             p_groups, p_by_labels  aligned with them; NULL from a host of 1.0.0. Polls by
+--                 namespace or task count for their group, and not for the queue.
 -- Algorithm:  a minute keeps the latest count, and each queue's highest. The row is written only
 --             when the count changes, and the commit waits for neither the disk nor a standby.
 -- Tables:     parked_minute (insert, update), queues (read)
 -- Locks:      the parked_minute row
 create or replace function queen.parked_add_v1(
-    p_host text, p_worker int, p_queues text[], p_polls int[]
+    p_host text,
+    p_worker int,
+    p_queues text[],
+    p_polls int[],
+    p_groups text[] default null,
+    p_by_labels boolean[] default null
 )
 returns void
 language plpgsql
@@ -22,24 +29,48 @@ begin
     into v_known
     from queen.parked_minute m
     where (m.minute, m.host, m.worker) = (c_minute, p_host, p_worker);
-    insert into queen.parked_minute as m (minute, host, worker, polls, latest)
-    select c_minute, p_host, p_worker, n.risen, n.latest
+    with waiting as materialized (
+        select queue.id as queue_id, entry.consumer_group, entry.polls, entry.by_labels
+        from unnest(p_queues, p_polls, p_groups, p_by_labels)
+            as entry (queue, polls, consumer_group, by_labels)
+        cross join lateral (
+            select queues.id from queen.queues where queues.name = entry.queue limit 1
+        ) as queue
+    ),
+    by_queue as (
+        select waiting.queue_id as id, sum(waiting.polls) as polls
+        from waiting
+        where waiting.by_labels is not true
+        group by waiting.queue_id
+    ),
+    by_group as (
+        select queen.parked_group_key_v1(waiting.queue_id, waiting.consumer_group) as key,
+               sum(waiting.polls) as polls
+        from waiting
+        where waiting.consumer_group is not null
+        group by 1
+    )
+    insert into queen.parked_minute as m (minute, host, worker, polls, latest, latest_by_group)
+    select c_minute, p_host, p_worker, counted.risen, counted.latest, counted.latest_by_group
     from (
         select coalesce(
-                   jsonb_object_agg(q.id, s.polls)
-                       filter (where s.polls > coalesce((v_known.polls -> q.id::text)::int, 0)),
+                   jsonb_object_agg(by_queue.id, by_queue.polls)
+                       filter (
+                           where by_queue.polls
+                               > coalesce((v_known.polls -> by_queue.id::text)::int, 0)),
                    '{}') as risen,
-               coalesce(jsonb_object_agg(q.id, s.polls), '{}') as latest
-        from (
-            select u.queue, sum(u.polls) as polls
-            from unnest(p_queues, p_polls) as u (queue, polls)
-            group by u.queue
-        ) as s
-        cross join lateral (select x.id from queen.queues x where x.name = s.queue limit 1) as q
-    ) as n
-    where n.latest is distinct from v_known.latest
+               coalesce(jsonb_object_agg(by_queue.id, by_queue.polls), '{}') as latest,
+               (
+                   select jsonb_object_agg(by_group.key, by_group.polls) from by_group
+               ) as latest_by_group
+        from by_queue
+    ) as counted
+    where (counted.latest, counted.latest_by_group)
+        is distinct from (v_known.latest, v_known.latest_by_group)
     on conflict (minute, host, worker)
     do update
-    set polls = m.polls || excluded.polls, latest = excluded.latest;
+    set polls = m.polls || excluded.polls,
+        latest = excluded.latest,
+        latest_by_group = excluded.latest_by_group;
 end
 $$;

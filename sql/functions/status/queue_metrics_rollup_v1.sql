@@ -12,8 +12,8 @@
 -- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, queue_unread_v1, jobs_cancelled_between_v1,
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
---             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1
---             and workers_purge_v1
+--             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
+--             group_lag_add_v1, group_history_purge_v1 and workers_purge_v1
 -- Locks:      advisory (try)
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -27,6 +27,8 @@ declare
     c_history constant interval := '70 minutes'; -- overview_activity_v1 lists an hour at most
     v_last timestamptz; -- read under the lock: another host may just have looked
     c_cursors constant numeric := 100000;
+    c_series constant int := 1000;
+    v_backlog jsonb;
     v_percent real;
     v_cursors_percent real;
     v_young timestamptz; -- queues made later are new
@@ -146,8 +148,10 @@ begin
     )
     select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
 
+    v_backlog := queen.metrics_backlog_v1(c_series, c_cursors::int);
+    perform queen.group_lag_add_v1(v_backlog -> 'series', c_series);
     insert into queen.stats (topic, value, measured_at)
-    values ('backlog', queen.metrics_backlog_v1(1000, c_cursors::int), v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
+    values ('backlog', v_backlog, v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
            ('no_consumer', (select coalesce(jsonb_object_agg(n.id, queen.seconds_since_v1(n.ready_at)), '{}')
                             from (select q.id, u.ready_at from queen.queues q, queen.queue_unread_v1(q) as u
                                   where u.ready_at <= clock_timestamp() order by u.ready_at, q.id limit 1000) as n), v_now)
@@ -158,6 +162,7 @@ begin
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
     perform queen.group_losses_purge_v1();
+    perform queen.group_history_purge_v1();
     delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
     delete from queen.queue_sizes s where s.counted_at < v_now - interval '5 minutes' or not exists (select 1 from queen.queues q where q.id = s.queue_id);
 end

@@ -66,6 +66,8 @@ as $$
                              select max(x.group_id)
                              from (select * from queen.group_losses limit p_rows) as x
                          ),
+                         (select max(x.group_id) from queen.group_activity x),
+                         (select max(x.group_id) from queen.group_lag_periods x),
                          (
                              select max(g.id)
                              from (select * from queen.log_catalog limit p_rows) as x,

@@ -77,6 +77,7 @@ begin
         update queen.log_consumers c
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at)
             = (select * from queen.cursor_unleased_v1(clock_timestamp())),
+            consumption = queen.cursor_consumption_v1(row(c.*), clock_timestamp()),
             last_change = nextval('queen.log_cursor_changes'),
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;

@@ -9,6 +9,7 @@
 #include "shm/fifo.h"
 #include "shm/lease_index.h"
 #include "shm/registry.h"
+#include "worker/core/group_activity.h"
 #include "worker/core/observe.h"
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/pop/deliver/pop_served.h"
@@ -182,7 +183,14 @@ static void note_autopilot(const struct unpacking *p, int row, struct pop_result
 static void note_delivered(const struct pop_call *call, const PGresult *r, int first, int last,
                            size_t messages)
 {
+    struct slice group = call->attempt.target.group;
     WORKER_COUNT(call->w, pop_messages, messages);
+    group_activity_note_pop(call->w, pg_get_bytes(r, first, POP_QUEUE), group);
+    if (call->request->auto_ack) {
+        struct uuid id = pg_get_uuid(r, first, POP_PARTITION_ID);
+        struct uuid partition = job_id_partition(&id);
+        group_activity_note_ack(call->w, pop_row_queue(r, first), &partition, group);
+    }
     if (call->caller->receipt == NULL)
         return;
     uint64_t lease_ms = (uint64_t)pg_get_int4(r, first, POP_LEASE_SECONDS) * 1000;

@@ -55,6 +55,7 @@
 #include "shm/maintenance.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
+#include "worker/core/group_activity.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_line.h"
 #include "worker/pop/claim/pop_plan.h"
@@ -165,8 +166,12 @@ static void call_answer(struct pop_call *call, struct pop_result result)
 {
     if (call->client == NULL)
         return;
-    if (result.outcome == POP_EMPTY)
+    if (result.outcome == POP_EMPTY) {
+        const struct pop_entry *entry = &call->request->entries[0];
         WORKER_COUNT(call->w, pop_empty, 1);
+        if (call->request->single) /* a list may have thousands of idle queues */
+            group_activity_note_pop(call->w, entry->queue, entry->group);
+    }
     call->client = NULL;
     call->caller->done(call->caller, &result);
 }
