@@ -6,6 +6,7 @@ import { session } from './core/session.js';
 import { accountControls, signInPage } from './pages/account.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
 import { flowPage } from './pages/flow.js';
+import { groupPage } from './pages/group.js';
 import { groupsPage } from './pages/groups.js';
 import { jobPage } from './pages/job.js';
 import { jobOverviewPage } from './pages/job_overview.js';
@@ -36,7 +37,7 @@ const SECTIONS = [
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
     { title: 'Jobs', pages: { jobs: jobOverviewPage, flow: flowPage } },
     { title: 'Job workers', pages: { workers: workersPage, worker: workerPage } },
-    { title: 'Consumer groups', pages: { groups: groupsPage } },
+    { title: 'Consumer groups', pages: { groups: groupsPage, group: groupPage } },
     { title: 'Messages', pages: { messages: messagesPage, message: messagePage } },
     { title: 'Search', pages: { search: searchPage } },
     { title: 'Traces', pages: { traces: tracesPage, trace: tracePage }, shown: (caller) => !caller.confined },

@@ -32,6 +32,15 @@ declare namespace Api {
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
         expiredUnread?: number; lastExpiredAt?: string;
     }
+    interface LagPoint { timestamp: string; totalLag: number; maxTimeLag: number }
+    interface GroupProgress extends LagPoint {
+        consumerGroup: string; queueName: string; paused: boolean; queuePaused: boolean; partitionsWithLag: number; partitionCount: number;
+        lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean;
+    }
+    interface GroupPartition {
+        partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
+        lastConsumedAt: string | null; lease: { messages: number; acquiredAt: string; expiresAt: string } | null;
+    }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes?: Cause[];

@@ -39,7 +39,7 @@ describe('dashboard access', () => {
     async function offered() {
         const queue = 'north.orders', names = [];
         for (const [name, query] of [['overview'], ['jobs'], ['queue', { queue, tab: 'diagnosis' }], ['queue', { queue, tab: 'options' }], ['groups'], ['dead-letters'],
-            ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }]]) {
+            ['reason', { queue }], ['timers', { queue }], ['queues'], ['schedules'], ['namespace', { namespace: 'ns' }], ['group', { queue, consumerGroup: 'g' }]]) {
             await ui.visit(name, query);
             assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
             names.push(...await actions());
@@ -86,7 +86,7 @@ describe('dashboard access', () => {
     it("offers a writer none of the admin's actions", async () => {
         await signIn({ role: 'read-write', tenant: NORTH });
         assert.deepEqual(await offered(), ['Cancel', 'Create a queue', 'Create a schedule', 'Delete', 'Edit', 'Edit limits', 'Edit options',
-            'Pause', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Run', 'Seek']);
+            'Pause', 'Payload', 'Push a test message', 'Replay', 'Replay all', 'Run', 'Seek', 'Seek all']);
     });
 
     it("offers a writer no change to a protected queue's options", async () => {

@@ -1,13 +1,13 @@
 // Dead letters grouped by cause or by exact reason, and the letters of one such group.
 import { purge, replayAll, replayOne } from '../actions/dead_letters.js';
 import { get } from '../core/api.js';
-import { groupName, number, offsetText } from '../core/format.js';
+import { number, offsetText } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, groupFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, choice, heading, link, queueLink, time } from '../ui/parts.js';
+import { buttons, choice, groupLink, heading, link, queueLink, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -72,7 +72,7 @@ export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
                 ['Message', jobOrMessageLink],
                 ['Partition', (row) => row.partition],
                 ['Offset', (row) => offsetText(row.offset), 'figure'],
-                ['Group', (row) => groupName(row.consumerGroup)],
+                ['Group', (row) => groupLink(row.queue, row.consumerGroup)],
                 ['Failed', (row) => time(row.failedAt)],
                 ['Error', (row) => row.errorMessage && textPreview(row.errorMessage, 'Error')],
                 ['Payload', (row) => payloadPreview(row, 'data')],

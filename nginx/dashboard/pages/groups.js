@@ -1,12 +1,12 @@
 // Consumer groups and their lag, one row for each queue of a group.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get } from '../core/api.js';
-import { duration, groupName, localTime, number } from '../core/format.js';
+import { duration, localTime, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, buttons, countLink, heading, link, noWorkerBadge, queueLink } from '../ui/parts.js';
+import { badge, buttons, countLink, groupLink, heading, noWorkerBadge, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @type {import('../ui/table.js').Column<Api.Group>} */
@@ -26,7 +26,7 @@ export function groupListing(query, ordered = true) {
             return { rows: /** @type {Api.Group[]} */ (groups), total };
         },
         render: (rows) => table(rows, [
-            ['Group', (row) => [link(groupName(row.name), 'queue', { queue: row.queueName, consumerGroup: row.name }),
+            ['Group', (row) => [groupLink(row.queueName, row.name),
                 row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')]]],
             ['Queue', (row) => [queueLink(row.queueName), noWorkerBadge(row.queueName, row)]],
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],

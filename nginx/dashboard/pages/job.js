@@ -3,12 +3,12 @@ import { jobButtons } from '../actions/jobs.js';
 import { loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { path } from '../core/api.js';
-import { groupName, groupPhrase, number, offsetText } from '../core/format.js';
+import { groupPhrase, number, offsetText } from '../core/format.js';
 import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
 import { flowLink, jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
 import { panel } from '../ui/panel.js';
-import { buttons, card, facts, heading, link, navLink, time } from '../ui/parts.js';
+import { buttons, card, facts, groupLink, heading, link, navLink, time } from '../ui/parts.js';
 import { codeBlock, payload } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 import { historyCard, progressCard, resultCard } from './job_history.js';
@@ -50,7 +50,7 @@ function details(queue, job, { options }) {
     const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...(status.consumerGroup !== job.consumerGroup && { worker: undefined }), ...status })) : [job];
     return el('div', 'stack job',
         card('State', table(rows, [
-            ['Group', ({ consumerGroup }) => (consumerGroup ? link(groupName(consumerGroup), 'queue', { queue, consumerGroup }) : 'No consumer yet')],
+            ['Group', ({ consumerGroup }) => (consumerGroup ? groupLink(queue, consumerGroup) : 'No consumer yet')],
             ['State', (row) => [jobBadge(row), row.reason && el('p', 'muted', reasonText(row.reason))]],
             ['Attempts', (row) => number(row.attempts), 'figure'],
             ['When', (row) => jobTiming(row, queue)],

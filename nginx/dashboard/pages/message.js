@@ -1,9 +1,9 @@
 // One message: its payload, each group's progress, and its traces.
 import { get, path } from '../core/api.js';
-import { groupName, number, offsetText } from '../core/format.js';
+import { number, offsetText } from '../core/format.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
-import { badge, card, empty, facts, heading, link, queueLink, time } from '../ui/parts.js';
+import { badge, card, empty, facts, groupLink, heading, link, queueLink, time } from '../ui/parts.js';
 import { payload } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 import { TRACE_COLUMNS } from './traces.js';
@@ -30,7 +30,7 @@ function details(message) {
             card('Payload', message.payloadAvailable ? payload(message, 'data') : empty('The payload is not available.'))),
         message.headers && card('Headers', payload(message, 'headers')),
         consumerGroups.length > 0 && card('Groups', table(consumerGroups, [
-            ['Group', (row) => link(groupName(row.name), 'queue', { queue, partition, consumerGroup: row.name })],
+            ['Group', (row) => groupLink(queue, row.name, partition)],
             ['Progress', (row) => badge(row.state ?? (row.consumed ? 'consumed' : 'pending'))],
             ['Leased until', (row) => time(row.leaseExpiresAt)],
             ['Last error', (row) => lastErrors.find(({ consumerGroup }) => consumerGroup === row.name)?.error],

@@ -5,14 +5,14 @@ import { clearQueue, deleteQueue, loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { get, path } from '../core/api.js';
 import { dormantOptions } from '../core/enforce.js';
-import { duration, groupName, number } from '../core/format.js';
+import { duration, number } from '../core/format.js';
 import { isJobQueue } from '../core/jobs.js';
 import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, buttons, deadLetterLink, facts, heading, link, navLink, time } from '../ui/parts.js';
+import { badge, buttons, deadLetterLink, facts, groupLink, heading, link, navLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
@@ -54,7 +54,7 @@ function leaseListing({ queue }) {
         },
         render: (rows) => table(rows, [
             ['Partition', (row) => link(row.partition, 'queue', { queue, partition: row.partition, consumerGroup: row.consumerGroup })],
-            ['Group', (row) => groupName(row.consumerGroup)],
+            ['Group', (row) => groupLink(queue, row.consumerGroup, row.partition)],
             ['Messages', (row) => number(row.messages), 'figure'],
             ['Running for', (row) => duration(row.ageSeconds), 'figure'],
             ['Expires', (row) => time(row.expiresAt), 'figure'],

@@ -6,7 +6,7 @@ import { jobOffset } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { jobLink, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
-import { badge, button, empty, field, formValues, heading, link, notice, queueLink, time } from '../ui/parts.js';
+import { badge, button, empty, field, formValues, groupLink, heading, link, notice, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -27,7 +27,7 @@ function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
     if (groups.length === 0) return el('span', 'muted', 'No consumer yet');
     return [
         ...groups.map(({ name, state, reason }) => el('div', { className: 'group-state', title: reason ?? '' }, badge(state), ' ',
-            link(groupName(name), state === 'dead_letter' ? 'dead-letters' : 'queue', { ...place, consumerGroup: name }))),
+            state === 'dead_letter' ? link(groupName(name), 'dead-letters', { ...place, consumerGroup: name }) : groupLink(queue, name, place.partition))),
         moreGroups && el('div', 'muted', 'and more groups'),
     ];
 }

@@ -3,7 +3,7 @@ import { get, path } from '../core/api.js';
 import { groupName, number } from '../core/format.js';
 import { el } from '../ui/dom.js';
 import { exactFilter, listing } from '../ui/listing.js';
-import { heading, link, messageLink, queueLink, time } from '../ui/parts.js';
+import { groupLink, heading, link, messageLink, queueLink, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -11,7 +11,7 @@ import { table } from '../ui/table.js';
 export const TRACE_COLUMNS = [
     ['Time', (row) => time(row.created_at)],
     ['Event', (row) => row.event_type],
-    ['Group', (row) => groupName(row.consumer_group)],
+    ['Group', (row) => (row.queue_name ? groupLink(row.queue_name, row.consumer_group) : groupName(row.consumer_group))],
     ['Names', (row) => row.trace_names.map((name) => el('div', '', link(name, 'trace', { name })))],
     ['Data', (row) => payloadPreview(row, 'data', 'Trace data')],
 ];

@@ -5,7 +5,7 @@ import { el } from '../ui/dom.js';
 import { workerLink } from '../ui/job_parts.js';
 import { listing, queueFilter } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, card, countLink, empty, heading, link, notice, time } from '../ui/parts.js';
+import { badge, card, countLink, empty, groupLink, heading, link, notice, time } from '../ui/parts.js';
 import { runningTable } from '../ui/running_jobs.js';
 import { table } from '../ui/table.js';
 
@@ -16,7 +16,7 @@ const WORKERS_READ = 1000, JOBS_READ = 200, QUEUES_READ_APART = 5;
 function queueLinks({ queues, consumerGroups, stuckQueues }) {
     return queues.map((queue, i) => {
         const group = consumerGroups[i] ?? DEFAULT_GROUP;
-        return el('div', '', link(queue, 'queue', { queue }), group !== DEFAULT_GROUP && el('span', 'muted', ` for ${group}`),
+        return el('div', '', link(queue, 'queue', { queue }), group !== DEFAULT_GROUP && el('span', 'muted', ' for ', groupLink(queue, group)),
             stuckQueues?.includes(queue) && el('span', 'alarming', ' (stuck)'));
     });
 }

@@ -37,8 +37,8 @@ const chartOptions = () => ({
 });
 
 /** @param {string[]} labels one for each line
- * @returns {{element: HTMLElement, add: (points: number[][]) => void}} a point is a time and a value for each line; NaN leaves a gap.
- * New points replace those from the same time on. */
+ * @returns {{element: HTMLElement, add: (points: number[][], windowMs?: number) => void}} a point is a time and a value for each line; NaN leaves a gap.
+ * New points replace those from the same time on, and those older than the window go. */
 export function timeChart(labels, colors = LINE_COLORS) {
     if (!window.Chart) return { element: empty('Charts need the package libjs-chart.js on the server.'), add() {} };
     const canvas = el('canvas', { role: 'img', ariaLabel: `${labels.join(' and ')} over time` });
@@ -52,11 +52,11 @@ export function timeChart(labels, colors = LINE_COLORS) {
     addEventListener('queen-leave', () => chart.destroy(), { once: true });
     return {
         element,
-        add(points) {
+        add(points, windowMs = WINDOW_MS) {
             if (!chart.canvas || points.length === 0) return; // a destroyed chart has no canvas
             const [[first]] = points, [[now]] = points.slice(-1);
             datasets.forEach((line, i) => {
-                line.data = [...line.data.filter(({ x }) => x < first), ...points.map(([x, ...values]) => ({ x, y: values[i] }))].filter(({ x }) => x > now - WINDOW_MS);
+                line.data = [...line.data.filter(({ x }) => x < first), ...points.map(([x, ...values]) => ({ x, y: values[i] }))].filter(({ x }) => x > now - windowMs);
             });
             Object.assign(chart.options.scales?.x ?? {}, { min: Math.min(datasets[0].data[0].x, now - MIN_WINDOW_MS), max: now });
             chart.update();

@@ -34,8 +34,8 @@ export function pageFooter({ offset, end, total, more }, previous, next) {
             el('button', { disabled: !more, onclick: next }, 'Next')));
 }
 
-/** Without a total or a nextAfter, a full page is taken to have a successor.
- * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, above?: Content}} Page */
+/** Without a total, a nextAfter or more, a full page is taken to have a successor.
+ * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, more?: boolean, above?: Content}} Page */
 
 /** @template Row
  * @param {object} options
@@ -58,9 +58,9 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
     }
 
     /** @param {Page<Row>} page */
-    function pager({ rows, total, nextAfter }) {
+    function pager({ rows, total, nextAfter, more }) {
         const shown = starts, { offset } = shown[0], end = offset + rows.length;
-        let more = total === undefined ? rows.length === limit : end < total;
+        more ??= total === undefined ? rows.length === limit : end < total;
         if (nextAfter !== undefined) more = nextAfter !== null;
         return pageFooter({ offset, end, total, more },
             () => turnTo(shown.slice(1)),

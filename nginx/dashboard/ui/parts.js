@@ -1,6 +1,6 @@
 // The small pieces that pages are made of.
 import { address } from '../core/address.js';
-import { localTime, NONE, number } from '../core/format.js';
+import { DEFAULT_GROUP, groupName, localTime, NONE, number } from '../core/format.js';
 import { el } from './dom.js';
 
 /** @import {Content} from './dom.js' */
@@ -19,6 +19,9 @@ const wrappable = (name) => (name.length > LONG_NAME ? name.split(/(?<=\.)/).fla
 
 /** @param {string} queue @param {Query} [view] */
 export const queueLink = (queue, view) => link(wrappable(queue), 'queue', { queue, ...view });
+
+/** @param {string} queue @param {string | null} group @param {string} [partition] to search for on the group's page */
+export const groupLink = (queue, group, partition) => link(groupName(group), 'group', { queue, consumerGroup: group ?? DEFAULT_GROUP, search: partition });
 
 /** @param {string} partitionId @param {string | null} transactionId */
 export function messageLink(partitionId, transactionId) {

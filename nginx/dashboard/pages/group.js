@@ -1,0 +1,106 @@
+// One consumer group in one queue: its figures, its lag over time, and its position in each partition.
+import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
+import { get, path } from '../core/api.js';
+import { count, duration, groupName, localTime, NONE, number, since } from '../core/format.js';
+import { isAdmin, mayWrite } from '../core/session.js';
+import { action } from '../ui/dialog.js';
+import { el } from '../ui/dom.js';
+import { lagHistory } from '../ui/lag_history.js';
+import { listing } from '../ui/listing.js';
+import { panel } from '../ui/panel.js';
+import { badge, choice, countLink, facts, field, heading, link, notice, queueLink, time } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+
+const SORTS = { lag: 'Lag in messages', time: 'Lag in time', name: 'Name' };
+
+/** @param {string | null} moment */
+const ago = (moment) => (moment ? el('time', { dateTime: moment, title: localTime(moment) }, `${since(moment)} ago`) : NONE);
+
+/** @param {Api.GroupProgress} progress */
+function tiles(progress) {
+    const { queueName: queue, consumerGroup, totalLag, expiredUnread } = progress;
+    return facts({
+        'Lag': countLink(totalLag, 'queue', { queue, consumerGroup, tab: 'diagnosis' }),
+        'Oldest pending': duration(totalLag > 0 ? progress.maxTimeLag : null),
+        'Partitions behind': `${number(progress.partitionsWithLag)} of ${number(progress.partitionCount)}`,
+        'Last pop': ago(progress.lastPopAt),
+        'Last ack': ago(progress.lastAckAt),
+        'Waiting polls': number(progress.waitingPolls),
+        'Expired unread': expiredUnread ? el('span', 'alarming', number(expiredUnread)) : null,
+    }, 'tiles');
+}
+
+/** @param {Api.GroupProgress} progress */
+function pauseNotices({ queueName, consumerGroup, paused, queuePaused }) {
+    return [
+        paused && notice('warn', 'This group is paused. It keeps its position, and receives no messages.',
+            mayWrite() && action('Resume', () => setGroupPaused(queueName, consumerGroup, false))),
+        queuePaused && notice('warn', 'The queue is paused, so none of its groups receives messages.'),
+    ];
+}
+
+/** Offsets have no separators, so that one can be copied into a seek. @param {number | null} offset */
+const offsetText = (offset) => (offset === null ? NONE : String(offset));
+
+/** @param {Api.GroupPartition} row */
+function leaseText({ lease, jobs }) {
+    if (!lease) return NONE;
+    const held = jobs ? `${count(lease.messages, 'job')}, up to` : `${count(lease.messages, 'message')} for`;
+    return el('span', { title: `${jobs ? 'The first lease expires' : 'Expires'} at ${localTime(lease.expiresAt)}` }, `${held} ${since(lease.acquiredAt)}`);
+}
+
+/** @param {Record<string, string>} query @param {string} route */
+function partitionListing({ queue, consumerGroup, search = '', sort }, route) {
+    return listing({
+        filters: [field('Search', 'search', { type: 'search', value: search, placeholder: 'Partition' }), choice('Sort by', 'sort', SORTS, sort)],
+        async load(filters, page) {
+            /** @type {Api.GroupProgress} */
+            const { partitions, partitionCount, hasMore } = await get(route, { ...filters, ...page });
+            return { rows: partitions, total: filters.search ? undefined : partitionCount, more: hasMore };
+        },
+        render: (rows) => table(rows, [
+            ['Partition', ({ partition, jobs }) => (jobs
+                ? [link(partition, 'queue', { queue, consumerGroup, tab: 'jobs' }), ' ', badge('jobs')]
+                : link(partition, 'queue', { queue, consumerGroup, partition }))],
+            ['Cursor', (row) => offsetText(row.cursor), 'figure'],
+            ['End', (row) => offsetText(row.highWatermark), 'figure'],
+            ['Lag', (row) => number(row.offsetLag), 'figure'],
+            ['Oldest pending', (row) => duration(row.offsetLag ? row.timeLagSeconds : null), 'figure'],
+            ['Lease', leaseText],
+            ['Last ack', (row) => time(row.lastConsumedAt), 'figure'],
+            mayWrite() && ['', (row) => action('Seek', () => seek(queue, consumerGroup, row.partition)), 'actions'],
+        ]),
+        nothing: 'No partitions found.',
+        live: true,
+    });
+}
+
+/** @param {Record<string, string>} query */
+export function groupPage(query) {
+    const { queue, consumerGroup } = query;
+    if (!queue || !consumerGroup) return heading('Consumer group', link('Choose a group', 'groups'));
+    const route = path`consumer-groups/${consumerGroup}/queues/${queue}`;
+    const pause = Object.assign(action('Pause', () => setGroupPaused(queue, consumerGroup, true)), { hidden: true });
+    const history = lagHistory(`${route}/lag`, query);
+
+    /** @returns {Promise<Api.GroupProgress>} */
+    async function load() {
+        const [progress] = await Promise.all([get(route, { limit: 1 }), history.load()]);
+        return progress;
+    }
+
+    /** @param {Api.GroupProgress} progress */
+    function render(progress) {
+        pause.hidden = progress.paused;
+        history.add(progress);
+        return el('div', 'stack group-summary', pauseNotices(progress), tiles(progress), history.charts);
+    }
+
+    return [
+        heading(groupName(consumerGroup), ['Consumer group of ', queueLink(queue)], history.rangeChoice,
+            isAdmin() && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
+            mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
+        panel(load, render, { live: true }),
+        partitionListing(query, route),
+    ];
+}
