@@ -26,6 +26,11 @@ begin
     if p_error is not null then
         p_row.last_error := row(p_off, p_now, left(p_error, c_error_length));
     end if;
+    if p_new <= p_row.committed then
+        p_row.consumption := queen.cursor_consumption_v1(p_row, p_now);
+    elsif p_pause > interval '0' then
+        p_row.consumption := row(p_row.total_consumed + p_new - p_row.committed, p_now);
+    end if;
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
@@ -42,11 +47,7 @@ begin
             when p_signal in ('failed', 'retry') then p_pause > interval '0'
             else c.released_pauses
         end,
-        consumption = case
-            when p_new <= p_row.committed then queen.cursor_consumption_v1(p_row, p_now)
-            when p_pause > interval '0'
-                then row(p_row.total_consumed + p_new - p_row.committed, p_now)::queen.consumption
-        end,
+        consumption = p_row.consumption,
         failed_offset = p_row.failed_offset,
         last_error = queen.nack_error_v1(p_row.last_error, p_new),
         shelved = queen.log_unshelve_v1(row(c.*))

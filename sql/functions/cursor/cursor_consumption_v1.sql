@@ -6,7 +6,10 @@ create or replace function queen.cursor_consumption_v1(
 returns queen.consumption
 language sql immutable
 as $$
-    select row(
-        p_cursor.total_consumed, queen.cursor_consumed_at_v1(p_cursor, p_now))::queen.consumption
-    where p_cursor.total_consumed > 0;
+    select case
+        when p_cursor.total_consumed > 0
+            then row(
+                p_cursor.total_consumed,
+                queen.cursor_consumed_at_v1(p_cursor, p_now))::queen.consumption
+    end;
 $$;

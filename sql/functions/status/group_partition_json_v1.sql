@@ -7,6 +7,7 @@
 create or replace function queen.group_partition_json_v1(p_partition_id uuid, p_group text)
 returns json
 language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     return (

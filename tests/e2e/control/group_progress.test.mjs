@@ -145,6 +145,12 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
     const CONSUMERS = {
         'an ack': async (queue) => (await c.queen.take(queue, ['a'])).complete(),
         'autoAck': (queue) => ok(c.queen.pop(queue, { autoAck: true })),
+        'a stream cycle': async (queue) => {
+            const { query_id } = await ok(c.queen.post('/streams/v1/queries', { name: queue, source_queue: queue, config_hash: 'h' }));
+            const { partitionId, leaseId } = await c.queen.take(queue, ['a']);
+            const ack = { transactionId: 'a', leaseId, status: 'completed', count: 1 };
+            await ok(c.queen.post('/streams/v1/cycle', { query_id, partition_id: partitionId, consumer_group: QUEUE_MODE, ack }));
+        },
         'a transaction': async (queue) => {
             const { messages: [message], leaseId } = await c.queen.take(queue, ['a']);
             await ok(c.queen.post('/api/v1/transaction', { operations: [{ type: 'ack', ...ackOf(message, 'completed') }], requiredLeases: [leaseId] }));
