@@ -39,7 +39,7 @@ describe("a group's page", () => {
         assert.deepEqual([await ui.figure('Lag').innerText(), await ui.figure('Waiting polls').innerText()], ['4', '0']);
         for (const label of ['Last pop', 'Last ack']) assert.match(await ui.figure(label).innerText(), / ago$/);
         assert.deepEqual((await page.locator('td:first-child').allInnerTexts()).slice(0, 3), ['slow', 'new', 'idle-10']);
-        assert.match((await cells('slow')).join('|'), /^slow\|2\|5\|3\|\d+ \w+\|2 messages for \d+ \w+\|\d{4}-.*\|Seek$/);
+        assert.match((await cells('slow')).join('|'), /^slow\|2\|5\|3\|\d+ \w+\|2 messages, held \d+ \w+\|\d{4}-.*\|Seek$/);
         assert.equal((await cells('idle-10')).join('|'), 'idle-10|1|1|0|–|–|–|Seek');
     });
 
@@ -86,7 +86,7 @@ describe("a group's page", () => {
         await ui.visit('queue', { queue: jobs, tab: 'groups' });
         await ui.row('default group').waitFor();
         await ui.follow('default group');
-        await ui.sees('1 job, up to');
+        await ui.sees('1 job, held up to');
         assert.deepEqual((await cells('Default')).slice(0, 4), ['Default jobs', '1', '2', '2']);
         await ui.press('Pause');
         await ui.confirm('Pause the default group', 'Pause', 'Paused the group.');

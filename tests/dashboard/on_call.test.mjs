@@ -319,6 +319,7 @@ describe('dashboard on call', () => {
         await ui.sees('paused', ui.row('billing'));
         await queen.nothing('valve', BILLING);
         await ui.follow('billing');
+        await ui.figure('Lag').getByRole('link').click();
         await ui.sees('group paused');
         await ui.press('Resume group');
         await ui.confirm('Resume billing', 'Resume', 'Resumed the group');

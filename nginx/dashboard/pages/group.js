@@ -45,7 +45,7 @@ const offsetText = (offset) => (offset === null ? NONE : String(offset));
 /** @param {Api.GroupPartition} row */
 function leaseText({ lease, jobs }) {
     if (!lease) return NONE;
-    const held = jobs ? `${count(lease.messages, 'job')}, up to` : `${count(lease.messages, 'message')} for`;
+    const held = jobs ? `${count(lease.messages, 'job')}, held up to` : `${count(lease.messages, 'message')}, held`;
     return el('span', { title: `${jobs ? 'The first lease expires' : 'Expires'} at ${localTime(lease.expiresAt)}` }, `${held} ${since(lease.acquiredAt)}`);
 }
 
