@@ -414,6 +414,16 @@ const LISTED_OFFSETS = [
     })),
 ];
 
+const PUSHED_OFFSETS = [
+    ...[[BOTH, 'transaction'], [UNTIL_OFFSETS, 'transaction/transaction']].map(([releases, file]) => ({
+        releases, file, test: 'a push with all its fields, an ack, a key and a timer; results in one index space', error: "[…]'queueName', + 'offset' ]",
+    })),
+    {
+        releases: UNTIL_OFFSETS, file: 'transaction/link', test: 'copies a message with its ids and attributes, together with the ack',
+        error: "{ index: 1, messageId: '…', + offset: 0, queueName: […]",
+    },
+].map((exception) => ({ ...exception, corrects: 'The result of a push or link lacked its offset. The test compares the whole result.' }));
+
 // 0.4.0 imitated jobs with hidden partitions, and retries with copies of their messages.
 const HIDDEN_PARTITIONS = [
     ...[
@@ -569,7 +579,7 @@ const ENDLESS_CUTS = [
 }));
 
 export const EXCEPTIONS = [
-    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...HIDDEN_PARTITIONS, ...HORIZON,
+    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...PUSHED_OFFSETS, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
     ...FIRST_BATCHES, ...WAITING_PIGGYBACKS,
 ];
