@@ -1,12 +1,13 @@
 // The includes for a team's own locations obey those locations. The manual's example is the main case.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import { connect } from 'node:http2';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { checkout, freePort, run } from '../lib/instance.mjs';
 import { blocksOf } from '../lib/markdown.mjs';
 import { until } from '../lib/wait.mjs';
 import { startOwnNginx } from './lib/own_nginx.mjs';
-import { curl } from './lib/setup.mjs';
 import { send, startRecorder, useIncludes } from './lib/site.mjs';
 
 const dir = useIncludes();
@@ -207,6 +208,13 @@ it("nginx's errors are those of the API and of SQS, and repeat no request", asyn
     assert.deepEqual(first.targets, ['/api/v1/pop/queue/die', '/api/v1/kv/a/die']);
     assert.equal((await ask('/sqs', { body: '{}', headers: { 'X-Amz-Target': 'AmazonSQS.ReceiveMessage' } })).text, '{}');
     await logged('sqs.log', 'path="/sqs/SendMessage" status="503"');
-    const overHttp2 = await curl(`http://${http2}/mq/api/v1/push`, '--http2-prior-knowledge', '-d', 'x'.repeat(200));
-    assert.equal(overHttp2.status, 413);
+    // nginx may answer before the body arrives, and then resets the stream. curl would take that for a failure.
+    const session = connect(`http://${http2}`);
+    try {
+        const stream = session.request({ ':method': 'POST', ':path': '/mq/api/v1/push', 'content-length': 200 });
+        const [headers] = await once(stream.end('x'.repeat(200)), 'response');
+        assert.equal(headers[':status'], 413);
+    } finally {
+        session.destroy();
+    }
 });
