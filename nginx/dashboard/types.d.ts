@@ -116,7 +116,7 @@ declare namespace Api {
         paused?: boolean; overdueSince: string | null; lastError: string | null; decryptionError?: string;
     }
     interface TraceName { trace_name: string; trace_count: number; message_count: number; last_seen: string }
-    interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[] }
+    interface Trace { event_type: string; data: unknown; consumer_group: string | null; created_at: string; trace_names: string[]; queue_name?: string }
     interface NamedTrace extends Trace { transaction_id: string; partition_id: string; queue_name: string }
     interface DeadLetter {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null;
