@@ -1236,7 +1236,7 @@ create table queen.parked_minute (
     worker int not null,                        -- its process id
     polls jsonb not null,                       -- by queue id, the most that waited at once
     latest jsonb not null default '{}'::jsonb,  -- by queue id, the last count
-    latest_by_group jsonb,                      -- the same by parked_group_key_v1
+    latest_by_group jsonb,                      -- the same by parked_group_key_v1; NULL after two minutes
     primary key (minute, host, worker)
 );
 

@@ -162,7 +162,7 @@ begin
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
     perform queen.group_losses_purge_v1();
-    perform queen.group_history_purge_v1();
+    perform queen.group_history_purge_v1(v_last);
     delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
     delete from queen.queue_sizes s where s.counted_at < v_now - interval '5 minutes' or not exists (select 1 from queen.queues q where q.id = s.queue_id);
 end
