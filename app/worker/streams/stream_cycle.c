@@ -5,6 +5,7 @@
 #include "worker/streams/streams.h"
 
 #include "base/logger.h"
+#include "log/job_id.h"
 #include "pg/result.h"
 #include "shm/registry.h"
 #include "wire/json_write.h"
@@ -308,9 +309,10 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
     stream_sinks_write(&c->sinks, &body);
     BUF_PUT_LITERAL(&body, ",\"ack_result\":");
     cycle_write_ack(c, r, row, &body);
-    if (c->acks && c->ok && pg_get_int4(r, row, CYCLE_ACK_COUNT) > 0)
-        group_activity_note_ack(c->w, table_hash(queue, (struct slice){0}), &c->partition_uuid,
-                                c->group);
+    if (c->acks && c->ok && pg_get_int4(r, row, CYCLE_ACK_COUNT) > 0) {
+        struct uuid partition = job_id_partition(&c->partition_uuid);
+        group_activity_note_ack(c->w, table_hash(queue, (struct slice){0}), &partition, c->group);
+    }
     if (pg_get_bool(r, row, CYCLE_RELEASED))
         cycle_released(c, queue);
     buf_putc(&body, '}');
