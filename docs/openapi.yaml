@@ -2381,12 +2381,14 @@ paths:
       summary: Show a group in one queue, with a page of the partitions
       description: |
         Partitions without lag follow those with lag, by name. `limit` is 100 by default, and at most 1,000. An unknown group or queue gives 404.
-        A page reads the partitions that have work, and the names of others up to its end. So a search with few matches reads every name.
+        A page reads the partitions that have work, and the names of others up to its end. So a search with few matches reads every name, while `partition` looks up one.
+        While a new group is still getting its cursors, the order by lag is inexact: a partition that it has not reached yet is listed among those without lag.
       tags: [Consumer groups]
       x-access: read
       parameters:
         - $ref: '#/components/parameters/groupInPath'
         - $ref: '#/components/parameters/queueInPath'
+        - {name: partition, in: query, description: 'List only the partition of exactly this name. The totals still cover the queue.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - $ref: '#/components/parameters/search'
         - {name: sort, in: query, description: 'By lag in messages, by lag in time, or by name.', schema: {type: string, enum: [lag, time, name], default: lag}}
         - $ref: '#/components/parameters/limit'

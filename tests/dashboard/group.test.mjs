@@ -52,6 +52,16 @@ describe("a group's page", () => {
         assert.deepEqual([await page.locator('tbody tr').count(), await page.locator('.pager').count()], [1, 0]);
     });
 
+    it('opens on one partition from a lease, and leads back to all', async () => {
+        await ui.visit('queue', { queue, tab: 'leases' });
+        await ui.follow(consumerGroup);
+        await ui.sees('Only the partition slow');
+        await ui.loaded();
+        assert.deepEqual(await page.locator('td:first-child').allInnerTexts(), ['slow']);
+        await ui.follow('Show all partitions');
+        await ui.sees('1–25 of 32');
+    });
+
     it('charts the lag of an hour or a day, with a gap where nothing was measured', async () => {
         await addLagHistory(c.instance, queue, consumerGroup, [[1200, 900, 600], [31, 70, 60], [30, 80, 120]]);
         await ui.visit('group', { queue, consumerGroup });

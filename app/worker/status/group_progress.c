@@ -13,14 +13,14 @@ enum {
 };
 
 PG_STATEMENT(progress_statement, "group_progress",
-             "select queen.group_progress_v1($1, $2, $3, $4, $5, $6)", PG_TEXT, PG_TEXT, PG_TEXT,
-             PG_TEXT, PG_INT4, PG_INT4);
+             "select queen.group_progress_v1($1, $2, $3, $4, $5, $6, $7)", PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(history_statement, "group_lag_history",
              "select queen.group_lag_history_v1($1, $2, $3)", PG_TEXT, PG_TEXT, PG_INT4);
 
 /* Places in call.text. */
-enum { GROUP, QUEUE, SEARCH, SORT };
+enum { GROUP, QUEUE, PARTITION, SEARCH, SORT };
 
 /* NULL: refused and answered. */
 static struct report *progress_report(const struct route_call *c,
@@ -36,9 +36,9 @@ static struct report *progress_report(const struct route_call *c,
 
 void group_progress_handle(const struct route_call *c)
 {
-    static const char *const filters[] = {"search", "sort"};
+    static const char *const filters[] = {"partition", "search", "sort"};
     struct report *report = progress_report(c, &progress_statement);
-    if (report == NULL || !report_query(report, filters, 2, SEARCH))
+    if (report == NULL || !report_query(report, filters, 3, PARTITION))
         return;
     struct slice *sort = &report->call.text[SORT];
     if (sort->n == 0)

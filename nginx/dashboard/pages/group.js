@@ -50,13 +50,15 @@ function leaseText({ lease, jobs }) {
 }
 
 /** @param {Record<string, string>} query @param {string} route */
-function partitionListing({ queue, consumerGroup, search = '', sort }, route) {
+function partitionListing({ queue, consumerGroup, partition: only, search = '', sort }, route) {
     return listing({
-        filters: [field('Search', 'search', { type: 'search', value: search, placeholder: 'Partition' }), choice('Sort by', 'sort', SORTS, sort)],
+        filters: only
+            ? el('p', '', `Only the partition ${only} is listed. `, link('Show all partitions', 'group', { queue, consumerGroup }))
+            : [field('Search', 'search', { type: 'search', value: search, placeholder: 'Partition' }), choice('Sort by', 'sort', SORTS, sort)],
         async load(filters, page) {
             /** @type {Api.GroupProgress} */
-            const { partitions, partitionCount, hasMore } = await get(route, { ...filters, ...page });
-            return { rows: partitions, total: filters.search ? undefined : partitionCount, more: hasMore };
+            const { partitions, partitionCount, hasMore } = await get(route, { partition: only, ...filters, ...page });
+            return { rows: partitions, total: only || filters.search ? undefined : partitionCount, more: hasMore };
         },
         render: (rows) => table(rows, [
             ['Partition', ({ partition, jobs }) => (jobs

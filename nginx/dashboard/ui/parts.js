@@ -20,8 +20,8 @@ const wrappable = (name) => (name.length > LONG_NAME ? name.split(/(?<=\.)/).fla
 /** @param {string} queue @param {Query} [view] */
 export const queueLink = (queue, view) => link(wrappable(queue), 'queue', { queue, ...view });
 
-/** @param {string} queue @param {string | null} group @param {string} [partition] to search for on the group's page */
-export const groupLink = (queue, group, partition) => link(groupName(group), 'group', { queue, consumerGroup: group ?? DEFAULT_GROUP, search: partition });
+/** @param {string} queue @param {string | null} group @param {string} [partition] the only one to list on the group's page */
+export const groupLink = (queue, group, partition) => link(groupName(group), 'group', { queue, consumerGroup: group ?? DEFAULT_GROUP, partition });
 
 /** @param {string} partitionId @param {string | null} transactionId */
 export function messageLink(partitionId, transactionId) {

@@ -1,6 +1,7 @@
 -- group_progress_v1: one group in one queue: its figures, and a page of the queue's partitions.
 --
--- Parameters: p_search  in the partition's name; see listing_finds_v1
+-- Parameters: p_partition  the only name to list; '' = any
+--             p_search  in the partition's name; see listing_finds_v1
 --             p_sort    'lag' or 'time' = the largest lag in messages or in time first, then by
 --                 name; 'name'
 --             p_limit, p_offset
@@ -12,7 +13,8 @@
 --             groups_idle_v1, cursor_lag_v1, parked_latest_v1 and group_partition_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_progress_v1(
-    p_group text, p_queue text, p_search text, p_sort text, p_limit int, p_offset int
+    p_group text, p_queue text, p_partition text, p_search text, p_sort text, p_limit int,
+    p_offset int
 )
 returns text
 language plpgsql stable
@@ -21,6 +23,8 @@ as $$
 declare
     -- One more than the page tells whether another follows.
     c_wanted constant bigint := p_offset::bigint + p_limit + 1;
+    c_names constant text[] := array[
+        p_partition, case when p_partition = 'Default' then queen.job_partition_name_v1() end];
     v_queue queen.queues;
     v_activity queen.group_activity;
     v_active record;
@@ -57,6 +61,7 @@ begin
                from cursors ranked
                where p_sort <> 'name'
                  and ranked.lag > 0
+                 and p_partition in ('', ranked.partition)
                  and queen.listing_finds_v1(ranked.partition, p_search)
                order by case when p_sort = 'time' then ranked.oldest end, ranked.lag desc,
                         ranked.partition, ranked.partition_id
@@ -82,6 +87,7 @@ begin
                 select catalog.id
                 from queen.log_catalog catalog
                 where catalog.queue_id = v_queue.id
+                  and (p_partition = '' or catalog.name = any (c_names))
                   and catalog.id not in (select unnest(v_active.worst))
                   and queen.listing_finds_v1(queen.partition_label_v1(catalog.name), p_search)
                 order by catalog.name
