@@ -7197,7 +7197,7 @@ components:
     LastConsumedAt:
       type: [string, 'null']
       format: date-time
-      description: When an ack last moved the group's cursor. An ack inside a batch counts from that batch's pop. The ack of a job shows within about five seconds.
+      description: The group's last ack that completed a message or made a dead letter. An ack inside a batch counts from that batch's pop. The ack of a job shows within about five seconds.
     ExpiredUnread:
       type: integer
       description: >-

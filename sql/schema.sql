@@ -292,7 +292,7 @@ create table queen.log_consumers (
     passed_over bigint,                              -- due rows have had their share of the new messages up to here
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
-    consumption consumption,                         -- set by whatever changes released_at without consuming
+    consumption consumption,                         -- the last ack, where released_at does not tell it
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -316,7 +316,7 @@ create type queen.nack_error as (
     error text
 );
 
--- When an ack last moved a cursor (cursor_consumed_at_v1).
+-- The time of a cursor's last ack (cursor_consumed_at_v1).
 create type queen.consumption as (
     total bigint,  -- the time holds while the cursor has this total_consumed
     at timestamptz

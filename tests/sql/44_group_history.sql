@@ -1,4 +1,4 @@
--- The lag history of groups: what a measurement stores, what the route shows, and what is purged.
+-- The history of groups: their lag over time, their last ack, and what is purged.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -59,6 +59,30 @@ select is((select count(*) from queen.group_activity where popped_at >= now()), 
 select pg_temp.delete_group('g', 'busy', true), queen.queue_delete_v2('stopped', null, null, null) \g /dev/null
 select pg_temp.measure();
 select is(array[(select count(*) from queen.group_lag_periods), (select count(*) from queen.group_activity)], '{0,0}', 'both go with their group or queue');
+
+-- The last measurement was ten minutes ago.
+update queen.stats set measured_at = now() - interval '10 minutes' where topic = 'lag';
+insert into queen.parked_minute (minute, host, worker, polls, latest_by_group)
+select date_trunc('minute', now()) - age * interval '1 minute', 'h', age, '{}', '{}' from unnest('{0,3,11,60}'::int[]) as age;
+select pg_temp.measure();
+select is(array(select worker from queen.parked_minute where latest_by_group is not null order by 1), '{0,60}',
+          'polls by group go after two minutes, and rows that earlier measurements have seen are not visited');
+
+create function pg_temp.consumed_at(p_queue text) returns timestamptz language sql as $$
+    select queen.cursor_consumed_at_v1(consumer, clock_timestamp()) from queen.log_cursor_v1(pg_temp.pid(p_queue), 'g') as consumer $$;
+\o /dev/null
+select pg_temp.configure('drops', '{"retryLimit": 0, "deadLetterQueue": false, "dlqAfterMaxRetries": false}');
+select pg_temp.push('drops', 'p', '{a,b,c,d}'), pg_temp.pop('drops', 'w', 1);
+\o
+select alike(pg_temp.ack('drops', 'w', 'a:failed'), '%dropped%', 'a failure drops the message');
+select is(pg_temp.consumed_at('drops'), null, 'which does not count as an ack');
+select pg_temp.pop('drops', 'w', 3) \g /dev/null
+select is((select count(*) from queen.log_ack_completed_v1(array[pg_temp.pid('drops')], '{g}', '{w}', array[pg_temp.hash('b')], '{""}')),
+          1::bigint, 'an ack by hash completes a part of the batch');
+select pg_temp.consumed_at('drops') as inside \gset
+update queen.log_consumers set lease_expires_at = now() - interval '1 second' where partition_id = pg_temp.pid('drops');
+select is(pg_temp.pop('drops', 'w2', 1), 'p:c', 'the rest is delivered again');
+select is(pg_temp.consumed_at('drops'), :'inside', 'and the time of the ack stays');
 
 select * from finish();
 rollback;

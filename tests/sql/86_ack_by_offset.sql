@@ -5,7 +5,7 @@ select no_plan();
 
 create function pg_temp.cursors() returns bigint language sql as $$
     select count(distinct (select jsonb_object_agg(key, case when key like '%\_at' then to_jsonb(value = 'null') else value end)
-                           from jsonb_each(to_jsonb(c) - '{consumer_group,last_change,generation,epoch}'::text[])))
+                           from jsonb_each((to_jsonb(c) - '{consumer_group,last_change,generation,epoch}'::text[]) #- '{consumption,at}')))
     from queen.log_consumers c $$;
 
 -- The groups fast and slow consume alike, one by offset and one by the authorities. Returns the outcomes that occurred.

@@ -9,16 +9,23 @@ create or replace function queen.ack_advance_v1(
 returns void
 language plpgsql
 as $$
+declare
+    c_leased constant boolean := queen.lease_is_live_v1(p_row, p_now);
 begin
     -- Without a lease: the budget and the pause end once the cursor has passed what they were for.
     update queen.log_consumers c
     set committed = p_new,
         total_consumed = c.total_consumed + p_new - p_row.committed,
+        consumption = case
+            when c_leased then c.consumption
+            else queen.cursor_consumption_v1(p_row, p_now, p_new - p_row.committed, true)
+        end,
         batch_retry_count = case
             when p_row.batch_end is null and p_new >= p_row.released_end then 0
             else c.batch_retry_count
         end,
         released_at = case
+            when c_leased then c.lease_acquired_at -- as in cursor_acked_v1
             when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now then p_now
             else c.released_at
         end,

@@ -63,6 +63,8 @@ begin
         update queen.log_consumers consumer
         set committed = p_new,
             total_consumed = consumer.total_consumed + p_new - p_row.committed,
+            consumption = queen.cursor_consumption_v1(
+                p_row, p_now, p_new - p_row.committed, p_new > p_row.committed),
             handoff_from = p_cursor + 1,
             batch_retry_count = p_row.batch_retry_count,
             failed_offset = p_row.failed_offset,

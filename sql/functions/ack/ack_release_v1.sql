@@ -22,14 +22,14 @@ language plpgsql
 as $$
 declare
     c_error_length constant int := 500; -- characters; every claim copies the cursor's row
+    c_completed constant bigint := p_new - p_row.committed - (p_signal = 'dropped' is true)::int;
 begin
     if p_error is not null then
         p_row.last_error := row(p_off, p_now, left(p_error, c_error_length));
     end if;
-    if p_new <= p_row.committed then
-        p_row.consumption := queen.cursor_consumption_v1(p_row, p_now);
-    elsif p_pause > interval '0' then
-        p_row.consumption := row(p_row.total_consumed + p_new - p_row.committed, p_now);
+    if c_completed <= 0 or p_pause > interval '0' then
+        p_row.consumption := queen.cursor_consumption_v1(
+            p_row, p_now, p_new - p_row.committed, c_completed > 0);
     end if;
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,

@@ -177,7 +177,8 @@ begin
                     where not acked.open
                     union all
                     select consumer.batch_end, consumer.worker_id, consumer.lease_expires_at,
-                           consumer.lease_acquired_at, consumer.handoff_from, consumer.released_at,
+                           consumer.lease_acquired_at, consumer.handoff_from,
+                           consumer.lease_acquired_at as released_at, -- as in cursor_acked_v1
                            acked.upto, consumer.batch_retry_count, consumer.attempt_offset,
                            consumer.attempt_count,
                            consumer.total_consumed + acked.upto - consumer.committed,

@@ -62,6 +62,7 @@ begin
     ), span as (
         select min(counted.off) filter (where counted.status <> 'completed') as first,
                max(counted.off) as upto,
+               bool_or(counted.status = 'completed') as completes,
                coalesce(
                    max(counted.off)
                        filter (
@@ -171,6 +172,8 @@ begin
                     v_first)
             ),
         last_change = nextval('queen.log_cursor_changes'),
+        consumption = queen.cursor_consumption_v1(
+            p_cursor, p_now, v_upto - p_cursor.committed, v_rows.completes),
         last_error = queen.nack_error_v1(consumer.last_error, v_upto),
         generation = greatest(consumer.generation, consumer.total_consumed / 32),
         jobs_floor = least(consumer.jobs_floor, p_now, p_cursor.lease_expires_at),

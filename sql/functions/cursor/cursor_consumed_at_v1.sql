@@ -1,8 +1,9 @@
--- cursor_consumed_at_v1: when an ack last moved an ordered cursor; NULL = never.
+-- cursor_consumed_at_v1: when an ack last completed a message of an ordered cursor, or made a dead
+-- letter; NULL = never.
 --
--- Algorithm:  the ack that ends a batch sets released_at. So do a nack, a seek and others, which
---             first save the time with cursor_consumption_v1. An ack inside a batch stores no
---             time, and counts from the batch's delivery.
+-- Algorithm:  the common acks write only released_at: their own time at the end of a batch, and
+--             the batch's delivery inside it. Other updates store the time with
+--             cursor_consumption_v1, and it holds until total_consumed changes.
 create or replace function queen.cursor_consumed_at_v1(
     p_cursor queen.log_consumers, p_now timestamptz
 )
@@ -14,12 +15,6 @@ as $$
         when p_cursor.total_consumed > 0
             then least(
                 p_now,
-                greatest(
-                    p_cursor.created_at,
-                    p_cursor.released_at,
-                    case
-                        when p_cursor.committed >= p_cursor.attempt_offset
-                            then p_cursor.lease_acquired_at
-                    end))
+                greatest(p_cursor.created_at, p_cursor.released_at, (p_cursor.consumption).at))
     end;
 $$;

@@ -273,7 +273,8 @@ begin
     end if;
     if c_settles then
         perform queen.job_cursor_settle_v1(
-            p_partition_id, p_group, v_group_id, coalesce(v_front, v_now), p_offsets[1]);
+            p_partition_id, p_group, v_group_id, coalesce(v_front, v_now), p_offsets[1],
+            p_acked => 'completed' = any (v_outcomes));
     end if;
     return query
     select item.ord::int, item.outcome,

@@ -127,7 +127,7 @@ begin
     -- 4. Bring the cursor into line with the rows that are left.
     if found then
         perform queen.job_cursor_settle_v1(
-            p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1]);
+            p_partition_id, p_group, c_group_id, clock_timestamp(), p_offsets[1], p_acked => true);
     end if;
 end
 $$;

@@ -122,7 +122,8 @@ begin
               and consumer.generation = v_cursor.generation;
         else
             perform queen.job_cursor_settle_v1(
-                v_cursor.partition_id, v_group, v_seen.group_id, c_now);
+                v_cursor.partition_id, v_group, v_seen.group_id, c_now,
+                p_acked => v_out.take >= 0); -- by autoAck
         end if;
         continue when v_out.take is null;
         -- 5. Note that a new message was passed over, so that it gets its turn.

@@ -4,6 +4,8 @@
 -- Parameters: p_since   none of those rows is due before this time
 --             p_offset  of the retry whose lease may have ended, so that a repeat of its ack finds
 --                 it
+--             p_acked   one of them was completed or made a dead letter. The workers report that of
+--                 a job cursor.
 -- Algorithm:  the floor of a job cursor only falls here, and its claims raise it. That of an
 --             ordered cursor becomes exact.
 --             The lease of a retry ends once its row no longer carries it.
@@ -14,7 +16,8 @@ create or replace function queen.job_cursor_settle_v1(
     p_group text,
     p_group_id bigint,
     p_since timestamptz,
-    p_offset bigint default null
+    p_offset bigint default null,
+    p_acked boolean default false
 )
 returns void
 language plpgsql
@@ -24,10 +27,12 @@ as $$
 declare
     v_cursor queen.log_consumers;
     v_floor timestamptz;
+    v_acked boolean := false;
 begin
     select * into v_cursor from queen.log_cursor_v1(p_partition_id, p_group);
     v_floor := least(v_cursor.jobs_floor, p_since);
     if not queen.job_cursor_is_v1(p_partition_id, p_group) then
+        v_acked := p_acked is true;
         v_floor := (
             select j.due_at
             from queen.log_jobs j
@@ -57,15 +62,20 @@ begin
                         p_offset)
                 ),
             last_change = nextval('queen.log_cursor_changes'),
+            consumption = queen.cursor_consumption_v1(v_cursor, clock_timestamp(), 0, v_acked),
             jobs_floor = v_floor,
             passed_over = v_cursor.passed_over,
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id
           and c.consumer_group = p_group
           and c.generation = v_cursor.generation;
-    elsif v_floor is distinct from v_cursor.jobs_floor then
+    elsif v_acked or v_floor is distinct from v_cursor.jobs_floor then
         update queen.log_consumers c
         set jobs_floor = v_floor,
+            consumption = case
+                when v_acked then queen.cursor_consumption_v1(v_cursor, clock_timestamp(), 0, true)
+                else c.consumption
+            end,
             passed_over = v_cursor.passed_over,
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id

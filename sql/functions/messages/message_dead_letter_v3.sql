@@ -158,6 +158,7 @@ begin
             = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
         last_change = nextval('queen.log_cursor_changes'),
         total_consumed = consumer.total_consumed + 1,
+        consumption = queen.cursor_consumption_v1(row(consumer.*), clock_timestamp(), 1),
         last_error = queen.nack_error_v1(consumer.last_error, p_off),
         shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.partition_id = p_partition_id

@@ -62,6 +62,7 @@ begin
         count := v_to.frames;
         update queen.log_consumers c
         set committed = v_to.upto, total_consumed = c.total_consumed + v_to.upto - c.committed,
+            released_at = c.lease_acquired_at, -- as in cursor_acked_v1
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation
           and v_to.upto > c.committed;
@@ -70,6 +71,13 @@ begin
 
     if p_ok then
         count := coalesce(p_count, least(v_row.batch_end - v_row.committed, 2147483647)::int);
+        if count = 0 then -- the end of a lease without messages is no ack
+            update queen.log_consumers consumer
+            set consumption = queen.cursor_consumption_v1(v_row, clock_timestamp())
+            where consumer.partition_id = p_partition_id
+              and consumer.consumer_group = p_group
+              and consumer.generation = v_row.generation;
+        end if;
         select m.error into error
         from queen.log_ack_multi_v1(array[p_partition_id], array[p_group], array[v_row.batch_end], array[p_lease], array[count]) as m
         where not m.ok;

@@ -1,7 +1,7 @@
 // One group in one queue: its partitions, its last pop and ack, its waiting polls and its lag over time.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { endRetryPause } from '../../lib/internals/cursors.mjs';
+import { endRetryPause, expireLeases } from '../../lib/internals/cursors.mjs';
 import { reportParkedGroup } from '../../lib/internals/group_history.mjs';
 import { isOnWorkList, sweepPartitions } from '../../lib/internals/partitions.mjs';
 import { ageSegments } from '../../lib/internals/segments.mjs';
@@ -73,6 +73,19 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
         assert.deepEqual(await names(queue, { search: '%' }), []);
     });
 
+    it('finds a partition by its exact name', async () => {
+        const queue = await jobQueue(c.queen, ['a']);
+        await c.queen.push(queue, ['a'], 'customer-1');
+        await c.queen.push(queue, ['a', 'b'], 'customer-10');
+        await lease(queue, 'customer-10', 1);
+        await lease(queue, 'customer-1', 1);
+        for (const partition of ['customer-1', 'Default']) assert.deepEqual(await names(queue, { partition }), [partition]);
+        for (const other of [{ partition: 'Customer-1' }, { search: '10' }, { offset: 1 }]) {
+            assert.deepEqual(await names(queue, { partition: 'customer-1', ...other }), []);
+        }
+        assert.equal((await progress(queue, { partition: 'customer-1' })).totalLag, (await progress(queue)).totalLag);
+    });
+
     it('has no figures where the group has no position', async () => {
         const queue = unique();
         for (const partition of ['other', 'sought']) await c.queen.push(queue, ['a'], partition);
@@ -142,12 +155,42 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
         }
     });
 
+    it('lastConsumedAt keeps an ack inside a batch after a redelivery, and follows one without a lease', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', 'b', 'c', 'd', 'e'], 'p');
+        await (await lease(queue, 'p', 1)).complete();
+        const whole = await lastConsumed(queue);
+        await (await lease(queue, 'p', 2)).ack([['b', 'completed']]);
+        const inside = await lastConsumed(queue);
+        assert.ok(inside > whole);
+        await expireLeases(c.instance, queue);
+        const again = await lease(queue, 'p', 1);
+        assert.equal(await lastConsumed(queue), inside);
+
+        await again.complete();
+        const leased = await lastConsumed(queue);
+        await ok(c.queen.ack({ transactionId: 'd', partitionId: again.partitionId, consumerGroup: NAME, status: 'completed' }));
+        assert.ok(await lastConsumed(queue) > leased);
+    });
+
+    it('takes no failure for an ack under retryMode "later", but the completion of a retry', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { retryMode: 'later', retryDelay: 0, retryLimit: 9, enforce: ['retryDelay'] });
+        await c.queen.push(queue, ['a'], 'p');
+        for (const delivery of ['first', 'retry']) {
+            await (await lease(queue, 'p', 1)).ack([['a', 'failed']]);
+            assert.deepEqual([await lastConsumed(queue), (await progress(queue)).lastAckAt], [null, null], delivery);
+        }
+        await (await lease(queue, 'p', 1)).complete();
+        assert.match(await lastConsumed(queue), TIME);
+    });
+
     const CONSUMERS = {
         'an ack': async (queue) => (await c.queen.take(queue, ['a'])).complete(),
         'autoAck': (queue) => ok(c.queen.pop(queue, { autoAck: true })),
         'a stream cycle': async (queue) => {
             const { query_id } = await ok(c.queen.post('/streams/v1/queries', { name: queue, source_queue: queue, config_hash: 'h' }));
-            const { partitionId, leaseId } = await c.queen.take(queue, ['a']);
+            const { messages: [{ partitionId }], leaseId } = await c.queen.take(queue, ['a']);
             const ack = { transactionId: 'a', leaseId, status: 'completed', count: 1 };
             await ok(c.queen.post('/streams/v1/cycle', { query_id, partition_id: partitionId, consumer_group: QUEUE_MODE, ack }));
         },
@@ -189,6 +232,12 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
         await ok(c.queen.ack(ackOf(messages[1], 'completed')));
         const { lastAckAt, totalLag } = await reported(queue, 'lastAckAt');
         assert.deepEqual([totalLag, await lastConsumed(queue)], [3, lastAckAt]);
+    });
+
+    it("takes a stream cycle's completion of a job for an ack", async () => {
+        const queue = await jobQueue(c.queen, ['a']);
+        await CONSUMERS['a stream cycle'](queue);
+        await reported(queue, 'lastAckAt', QUEUE_MODE);
     });
 
     it("counts the group's waiting polls on all hosts, also those by namespace", async () => {
