@@ -1,26 +1,9 @@
-/* Reads, binds and explains the conditions of items. */
+/* Derives, binds and explains the conditions of items. */
 #include "worker/push/push_condition.h"
 
 #include "log/spread.h"
-#include "wire/json_field.h"
-#include "wire/json_write.h"
 
 #include <inttypes.h>
-
-/* The largest whole number that every JSON library reads exactly. */
-static const int64_t MAX_EXPECTED_OFFSET = (INT64_C(1) << 53) - 1;
-
-bool push_condition_read(struct json_value expected_offset, struct push_item *item, struct err *err)
-{
-    if (!json_present(expected_offset))
-        return true;
-    item->stated.applies = true;
-    if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
-                          &item->stated.offset, err))
-        return false;
-    return item->timer == NULL ||
-           err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
-}
 
 const struct push_item *push_conditions_misplaced(const struct push_item *items, size_t count,
                                                   struct err *err)
@@ -132,16 +115,4 @@ void push_conflict_text(const struct push_conflict *conflict, struct err *text)
                   "; nothing was stored",
                   push_conflict_item(conflict)->condition.offset,
                   conflict->next + (int64_t)conflict_place(conflict));
-}
-
-void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
-{
-    BUF_PUT_LITERAL(out, ",\"queue\":");
-    json_write_string(out, scope_plain_name(conflict->group->queue));
-    BUF_PUT_LITERAL(out, ",\"partition\":");
-    json_write_string(out, conflict->group->partition);
-    BUF_PUT_LITERAL(out, ",\"expectedOffset\":");
-    buf_put_int(out, push_conflict_item(conflict)->condition.offset);
-    BUF_PUT_LITERAL(out, ",\"nextOffset\":");
-    buf_put_int(out, conflict->next);
 }

@@ -2,12 +2,7 @@
 #ifndef WORKER_PUSH_CONDITION_H
 #define WORKER_PUSH_CONDITION_H
 
-#include "wire/json.h"
 #include "worker/push/push_types.h"
-
-/* Reads the member expectedOffset of an item whose delay has been read. */
-MUST_CHECK bool push_condition_read(struct json_value expected_offset, struct push_item *item,
-                                    struct err *err);
 
 /* Returns the first item that has a condition although its queue has chosen its partition, and sets
  * err. NULL: there is none. */
@@ -37,10 +32,5 @@ const struct push_item *push_conflict_item(const struct push_conflict *conflict)
 
 /* Says why that item is refused, without naming its place in the request. */
 void push_conflict_text(const struct push_conflict *conflict, struct err *text);
-
-#define PUSH_CONFLICT_CODE "offset_conflict"
-
-/* Appends the members queue, partition, expectedOffset and nextOffset to an answer. */
-void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
 
 #endif

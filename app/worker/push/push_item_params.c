@@ -6,7 +6,6 @@
 #include "wire/timestamp.h"
 #include "worker/core/payload.h"
 #include "worker/push/flow_params.h"
-#include "worker/push/push_condition.h"
 #include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
 
@@ -81,6 +80,21 @@ static int item_delay(const struct worker *w, struct arena *arena, struct json_v
          !delay_read_time(arena, deliver_at, &delay.deliver_us, err)))
         return 400;
     return push_fault_status(push_item_delay(w, arena, delay, item, err));
+}
+
+/* The largest whole number that every JSON library reads exactly. */
+static const int64_t MAX_EXPECTED_OFFSET = (INT64_C(1) << 53) - 1;
+
+bool push_condition_read(struct json_value expected_offset, struct push_item *item, struct err *err)
+{
+    if (!json_present(expected_offset))
+        return true;
+    item->stated.applies = true;
+    if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
+                          &item->stated.offset, err))
+        return false;
+    return item->timer == NULL ||
+           err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
 }
 
 /* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */

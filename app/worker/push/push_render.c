@@ -119,6 +119,18 @@ static void push_answer_misplaced(const struct push_call *push)
     request_answer_error(push->r, 400, "bad body: items[%td]: %s", item - push->items, err.text);
 }
 
+void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
+{
+    BUF_PUT_LITERAL(out, ",\"queue\":");
+    json_write_string(out, scope_plain_name(conflict->group->queue));
+    BUF_PUT_LITERAL(out, ",\"partition\":");
+    json_write_string(out, conflict->group->partition);
+    BUF_PUT_LITERAL(out, ",\"expectedOffset\":");
+    buf_put_int(out, push_conflict_item(conflict)->condition.offset);
+    BUF_PUT_LITERAL(out, ",\"nextOffset\":");
+    buf_put_int(out, conflict->next);
+}
+
 static void push_answer_conflict(const struct push_call *push)
 {
     const struct push_conflict *conflict = push->refusal.conflict;

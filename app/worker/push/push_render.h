@@ -20,6 +20,11 @@ static inline int push_fault_status(enum push_fault fault)
 
 void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
 
+#define PUSH_CONFLICT_CODE "offset_conflict"
+
+/* Appends the members queue, partition, expectedOffset and nextOffset to an answer. */
+void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
+
 /* True: push_items_keyless() has found an item, and r was answered. */
 MUST_CHECK bool push_items_lack_key(const struct worker *w, struct request *r,
                                     const struct push_item *items, size_t count);

@@ -4,7 +4,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
-#include "worker/push/push_call.h"
+#include "worker/push/push_render.h"
 
 #include <stdio.h>
 
