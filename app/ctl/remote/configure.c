@@ -12,6 +12,7 @@
 #include "wire/typed.h"
 #include "wire/utf8.h"
 
+#include <json-c/linkhash.h>
 #include <stdlib.h>
 
 static const struct column option_columns[] = {
@@ -120,15 +121,30 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
     return example;
 }
 
-/* The broker's refusal begins with the option's name, and knows only the forms of JSON. */
-static void setting_suggest(struct client *client, struct json_value table)
+/* The broker's complaint begins with the option's name, and knows only the forms of JSON. */
+static void setting_suggest(struct arena *arena, struct json_value table, const char *complaint)
 {
-    const char *error = answer_text(&client->arena, client->answer, "error");
-    const char *name = arena_cstr(&client->arena, (struct slice){error, strcspn(error, " .")});
-    struct json_value entry = table_find(&client->arena, table, name);
+    const char *name = arena_cstr(arena, (struct slice){complaint, strcspn(complaint, " .")});
+    struct json_value entry = table_find(arena, table, name);
     if (json_present(entry))
         terminal_note("For example: %s=%s, or %s=null for the default.", name,
-                      setting_example(&client->arena, entry), name);
+                      setting_example(arena, entry), name);
+}
+
+/* The broker refuses an invalid value, or leaves it out with a warning. */
+static void settings_suggest(struct client *client, struct json_value table)
+{
+    static const char ignored[] = " was ignored: ";
+    if (client->status == 400)
+        setting_suggest(&client->arena, table,
+                        answer_text(&client->arena, client->answer, "error"));
+    struct json_object_iter warning;
+    json_object_object_foreachC(client->warnings, warning)
+    {
+        const char *reason = strstr(warning.key, ignored);
+        if (reason != NULL)
+            setting_suggest(&client->arena, table, reason + strlen(ignored));
+    }
 }
 
 /* Writes the arguments as a JSON object. Without a table, any name is sent. */
@@ -198,8 +214,8 @@ static bool configure_set(struct client *client, const struct options *options,
     if (!done)
         client->exit_code = CTL_USAGE;
     done = done && queue_options_set(client, options, buf_slice(&wanted));
-    if (client->status == 400)
-        setting_suggest(client, table);
+    if (!done)
+        settings_suggest(client, table);
     if (!exists && answer_is_true(client->answer, "configured"))
         terminal_note("Created the queue %s.", options->queue);
     if (done && options->value[OPT_JSON])
