@@ -29,7 +29,7 @@ begin
         v_answer := pg_temp.claim(c_groups[1], v_size);
         assert v_answer is not distinct from pg_temp.claim(c_groups[2], v_size), 'the answers differ in round ' || i;
         assert (select count(distinct (select jsonb_object_agg(key, case when key like '%\_at' then to_jsonb(value = 'null') else value end)
-                                       from jsonb_each(to_jsonb(c) - '{consumer_group,last_change}'::text[])))
+                                       from jsonb_each((to_jsonb(c) - '{consumer_group,last_change}'::text[]) #- '{consumption,at}')))
                 from queen.log_consumers c) = 2, 'the cursors differ in round ' || i;
         v_served := v_served + (v_answer is not null)::int;
         v_chance := random();

@@ -4,8 +4,9 @@
 -- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the
 --             name of an option that a later release has added.
 --             An invalid value of such an option is left out with a warning. A lack of access stays
---             an error, and so does an invalid retentionKeepLast beside a change of retention, which
---             could delete what it was meant to spare. Each repeat leaves out one more option.
+--             an error, and so does an invalid retentionKeepLast beside a change of retention,
+--             which could delete what it was meant to spare. Each repeat leaves out one more
+--             option.
 -- Tables, Locks: those of configure_v2
 create or replace function queen.lenient_configure_v1(
     p_queue text,

@@ -6,8 +6,8 @@
 --             the others as of log_push_multi_v1
 -- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has
 --             duplicates, no segment was stored: the rest of a request must not be left to a later
---             call, which may find the queue full. Nor was any stored if a row has the status 4: its
---             segment would have begun at base_offset, which is not the expected one.
+--             call, which may find the queue full. Nor was any stored if a row has the status 4:
+--             its segment would have begun at base_offset, which is not the expected one.
 -- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
 --             log_transaction_call_v2.
 -- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
