@@ -294,7 +294,7 @@ const ADDITIONS = [
         corrects: 'A fetch did not say which partition its offsets belong to. The test compares the whole entry.',
     })),
     {
-        releases: [...SEVENTH, '6036d3ea', '0395f1c3'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
+        releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
         error: "[…]+ [ + '--[…]' + ] - []", corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
     },
     ...[
@@ -423,6 +423,15 @@ const PUSHED_OFFSETS = [
         error: "{ index: 1, messageId: '…', + offset: 0, queueName: […]",
     },
 ].map((exception) => ({ ...exception, corrects: 'The result of a push or link lacked its offset. The test compares the whole result.' }));
+
+// Two roles ask at once, and either may be answered first.
+const GROUP_ROUTE = [
+    "{ + detail: 'needs the role read-only or read-write or admin', - detail: 'needs the role read-write or admin', error: 'Insufficient permissions' }",
+    'read-only: […]/api/v1/consumer-groups/[…] !== 403',
+].map((error) => ({
+    releases: UNTIL_OFFSETS, file: 'core/auth', test: 'each role reaches exactly its routes, with every method and spelling', error, sometimes: true,
+    corrects: 'A group in a queue had no GET route. The test expects the role that an unknown route needs.',
+}));
 
 // 0.4.0 imitated jobs with hidden partitions, and retries with copies of their messages.
 const HIDDEN_PARTITIONS = [
@@ -579,7 +588,7 @@ const ENDLESS_CUTS = [
 }));
 
 export const EXCEPTIONS = [
-    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...PUSHED_OFFSETS, ...HIDDEN_PARTITIONS, ...HORIZON,
+    ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...PUSHED_OFFSETS, ...GROUP_ROUTE, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
     ...FIRST_BATCHES, ...WAITING_PIGGYBACKS,
 ];
