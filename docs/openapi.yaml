@@ -1777,6 +1777,7 @@ paths:
             schema:
               type: object
               required: [partition]
+              additionalProperties: false
               properties:
                 partition: {$ref: '#/components/schemas/Name'}
                 dryRun: {type: boolean, default: false, description: Only count.}
@@ -2374,6 +2375,7 @@ paths:
                         timestamp: {type: string, format: date-time}
                         totalLag: {type: integer}
                         maxTimeLag: {type: integer, description: Seconds.}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}:
     get:
@@ -2438,6 +2440,7 @@ paths:
                             acquiredAt: {type: string, format: date-time}
                             expiresAt: {type: string, format: date-time}
                   hasMore: {type: boolean}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: deleteGroupFromQueue

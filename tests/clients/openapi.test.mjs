@@ -41,13 +41,13 @@ const BEYOND_SCHEMA = [
     // The offset of a seek
     'the end of the partition', 'offset needs a partition', 'offset cannot be combined',
     // The options of the queue
-    'flow needs a job queue',
+    'flow needs a job queue', 'expectedOffset needs a partition', 'the queue has the option spread',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
     'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'cause needs the state dead',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
-    'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ',
+    'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call
     'kv_duplicate_key_in_call', 'kv_too_many_keys', 'kv keys in one transaction', 'locks_duplicate_in_call', 'locks_too_many_keys',
     'appears more than once in one call', 'an earlier entry has the same queue', 'may write to only 1 queue',
