@@ -30,7 +30,7 @@ endif
 # One line for each folder that has something to compile.
 show_folder = $(if $(shown_$(<D)),$(Q),$(eval shown_$(<D) := yes)$(call show,compiling,$(<D)))
 
-LIBS    := base wire auth log shm pg store fcgi
+LIBS    := base wire where auth log shm pg store fcgi
 LIB_SRC := $(foreach d,$(LIBS),$(wildcard app/$d/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
 PROGRAMS := worker flusher keeper pool ctl

@@ -360,6 +360,12 @@ bool json_validate(struct slice text, struct json_value *out, struct err *err)
 
 /* --- walking a validated text --- */
 
+struct json_value json_of_valid(struct slice text)
+{
+    text = slice_trim(text);
+    return (struct json_value){text.n > 0 ? json_type_at(*text.p) : JSON_ABSENT, text};
+}
+
 /* Behind the string that starts at p. */
 static const char *json_after_string(const char *p, const char *end)
 {

@@ -39,6 +39,9 @@ MUST_CHECK bool json_validate(struct slice text, struct json_value *out, struct 
 MUST_CHECK bool json_validate_at(struct slice text, struct json_value *out, size_t *fault,
                                  struct err *err);
 
+/* The value of a text that was validated earlier, without a scan. A blank text is JSON_ABSENT. */
+struct json_value json_of_valid(struct slice text);
+
 /* Walks an array or object of a validated text; any other value is walked as if it were empty. */
 struct json_iter {
     const char *p, *end;
@@ -82,6 +85,10 @@ static inline bool json_present(struct json_value v)
  * type. The result may hold NUL. */
 MUST_CHECK bool json_string(struct json_value v, struct arena *arena, struct slice *out,
                             struct err *err);
+
+/* Decodes a string for comparisons. A lone surrogate becomes the three bytes of its code point,
+ * which no valid UTF-8 contains. The value must be a string. */
+struct slice json_string_bytes(struct json_value v, struct arena *arena);
 
 /* What a value says, for people: nothing about it is an error. A lone surrogate becomes U+FFFD, and
  * what is no string is its JSON text. */

@@ -62,7 +62,7 @@ unsigned json_unescape(const char **p, const char *end)
     return (unsigned char)escape_bytes[name - escape_names];
 }
 
-enum json_lone { JSON_LONE_REFUSED, JSON_LONE_REPLACED };
+enum json_lone { JSON_LONE_REFUSED, JSON_LONE_REPLACED, JSON_LONE_KEPT };
 
 static bool json_decode(struct json_value v, struct arena *arena, enum json_lone lone,
                         struct slice *out, struct err *err)
@@ -88,7 +88,8 @@ static bool json_decode(struct json_value v, struct arena *arena, enum json_lone
         if (code >= 0xd800 && code <= 0xdfff) {
             if (lone == JSON_LONE_REFUSED)
                 return err_set(err, "escaped lone surrogate \\u%04x", code);
-            code = 0xfffd;
+            if (lone == JSON_LONE_REPLACED)
+                code = 0xfffd;
         }
         to = json_put_utf8(to, code);
     }
@@ -101,6 +102,13 @@ static bool json_decode(struct json_value v, struct arena *arena, enum json_lone
 bool json_string(struct json_value v, struct arena *arena, struct slice *out, struct err *err)
 {
     return json_decode(v, arena, JSON_LONE_REFUSED, out, err);
+}
+
+struct slice json_string_bytes(struct json_value v, struct arena *arena)
+{
+    struct slice bytes = {0};
+    (void)json_decode(v, arena, JSON_LONE_KEPT, &bytes, NULL);
+    return bytes;
 }
 
 struct slice json_prose(struct json_value v, struct arena *arena)

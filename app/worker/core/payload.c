@@ -2,16 +2,14 @@
 #include "worker/core/payload.h"
 
 #include "log/cipher.h"
+#include "wire/header_name.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/task_header.h"
 
-#include <ctype.h>
-
 enum {
-    HEADERS_MAX_BYTES = 8192, /* names and values together */
-    HEADER_NAME_MAX_BYTES = 64,
+    HEADERS_MAX_BYTES = 8192,     /* names and values together */
     SCRATCH_KEPT_BYTES = 1 << 20, /* a larger scratch buffer is freed after use */
 };
 
@@ -40,14 +38,6 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
     return false;
 }
 
-static struct slice header_fold_name(struct arena *arena, struct slice name)
-{
-    char *folded = arena_alloc(arena, name.n + 1);
-    for (size_t i = 0; i < name.n; i++)
-        folded[i] = (char)tolower((unsigned char)name.p[i]);
-    return (struct slice){folded, name.n};
-}
-
 static bool header_list_has(const struct header_list *list, struct slice name)
 {
     for (size_t i = 0; i < list->count; i++)
@@ -58,13 +48,9 @@ static bool header_list_has(const struct header_list *list, struct slice name)
 
 static bool header_check_name(const struct header_list *list, struct slice name, struct err *err)
 {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789._-", reserved[] = "queen-";
-    bool valid = name.n > 0 && name.n <= HEADER_NAME_MAX_BYTES;
-    for (size_t i = 0; valid && i < name.n; i++)
-        valid = name.p[i] != '\0' && strchr(allowed, name.p[i]) != NULL;
-    if (!valid)
-        return err_set(err, "a name must be 1 to %d characters of a-z, 0-9, '.', '_' and '-'",
-                       HEADER_NAME_MAX_BYTES);
+    static const char reserved[] = "queen-";
+    if (!header_name_check(name, err))
+        return false;
     if (name.n >= strlen(reserved) && memcmp(name.p, reserved, strlen(reserved)) == 0)
         return err_set(err, "names that begin with %s are reserved", reserved);
     return !header_list_has(list, name) || err_set(err, "an earlier header has the same name");
@@ -113,7 +99,7 @@ static bool header_add(struct header_list *list, struct arena *arena, struct sli
     if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
         return err_set(err, "expected a string, a number or a boolean, found %s",
                        json_type_name(value.type));
-    name = header_fold_name(arena, name);
+    name = header_name_fold(arena, name);
     if (!header_check_name(list, name, err) ||
         (value.type == JSON_STRING && !json_string(value, arena, &text, err)))
         return false;

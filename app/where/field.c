@@ -1,0 +1,83 @@
+/* Reads the name of a field. field_value.c finds its value in a message. */
+#include "where/field.h"
+
+#include "wire/header_name.h"
+
+static const char *const root_names[] = {
+    [FIELD_QUEUE] = "queue",
+    [FIELD_PARTITION] = "partition",
+    [FIELD_TRANSACTION_ID] = "transactionId",
+    [FIELD_HEADERS] = "headers",
+    [FIELD_DATA] = "data",
+};
+
+const char *field_root_name(const struct field *field)
+{
+    return root_names[field->root];
+}
+
+bool field_begin(struct slice word, struct field *out, struct err *err)
+{
+    for (enum field_root root = FIELD_QUEUE; root <= FIELD_DATA; root++) {
+        if (slice_is_any_case(word, root_names[root])) {
+            *out = (struct field){.root = root};
+            return true;
+        }
+    }
+    return err_set(err, "expected a field: queue, partition, transactionId, headers.NAME, data or "
+                        "data.PATH");
+}
+
+bool field_add_step(struct field *field, struct slice step, struct arena *arena, struct err *err)
+{
+    if (field->root != FIELD_DATA && field->root != FIELD_HEADERS)
+        return err_set(err, "%s is text and has no path", field_root_name(field));
+    if (field->root == FIELD_HEADERS) {
+        if (field->step_count > 0)
+            return err_set(err, "a header is text and has no path");
+        step = header_name_fold(arena, step);
+        if (!header_name_check(step, err))
+            return err_prefix(err, "headers");
+    }
+    if (step.n == 0)
+        return err_set(err, "a step of the path is empty");
+    if (field->step_count == FIELD_MAX_STEPS)
+        return err_set(err, "the limit is %d steps in a path", FIELD_MAX_STEPS);
+    if (!where_check_storable(step, err))
+        return false;
+    field->steps[field->step_count++] = arena_copy(arena, step);
+    return true;
+}
+
+bool field_end(const struct field *field, struct err *err)
+{
+    return field->root != FIELD_HEADERS || field->step_count > 0 ||
+           err_set(err, "headers needs a name, as in headers.kind");
+}
+
+static struct slice text_before_dot(struct slice text)
+{
+    size_t n = 0;
+    while (n < text.n && text.p[n] != '.')
+        n++;
+    return (struct slice){text.p, n};
+}
+
+bool field_parse(struct slice text, struct arena *arena, struct field *out, struct err *err)
+{
+    struct slice part = text_before_dot(text);
+    if (!field_begin(part, out, err))
+        return false;
+    for (size_t dot = part.n; dot < text.n; dot += 1 + part.n) {
+        struct slice rest = {text.p + dot + 1, text.n - dot - 1};
+        part = out->root == FIELD_HEADERS ? rest : text_before_dot(rest);
+        if (!field_add_step(out, part, arena, err))
+            return false;
+    }
+    return field_end(out, err);
+}
+
+bool field_can_partition(const struct field *field)
+{
+    return field->step_count > 0;
+}

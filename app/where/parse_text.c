@@ -1,0 +1,187 @@
+/* Reads conditions in the text form. */
+#include "where/condition.h"
+#include "where/text_form.h"
+
+struct parser {
+    const char *p, *end;
+    const char *token; /* the start of what is being read, which an error points to */
+    struct buf string; /* the last quoted string, decoded */
+    struct arena *arena;
+    struct err *err;
+};
+
+static bool parser_at(const struct parser *parser, const char *any_of)
+{
+    return parser->p < parser->end && *parser->p != '\0' && strchr(any_of, *parser->p) != NULL;
+}
+
+static bool parser_take(struct parser *parser, const char *any_of)
+{
+    bool found = parser_at(parser, any_of);
+    parser->p += found;
+    return found;
+}
+
+/* Moves to the next token; false at the end. */
+static bool parser_next(struct parser *parser)
+{
+    while (parser_at(parser, " \t\r\n"))
+        parser->p++;
+    parser->token = parser->p;
+    return parser->p < parser->end;
+}
+
+/* The token up to here. */
+static struct slice parser_token(const struct parser *parser)
+{
+    return (struct slice){parser->token, (size_t)(parser->p - parser->token)};
+}
+
+/* Reads the rest of a word, which may also have the characters of `extra`. */
+static struct slice word_read(struct parser *parser, const char *extra)
+{
+    while (parser->p < parser->end && (text_form_is_bare(*parser->p) || parser_at(parser, extra)))
+        parser->p++;
+    return parser_token(parser);
+}
+
+/* The result is valid until the next string is read. */
+static bool string_read(struct parser *parser, struct slice *out)
+{
+    const char quote[] = {*parser->p++, '\0'};
+    buf_clear(&parser->string);
+    for (;;) {
+        if (parser_take(parser, quote)) {
+            if (!parser_at(parser, quote))
+                break;
+        } else {
+            parser_take(parser, "\\");
+        }
+        if (parser->p == parser->end)
+            return err_set(parser->err, "the closing quote is missing");
+        buf_putc(&parser->string, *parser->p++);
+    }
+    *out = buf_slice(&parser->string);
+    return true;
+}
+
+static bool field_read(struct parser *parser, struct field *field)
+{
+    if (!field_begin(word_read(parser, ""), field, parser->err))
+        return false;
+    while (parser_take(parser, ".")) {
+        struct slice step = {0};
+        parser->token = parser->p;
+        if (!parser_at(parser, "'\""))
+            step = word_read(parser, field->root == FIELD_HEADERS ? "." : "");
+        else if (!string_read(parser, &step))
+            return false;
+        if (!field_add_step(field, step, parser->arena, parser->err))
+            return false;
+    }
+    return field_end(field, parser->err);
+}
+
+static bool operator_read(struct parser *parser, struct condition *condition)
+{
+    parser_next(parser);
+    if (parser_at(parser, "["))
+        return err_set(parser->err, "expected an operator; write an index as in data.items.0");
+    while (parser_at(parser, "=!<>"))
+        parser->p++;
+    struct slice name = parser_token(parser);
+    if (name.n == 0 || slice_is(name, "!"))
+        name = word_read(parser, "");
+    return condition_set_op(condition, name, parser->err);
+}
+
+/* A number, true, false or null. */
+static bool literal_read(struct parser *parser, struct where_value *out)
+{
+    static const char *const words[] = {"true", "false", "null"};
+    struct slice text = word_read(parser, ".");
+    struct json_value json;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (slice_is_any_case(text, words[i]))
+            text = slice_of(words[i]);
+    if (text.n == 0 || !json_validate(text, &json, NULL))
+        return err_set(parser->err,
+                       "expected a value: a string in quotes, a JSON number, true, false or null");
+    *out = (struct where_value){json.type, json.raw};
+    return true;
+}
+
+static bool value_read(struct parser *parser, struct condition *condition)
+{
+    struct where_value value = {.type = JSON_STRING};
+    parser_next(parser);
+    bool read =
+        parser_at(parser, "'\"") ? string_read(parser, &value.text) : literal_read(parser, &value);
+    return read && condition_add_value(condition, value, parser->arena, parser->err);
+}
+
+static bool list_read(struct parser *parser, struct condition *condition)
+{
+    parser_next(parser);
+    const char *closing = parser_at(parser, "(") ? ")" : "]";
+    if (!parser_take(parser, "(["))
+        return err_set(parser->err, "in needs a list, such as ('a', 'b')");
+    parser_next(parser);
+    if (parser_at(parser, closing))
+        return condition_refuse_empty_list(parser->err);
+    do {
+        if (!value_read(parser, condition))
+            return false;
+        parser_next(parser);
+    } while (parser_take(parser, ","));
+    return parser_take(parser, closing) || err_set(parser->err, "expected ',' or '%s'", closing);
+}
+
+static bool condition_read(struct parser *parser, struct where *where)
+{
+    parser_next(parser);
+    struct condition *condition = condition_append(where, parser->arena, parser->err);
+    if (condition == NULL || !field_read(parser, &condition->field) ||
+        !operator_read(parser, condition))
+        return false;
+    if (condition->op == OP_EXISTS)
+        return true;
+    return condition->op == OP_IN ? list_read(parser, condition) : value_read(parser, condition);
+}
+
+static bool conditions_read(struct parser *parser, struct where *where)
+{
+    while (condition_read(parser, where)) {
+        if (!parser_next(parser))
+            return true;
+        struct slice word = word_read(parser, "");
+        if (slice_is_any_case(word, "or"))
+            return err_set(parser->err,
+                           "'or' is not supported; 'in' matches one of several values");
+        if (!slice_is_any_case(word, "and"))
+            return err_set(parser->err, "expected 'and' or the end of the text");
+    }
+    return false;
+}
+
+/* Counts UTF-8 characters, from 1. */
+static size_t character_position(const char *start, const char *at)
+{
+    size_t position = 1;
+    for (; start < at; start++)
+        position += ((unsigned char)*start & 0xc0) != 0x80;
+    return position;
+}
+
+bool where_parse_text(struct slice text, struct arena *arena, struct where *out, struct err *err)
+{
+    *out = (struct where){0};
+    if (slice_trim(text).n == 0)
+        return true;
+    struct parser parser = {.p = text.p, .end = text.p + text.n, .arena = arena, .err = err};
+    bool read = conditions_read(&parser, out);
+    buf_free(&parser.string);
+    if (!read)
+        return err_prefix(err, "at character %zu", character_position(text.p, parser.token));
+    return text_form_check_length(out, err);
+}

@@ -1,0 +1,22 @@
+/* A decoded value: that of a message's field, or an operand of a condition. */
+#ifndef WHERE_VALUE_H
+#define WHERE_VALUE_H
+
+#include "wire/json.h"
+
+struct where_value {
+    enum json_kind type;
+    struct slice text; /* of a string, its decoded bytes; else the JSON text */
+};
+
+/* Allocates only for a string with escapes. */
+static inline struct where_value where_value_decode(struct json_value json, struct arena *arena)
+{
+    return (struct where_value){json.type, json.type == JSON_STRING ? json_string_bytes(json, arena)
+                                                                    : json.raw};
+}
+
+/* Refuses text that PostgreSQL cannot store. */
+MUST_CHECK bool where_check_storable(struct slice text, struct err *err);
+
+#endif
