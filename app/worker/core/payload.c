@@ -20,13 +20,6 @@ struct slice payload_keep(struct arena *arena, struct buf *bytes)
     return kept;
 }
 
-static struct slice payload_quote_id(const struct uuid *id, char text[UUID_TEXT_SIZE + 2])
-{
-    text[0] = text[UUID_TEXT_SIZE + 1] = '"';
-    uuid_format(id, text + 1);
-    return (struct slice){text, UUID_TEXT_SIZE + 2};
-}
-
 bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
                      struct uuid *id)
 {
@@ -223,14 +216,6 @@ struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice 
     if (payload.attributes.replay_of.n == 0)
         payload.attributes.replay_of = replay_of;
     return payload_copy(w, arena, queue, &payload);
-}
-
-void payload_open(const struct frame *frame, struct payload *out)
-{
-    out->content = attributes_split(frame->payload, &out->attributes);
-    out->encrypted = cipher_is_envelope(out->content);
-    if (frame->flags & FRAME_TRACE) /* where the first release stored it */
-        out->attributes.trace_id = payload_quote_id(&frame->trace_id, out->trace_text);
 }
 
 bool payload_write_json(struct worker *w, const struct payload *payload, struct buf *out,

@@ -4,7 +4,7 @@
 #ifndef WORKER_PAYLOAD_H
 #define WORKER_PAYLOAD_H
 
-#include "log/attributes.h"
+#include "log/payload_parts.h"
 #include "wire/json.h"
 #include "worker/core/worker.h"
 
@@ -55,17 +55,6 @@ struct slice payload_seal_any(struct worker *w, struct arena *arena, struct slic
  * attributes, unless they already name an original. */
 struct slice payload_reseal(struct worker *w, struct arena *arena, struct slice queue,
                             struct slice stored, struct slice replay_of);
-
-/* A stored payload, taken apart. It points into the frame and into itself, so do not copy it. */
-struct payload {
-    struct slice content; /* JSON, or an envelope */
-    bool encrypted;
-    struct attributes attributes;
-    char trace_text[UUID_TEXT_SIZE + 2];
-};
-
-/* For bytes that are stored outside a segment, pass a frame that has only its payload set. */
-void payload_open(const struct frame *frame, struct payload *out);
 
 /* The bytes to store for a copy in the queue. What is encrypted stays so and needs no key. If the
  * caller has replaced encrypted content, the new content is encrypted too where the host has a key.
