@@ -61,6 +61,10 @@ create table queen.queues (
     sqs_closed_until timestamptz,                     -- DeleteQueue has begun, and SQS does not find the queue until then
     unconfigured boolean,                             -- its first use created it, and nobody has configured it since
     retention_keep_last int,                          -- messages that retention spares in each partition
+    reads_from jsonb,                                 -- its sources: a list of names and {"queue", "where"}; NULL = it is no reader
+    reads_where text,                                 -- the conditions of the sources that have none of their own
+    reads_partition_by text,                          -- same, data.PATH or headers.NAME
+    reads_start text,                                 -- now or all
     primary key (id),
     unique (name)
 );
@@ -251,6 +255,23 @@ create table queen.log_groups (
     foreign key (queue_id) references queues(id) on delete cascade
 );
 create trigger group_changed after delete or update of id, sought_at on log_groups for each row execute function log_wakeup_add_v1();
+
+-- A reading queue's place in one of its sources (functions/readers/README.md).
+create table queen.queue_sources (
+    group_id bigint not null,              -- log_groups.id, in the source
+    reader_id uuid not null,
+    source_id uuid not null,
+    duplicates bigint not null default 0,  -- matches that the reader's dedup window dropped
+    left_out bigint not null default 0,    -- matches for which partitionBy named no partition
+    obstacle text,                         -- why a keeper last failed to copy (reader_obstacle_v1)
+    obstacle_detail text,
+    obstacle_at timestamptz,
+    primary key (group_id),
+    unique (reader_id, source_id),
+    foreign key (reader_id) references queues(id) on delete cascade,
+    foreign key (source_id) references queues(id) on delete cascade
+);
+create index queue_sources_source on queue_sources (source_id);
 
 -- The cursor and lease of one group in one partition. Find it through log_cursor_v1, and change it by the rules in functions/cursor/.
 -- The released_* columns describe the ack that ended the last lease, so that its repeat gets the same answer.

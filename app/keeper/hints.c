@@ -6,10 +6,12 @@
 #include "base/buf.h"
 #include "base/table.h"
 #include "keeper/hosts.h"
+#include "keeper/readers.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
 #include "shm/board.h"
 #include "shm/fifo.h"
+#include "shm/sources.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -72,6 +74,8 @@ static void hints_pass(struct hints *h, const struct wake_record *records, size_
 {
     uint32_t workers[SLOT_MOST_WORKERS];
     size_t n = slot_workers(h->keeper->shm, NULL, workers, SLOT_MOST_WORKERS);
+    if (sources_woken(h->keeper->shm, records, count))
+        readers_wake(h->keeper->readers);
     for (size_t i = 0; i < n; i++) {
         if (slot_parked(h->keeper->shm, workers[i]) == 0 && !board_keeps_labels(h->keeper->shm))
             continue;

@@ -4,6 +4,7 @@
 
 #include "base/table.h"
 #include "keeper/hint_list.h"
+#include "keeper/readers.h"
 #include "pg/pooler.h"
 #include "pg/result.h"
 #include "shm/board.h"
@@ -98,6 +99,8 @@ static void hosts_read(struct loop_io *io, uint32_t events)
             hosts_add_detail(h, &records[i]);
         else if (records[i].partition == WAKE_DETAIL_FOLLOWS)
             h->detailed = records[i];
+        else if (records[i].group == WAKE_READERS)
+            readers_wake(h->keeper->readers);
         else
             hint_list_add(&h->hints, &records[i]);
     }

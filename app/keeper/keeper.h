@@ -19,11 +19,12 @@ struct keeper {
     struct pg_lane *lane;
     struct cipher *cipher;          /* NULL without QUEEN_ENCRYPTION_KEY */
     struct pg_lane *timers_lane;    /* owned by timers.c */
-    struct store store;             /* for the spool, the outbox and schedules */
+    struct store store;             /* for all that the keeper stores */
     struct buf hashes;              /* the store's scratch */
     struct dedup_suspects suspects; /* the store's scratch */
     struct space space;             /* at the last look of headroom.c */
     struct outbox *outbox;
+    struct readers *readers;
     struct upkeep *upkeep;
     struct loop_timer heartbeat_timer, sweep_timer;
     struct loop_io signals;

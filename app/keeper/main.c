@@ -14,6 +14,7 @@
 #include "keeper/maintenance.h"
 #include "keeper/metrics.h"
 #include "keeper/outbox.h"
+#include "keeper/readers.h"
 #include "keeper/reclaim.h"
 #include "keeper/spool.h"
 #include "keeper/stuck.h"
@@ -127,6 +128,7 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     k.outbox = outbox_new(&k, hints);
+    k.readers = readers_new(&k, hints);
     k.upkeep = upkeep_new(&k);
     struct deletions *deletions = deletions_new(&k);
     struct stuck *stuck = stuck_new(&k, hints_hosts_lane(hints));
@@ -152,6 +154,7 @@ int main(int argc, char **argv)
     metrics_finish(metrics);
     pg_lane_free(k.lane);
     outbox_free(k.outbox);
+    readers_free(k.readers);
     maintenance_free(maintenance);
     metrics_free(metrics);
     upkeep_free(k.upkeep);

@@ -1,5 +1,5 @@
-/* Pacing of the rounds that fire delayed pushes and drain the outbox. Most of a round's cost is
- * fixed, so a steady trickle of messages is cheaper in batches.
+/* Pacing of the rounds that fire delayed pushes, drain the outbox and fill reading queues. Most of
+ * a round's cost is fixed, so a steady trickle of messages is cheaper in batches.
  *
  * After a round that moved messages, the next begins no sooner than one interval after that one
  * began. So a message waits at most one interval longer, and not at all after a quiet interval.
@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 /* The manual promises these bounds. */
-enum { PACE_TIMERS_MS = 100, PACE_OUTBOX_MS = 50 };
+enum { PACE_TIMERS_MS = 100, PACE_OUTBOX_MS = 50, PACE_READERS_MS = 40 };
 
 struct pace {
     uint64_t interval_ms; /* set by the owner */

@@ -186,22 +186,6 @@ static void store_build(struct pg_job *job, struct pg_params *params)
                spool->retry, params);
 }
 
-/* Removes the items that the row names as duplicates. */
-static void segment_strip(struct batch_segment *s, const PGresult *r, int row)
-{
-    size_t dups = store_row_duplicates(r, row), d = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        if (d < dups && i == (size_t)pg_array_int(r, row, STORE_DUP_INDEX, d))
-            d++;
-        else
-            s->items[i - d] = s->items[i];
-    }
-    if (d < dups)
-        die("log_push_multi_v1 names duplicates that were not sent");
-    s->count -= dups;
-    s->settled = s->count == 0;
-}
-
 static void store_committed(struct spool *spool, const PGresult *r)
 {
     spool->others = spool->refused_ms != 0;
@@ -210,7 +194,7 @@ static void store_committed(struct spool *spool, const PGresult *r)
         size_t i = store_row_segment(r, row, spool->sent_count);
         (void)store_note_row(spool->keeper->store, &spool->batch.views[i], r, row);
         if (store_row_duplicates(r, row) > 0)
-            segment_strip(spool->sent[i], r, row);
+            spool_segment_drop_duplicates(spool->sent[i], r, row);
         else
             spool->sent[i]->settled = true;
         if (spool->hopeless == table_hash(spool->sent[i]->queue, spool->sent[i]->partition))

@@ -3,6 +3,7 @@
 
 #include "log/attributes.h"
 #include "log/spread.h"
+#include "pg/result.h"
 
 #include <stdlib.h>
 
@@ -82,12 +83,9 @@ static void segment_add_item(struct batch_segment *s, struct batch_item item)
     s->items[s->count++] = item;
 }
 
-bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
+static void segment_add_record(struct spool_batch *b, struct batch_segment *s,
+                               const struct spool_record *r, struct txn_hash hash)
 {
-    struct batch_segment *s = segment_of(b, r);
-    struct txn_hash hash = txn_hash_of(r->transaction_id);
-    if (!segment_claim_id(b, s, hash))
-        return false;
     struct store_message message = {.transaction_id = arena_copy(&b->arena, r->transaction_id),
                                     .payload = arena_copy(&b->arena, r->payload),
                                     .id = r->message_id,
@@ -95,7 +93,21 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
     segment_add_item(s, (struct batch_item){message, r->time_us, b->records});
     b->records++;
     b->bytes += store_message_bytes(&message);
+}
+
+bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
+{
+    struct batch_segment *s = segment_of(b, r);
+    struct txn_hash hash = txn_hash_of(r->transaction_id);
+    if (!segment_claim_id(b, s, hash))
+        return false;
+    segment_add_record(b, s, r, hash);
     return true;
+}
+
+void spool_batch_append(struct spool_batch *b, const struct spool_record *r)
+{
+    segment_add_record(b, segment_of(b, r), r, txn_hash_of(r->transaction_id));
 }
 
 /* A segment holds an id once. So a repeat that is no duplicate stays where it is. */
@@ -169,6 +181,21 @@ bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s, struct cip
         buf_free(&sealed);
     }
     return true;
+}
+
+void spool_segment_drop_duplicates(struct batch_segment *s, const PGresult *r, int row)
+{
+    size_t dups = store_row_duplicates(r, row), d = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        if (d < dups && i == (size_t)pg_array_int(r, row, STORE_DUP_INDEX, d))
+            d++;
+        else
+            s->items[i - d] = s->items[i];
+    }
+    if (d < dups)
+        die("log_push_multi_v1 names duplicates that were not sent");
+    s->count -= dups;
+    s->settled = s->count == 0;
 }
 
 void spool_segment_records(const struct batch_segment *s, struct buf *out)

@@ -29,7 +29,7 @@ struct spool_batch {
     struct batch_segment **segments;
     size_t count, cap;
     struct store_segment *views; /* see spool_batch_view() */
-    struct table ids; /* every (partition, transaction id) of it */
+    struct table ids;            /* every (partition, transaction id) of it */
     size_t records, bytes;
     uint64_t spread_digest; /* of what spool_batch_spread() has done; 0 = nothing */
 };
@@ -41,6 +41,9 @@ void spool_batch_clear(struct spool_batch *b);
  * transaction id for this partition: whether it is a duplicate is decided after the first one is
  * committed, since it depends on the queue's dedup window. */
 MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record *record);
+
+/* Adds a copy even if its transaction id repeats, for a queue without a dedup window. */
+void spool_batch_append(struct spool_batch *b, const struct spool_record *record);
 
 /* Moves the items of a segment for Default to the segments of their partitions, which it adds to
  * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window.
@@ -58,6 +61,9 @@ void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segmen
 /* Encrypts the segment's plain payloads. False if it has any and cipher is NULL. */
 MUST_CHECK bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s,
                                  struct cipher *cipher);
+
+/* Removes the items that a row with STORE_COLUMNS names as duplicates. */
+void spool_segment_drop_duplicates(struct batch_segment *s, const PGresult *r, int row);
 
 /* Appends its items as spool records. */
 void spool_segment_records(const struct batch_segment *s, struct buf *out);

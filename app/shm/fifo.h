@@ -73,6 +73,8 @@ struct wake_record {
 #define WAKE_TURN UINT64_MAX
 /* In place of the group too: the worker reads its lists of queues now. */
 #define WAKE_LISTS (UINT64_MAX - 1)
+/* To the keeper, in place of the group: a source of a reading queue may have work (sources.h). */
+#define WAKE_READERS (UINT64_MAX - 2)
 /* In place of the partition that messages were stored in, if that is not known. */
 #define WAKE_SOME_PARTITION UINT64_MAX
 

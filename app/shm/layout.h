@@ -26,6 +26,7 @@ enum {
     TURN_CELLS = 16384,
     LEASE_CELLS = 32768,
     SPOOL_MARKS = 4096,
+    SOURCE_WORDS = 8,
     TENANT_BUCKETS = 64,
     TENANT_CELLS = 128, /* of each kind in a bucket */
 };
@@ -41,8 +42,11 @@ struct slot_cell {
     _Atomic uint64_t heartbeat_ms; /* clock_mono_ms() */
     /* See list_reads.h. It lies in padding, and a process that never writes it is waited for. */
     _Atomic uint64_t lists_asked_ms;
+    /* See sources.h. They lie in padding too, and only the keeper's slot uses them. */
+    _Atomic uint64_t sources[SOURCE_WORDS];
     _Alignas(SHM_ALIGN) struct slot_counters counters; /* the rest of their room follows */
 };
+_Static_assert(offsetof(struct slot_cell, counters) == SHM_ALIGN, "the padding has run out");
 
 /* What dead owners have counted. There are two copies, so that adding a slot's counters to them
  * is one atomic store of `fold`: low bit = which copy is valid; the rest = 1 + index of the slot

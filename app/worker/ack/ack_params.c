@@ -147,7 +147,7 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
         answer.type == JSON_STRING && slice_is(json_prose(answer, arena), "counts");
     if (json_present(answer) && !params->counts_only)
         input_warn("answer is not \"counts\" and was ignored");
-    int status = name_check("consumerGroup", call->consumer_group, err);
+    int status = name_check_consumer("consumerGroup", call->consumer_group, err);
     if (status != 0)
         return status;
     if (!batch) {

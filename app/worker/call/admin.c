@@ -55,8 +55,34 @@ static struct slice admin_invalid_option(const char *text)
     return (struct slice){text, strcspn(text, " :")};
 }
 
+void admin_answer_coded(struct request *r, int status, const char *code, const char *text)
+{
+    struct buf body = {0};
+    BUF_PUT_LITERAL(&body, "{\"error\":");
+    json_write_string(&body, slice_of(text));
+    buf_printf(&body, ",\"code\":\"%s\"}", code);
+    request_answer(r, status, NULL, (struct slice){0}, &body);
+}
+
+static const struct {
+    const char *sqlstate;
+    int status;
+    const char *code;
+} coded_refusals[] = {
+    {"22R01", 400, "source_not_found"}, {"22R02", 400, "bad_source"}, {"22R03", 400, "route_loop"},
+    {"22R04", 400, "too_many_readers"}, {"22R05", 400, "bad_where"},  {"22R06", 403, "forbidden"},
+    {"22R07", 409, "has_readers"},
+};
+
 static void admin_refused(struct admin_call *call, const struct pg_outcome *outcome)
 {
+    for (size_t i = 0; i < sizeof coded_refusals / sizeof *coded_refusals; i++) {
+        if (strcmp(outcome->sqlstate, coded_refusals[i].sqlstate) != 0)
+            continue;
+        admin_answer_coded(call->r, coded_refusals[i].status, coded_refusals[i].code,
+                           outcome->text);
+        return;
+    }
     if (strcmp(outcome->sqlstate, "54000") == 0) { /* more than an answer may have */
         request_answer_error(call->r, 413, "%s", outcome->text);
         return;

@@ -51,6 +51,9 @@ void admin_call_fail(struct admin_call *call, const struct pg_outcome *outcome);
 void admin_answer_away(struct request *r);
 void admin_answer_unknown(struct request *r);
 
+/* Answers {"error","code"}. The code is a literal without quotes. */
+void admin_answer_coded(struct request *r, int status, const char *code, const char *text);
+
 /* From render(): another statement decides about the answer, with its own build and render; the
  * deadline stays. */
 void admin_call_next(struct admin_call *call, const struct pg_statement *statement,

@@ -123,7 +123,7 @@ void group_handle_subscription(const struct route_call *c)
         return;
     }
     if (json_present(where)) {
-        request_answer_error(r, 400, "where (filtered groups) is not supported");
+        request_answer_error(r, 400, WHERE_NOT_SUPPORTED);
         return;
     }
     if (text.n == 0) {

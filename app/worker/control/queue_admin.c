@@ -9,14 +9,17 @@
 #include "shm/board.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/call/confirm.h"
+#include "worker/control/reader_options.h"
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
-             "select " CONFIGURE_COLUMNS " from queen.lenient_configure_v1($1, $2::jsonb, $3)",
+             "select " CONFIGURE_COLUMNS
+             " from queen.lenient_configure_v1($1, $2::jsonb, $3, p_checked => true)",
              PG_TEXT, PG_TEXT, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,
@@ -89,10 +92,12 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
     return confirm_changes(call, configure_report(call, r, body), body);
 }
 
-/* Reads the queue's name, and the JSON that SQL takes the options from. */
+/* Reads the queue's name, and the JSON that SQL takes the options from. A fault without a code is
+ * one of the body's form. */
 static bool configure_read(struct request *r, struct slice *name, struct slice *json,
-                           struct err *err)
+                           struct reader_fault *fault)
 {
+    struct err *err = &fault->text;
     struct json_value body, queue, options, mode, override, namespace, task;
     const struct json_field fields[] = {{"queue", &queue},         {"options", &options},
                                         {"mode", &mode},           {"override", &override},
@@ -104,13 +109,16 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
         return err_set(err, "queue is required and must be a string");
     if (!json_field_string(queue, "queue", request_arena(r), name, err))
         return false;
-    *json = body.raw;
     if (json_present(options) && json_field_as_object(options).type != JSON_OBJECT)
         input_warn("options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
                    json_type_name(options.type));
-    if (options.type != JSON_OBJECT) /* the options are at the top level */
-        return json_field_screen(body, err);
-    if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err))
+    if (options.type != JSON_OBJECT) { /* the options are at the top level */
+        bool valid = json_field_screen(body, err) && reader_options_check(r, &body, fault);
+        *json = body.raw;
+        return valid;
+    }
+    if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err) ||
+        !reader_options_check(r, &options, fault))
         return false;
     struct buf exact = {0}; /* SQL knows the names in one letter case only */
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
@@ -149,8 +157,12 @@ void configure_handle(const struct route_call *c)
     if (configure_pauses(r) &&
         !change_guard_admit(c, (struct change_rule){TARGET_PARTITIONS, .field = FIELD_MODE}))
         return;
-    if (!configure_read(r, &name, &body, &err)) {
-        request_answer_error(r, 400, "bad body: %s", err.text);
+    struct reader_fault fault = {0};
+    if (!configure_read(r, &name, &body, &fault)) {
+        if (fault.code != NULL)
+            admin_answer_coded(r, 400, fault.code, fault.text.text);
+        else
+            request_answer_error(r, 400, "bad body: %s", fault.text.text);
         return;
     }
     /* The empty name is legal here only (contract 1, section 1.5). */
@@ -169,8 +181,9 @@ void configure_handle(const struct route_call *c)
 PG_STATEMENT(delete_statement, "queue_delete",
              "select existed, messages, timers, "
              "coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"
-             " from queen.queue_delete_v2($1, $2, $3, $4)",
-             PG_TEXT, PG_BYTEA, PG_BYTEA, PG_BYTEA);
+             " from queen.queue_delete_v2($1, $2, $3, $4, p_force => $5)",
+             PG_TEXT, PG_BYTEA, PG_BYTEA, PG_BYTEA, PG_BOOL);
+enum { DELETE_FORCE }; /* in the call's numbers */
 enum { DELETE_EXISTED, DELETE_MESSAGES, DELETE_TIMERS, DELETE_PENDING };
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
@@ -180,6 +193,7 @@ static void delete_build(struct pg_job *job, struct pg_params *params)
     pg_param_bytea(params, call->text[1]);
     pg_param_bytea(params, request_head(call->r)->address);
     pg_param_bytea(params, request_head(call->r)->id);
+    pg_param_bool(params, call->number[DELETE_FORCE] != 0);
 }
 
 static void delete_audit(struct audit *audit, const PGresult *r)
@@ -233,5 +247,10 @@ void queue_handle_delete(const struct route_call *c)
         request_answer_error(c->r, status, "%s", err.text);
         return;
     }
-    admin_call_start(queue_delete_call(c->w, c->r, queue));
+    bool force = false;
+    if (!uri_param_bool(input_current()->query, "force", &force, &err))
+        input_warn("%s, so it was ignored", err.text);
+    struct admin_call *call = queue_delete_call(c->w, c->r, queue);
+    call->number[DELETE_FORCE] = force;
+    admin_call_start(call);
 }

@@ -4,6 +4,7 @@
 
 #include "base/fair_queue.h"
 #include "base/loop.h"
+#include "base/name_limits.h"
 #include "base/settings.h"
 #include "base/table.h"
 #include "fcgi/server.h"
@@ -97,13 +98,14 @@ static inline bool worker_has_key(const struct worker *w)
 
 #define WORKER_COUNT(w, field, n) slot_count(&(w)->slot.counters->field, (n))
 
-/* Contract 1, section 1.5. */
-enum { NAME_MAX_BYTES = 512, TRANSACTION_ID_MAX_BYTES = 1024 };
-
 /* Recorded for a request that was dropped because its client left. */
 enum { STATUS_CLIENT_LEFT = 499 };
 
 #define QUEUE_MODE_GROUP "__QUEUE_MODE__"
+
+#define WHERE_NOT_SUPPORTED                                                                        \
+    "where (filtered groups) is not supported; use a reading queue, which you configure with the " \
+    "options from and where"
 
 /* Results of name_check() and scope_queue(). */
 enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
@@ -111,6 +113,9 @@ enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
 MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
+
+/* The same for a group that a client consumes as, which must not be a reading queue's place. */
+MUST_CHECK int name_check_consumer(const char *field, struct slice group, struct err *err);
 
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
 MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,

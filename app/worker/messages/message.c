@@ -439,7 +439,7 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct sli
         !json_field_bool(end, "endLease", end_lease, err) ||
         (!slice_is(name.raw, "\"\"") &&
          !json_field_text(name, "consumerGroup", request_arena(r), group, err)) ||
-        name_check("consumerGroup", *group, err) != 0)
+        name_check_consumer("consumerGroup", *group, err) != 0)
         return false;
     json_field_prose(error, request_arena(r), reason);
     return true;

@@ -47,7 +47,7 @@ static bool claim_read(struct admin_call *call, struct err *err)
     char *lease_text = arena_alloc(arena, UUID_TEXT_SIZE);
     uuid_format(&lease, lease_text);
     call->text[3] = (struct slice){lease_text, UUID_TEXT_SIZE};
-    return name_check("consumer_group", call->text[1], err) == 0;
+    return name_check_consumer("consumer_group", call->text[1], err) == 0;
 }
 
 void streams_handle_claim(const struct route_call *c)

@@ -1,6 +1,6 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
-#include "worker/admission/admission.h"
 #include "worker/access/key_guard.h"
+#include "worker/admission/admission.h"
 #include "worker/core/group_activity.h"
 #include "worker/streams/streams.h"
 
@@ -12,8 +12,8 @@
 #include "worker/ack/ack_params.h"
 #include "worker/core/observe.h"
 #include "worker/push/push_render.h"
-#include "worker/wait/wake.h"
 #include "worker/streams/stream_sinks.h"
+#include "worker/wait/wake.h"
 
 #include <stdlib.h>
 
@@ -176,7 +176,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
     if (c->group.n == 0)
         c->group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     c->release = true;
-    int status = name_check("consumer_group", c->group, err);
+    int status = name_check_consumer("consumer_group", c->group, err);
     if (status == 0 && (!json_field_bool(release, "release_lease", &c->release, err) ||
                         !cycle_parse_ack(c, ack, err)))
         status = 400;

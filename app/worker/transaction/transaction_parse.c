@@ -218,7 +218,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (key.group.n == 0)
         key.group = SLICE_LITERAL(QUEUE_MODE_GROUP);
-    int refused = name_check("consumerGroup", key.group, &err);
+    int refused = name_check_consumer("consumerGroup", key.group, &err);
     if (refused != 0)
         return refuse(p->refusal, refused, "operations[%zu]: %s", index, err.text);
     ack->hash = txn_hash_of(ack->transaction_id);

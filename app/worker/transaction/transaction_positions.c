@@ -37,7 +37,7 @@ static bool position_read(struct json_iter *it, struct arena *arena, struct posi
     if (json_present(mode) && !subscription_is_new(p->mode) && !subscription_is_all(p->mode))
         return err_set(err, "subscriptionMode must be all or new");
     return name_check("partition", p->partition, err) == 0 &&
-           name_check("consumerGroup", p->group, err) == 0;
+           name_check_consumer("consumerGroup", p->group, err) == 0;
 }
 
 static void position_write(const struct position *p, struct buf *json)

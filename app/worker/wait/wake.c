@@ -1,11 +1,12 @@
 /* Wake-ups between workers, over one FIFO per worker; and one for the keeper, while other hosts
- * want to hear them. */
+ * want to hear them or a queue has readers. */
 #include "worker/wait/wake.h"
 
 #include "base/clock.h"
 #include "shm/board_hosts.h"
 #include "shm/fifo.h"
 #include "shm/maintenance.h"
+#include "shm/sources.h"
 #include "worker/core/queue_list.h"
 #include "worker/wait/waiters.h"
 
@@ -140,6 +141,7 @@ void wake_lists(struct worker *w)
 
 static void wake_flush(struct wake_out *wake)
 {
+    static const struct wake_list for_readers = {{{WAKE_READERS, 0, WAKE_READERS}}, 1};
     loop_timer_cancel(wake->w->loop, &wake->flush_timer);
     uint32_t others[SLOT_MOST_WORKERS];
     size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, SLOT_MOST_WORKERS);
@@ -148,6 +150,8 @@ static void wake_flush(struct wake_out *wake)
             wake_write(wake, others[i], &wake->for_workers);
     if (slot_hosts_listen(wake->w->shm))
         wake_write(wake, slot_keeper(wake->w->shm), &wake->for_hosts);
+    if (sources_woken(wake->w->shm, wake->for_workers.records, wake->for_workers.count))
+        wake_write(wake, slot_keeper(wake->w->shm), &for_readers);
     wake->for_workers.count = wake->for_hosts.count = 0;
     wake->flushed_at_ms = loop_now_ms(wake->w->loop);
 }

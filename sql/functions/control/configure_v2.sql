@@ -5,6 +5,7 @@
 --                 override
 --             p_admin  the caller may override the protection of a queue
 --             p_literal  every option is meant, so configure_meant_v1 does not apply
+--             p_checked  as of reader_options_meant_v1
 -- Returns:    answer     of POST /api/v1/configure
 --             warnings   a JSON array of texts; those about protection and weakening come first
 --             changed    the names of the options that have a new value
@@ -24,8 +25,10 @@
 --             spread: 0 asks for order.
 --             A protected queue keeps its options, unless an admin sends override. That may stand
 --             among the options too, because the client libraries can send nothing beside them.
--- Tables:     queues (insert, update), queue_changes (insert), group_usage (read)
--- Locks:      the queues row FOR UPDATE
+-- Tables:     queues (insert, update), queue_changes (insert), group_usage (read), those of
+--             reader_configured_v1
+-- Locks, in order: that of readers_turn_v1 if the call may change the queue's sources, the queues
+--             row FOR UPDATE, those of reader_configured_v1
 create or replace function queen.configure_v2(
     p_queue text,
     p_body jsonb,
@@ -34,7 +37,8 @@ create or replace function queen.configure_v2(
     out answer jsonb,
     out warnings jsonb,
     out changed text[],
-    out weakened text[]
+    out weakened text[],
+    p_checked boolean default false
 )
 language plpgsql
 as $$
@@ -49,6 +53,8 @@ declare
     c_title constant text := format('queue "%s"', left(queen.name_plain_v1(p_queue), 48));
     v_old jsonb;
     v_new jsonb;
+    v_old_row queen.queues;
+    v_new_row queen.queues;
     v_spec record;
     v_value jsonb;
     v_sent jsonb;
@@ -60,14 +66,15 @@ declare
     v_id uuid;
     v_is_new boolean;
 begin
-    -- 1. Refuse an unknown mode and unsupported options.
+    -- 1. Refuse an unknown mode, and wait for other changes of reading queues.
     if v_mode not in ('merge', 'replace', 'create') then
         raise exception 'mode must be merge, replace or create, found "%"', left(v_mode, 64)
             using errcode = '22023';
     end if;
-    if v_options ->> 'from' is not null or v_options ->> 'where' is not null then
-        raise exception 'from and where (queues that read other queues) are not supported'
-            using errcode = '22023';
+    if v_options ? 'from' then
+        perform queen.readers_turn_v1(p_queue)
+        where v_options -> 'from' <> 'null'
+           or (select queues.reads_from is not null from queen.queues where queues.name = p_queue);
     end if;
 
     -- 2. Create the queue if it is missing, and lock its row. The loop repeats if the queue was
@@ -90,6 +97,7 @@ begin
         where queues.name = p_queue
         for update;
     end loop;
+    v_old_row := jsonb_populate_record(null::queen.queues, v_old);
 
     -- 3. Find the profile, and the defaults before and after this call.
     v_profile := coalesce(v_options -> 'profile', v_profile, v_old -> 'profile');
@@ -106,6 +114,7 @@ begin
         v_options := '{"leaseScope": null}' || v_options;
     end if;
     v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads);
+    v_options := queen.reader_options_meant_v1(v_old_row, v_options, p_checked, v_defaults);
     -- A profile must not start to delete unconsumed messages, by a period that has had no effect so
     -- far.
     v_dormant :=
@@ -170,8 +179,10 @@ begin
                     array_to_string(changed, ', ')));
         end if;
         v_new := v_old;
+        v_new_row := v_old_row;
         changed := '{}';
     else
+        v_new_row := jsonb_populate_record(null::queen.queues, v_new);
         execute format(
                 'update queen.queues set (%1$s) = '
                 '(select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
@@ -183,10 +194,8 @@ begin
             using v_new,
             v_id;
         perform queen.queue_change_add_v1(p_queue)
-        where queen.configure_is_listed_v1(
-                  jsonb_populate_record(null::queen.queues, v_old),
-                  jsonb_populate_record(null::queen.queues, v_new),
-                  v_is_new);
+        where queen.configure_is_listed_v1(v_old_row, v_new_row, v_is_new);
+        perform queen.reader_configured_v1(v_old_row, v_new_row);
     end if;
 
     -- 6. Build the answer.
@@ -207,11 +216,12 @@ begin
     then
         answer := answer || jsonb_build_object('pausedGroups', v_new -> 'paused_groups');
     end if;
+    if v_sent ? 'from' or v_new_row.reads_from is not null then
+        answer := answer || jsonb_build_object('route', queen.reader_json_v1(v_new_row));
+    end if;
 
     -- 7. Add the warnings.
-    weakened := queen.configure_weakened_v1(
-        jsonb_populate_record(null::queen.queues, v_old),
-        jsonb_populate_record(null::queen.queues, v_new));
+    weakened := queen.configure_weakened_v1(v_old_row, v_new_row);
     warnings := coalesce(
         warnings,
         to_jsonb(array(select c_title || ': ' || warning from unnest(weakened) as warning))
@@ -237,6 +247,18 @@ begin
             || to_jsonb(
                 text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
                 'to run them in parallel, set leaseScope to message');
+    end if;
+    if v_old_row.reads_from is null
+        and v_new_row.reads_from is not null
+        and not queen.queue_has_retention_v1(v_old_row)
+        and queen.queue_has_retention_v1(v_new_row)
+        and not (v_is_new or v_sent ?| '{retentionEnabled,maxWaitTimeSeconds,profile}')
+    then
+        warnings := warnings
+            || to_jsonb(
+                text 'the queue has taken the retention of its first source, which also applies '
+                'to the messages that it holds; to keep them all, set retentionEnabled to false '
+                'and maxWaitTimeSeconds to 0');
     end if;
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings

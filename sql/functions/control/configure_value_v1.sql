@@ -38,6 +38,8 @@ begin
         if jsonb_typeof(p_value) <> 'object' then
             v_expected := 'an object';
         end if;
+    when 'sources' then
+        null; -- reader_options_meant_v1 admits only what a worker has checked
     when 'choice' then
         v_choices := array(select c::text from jsonb_array_elements(p_spec.choices) as c);
         if p_value::text <> all (v_choices) then

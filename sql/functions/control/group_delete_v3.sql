@@ -15,6 +15,7 @@
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup
 --             deletes the others.
 --             No push waits. Dead letters stay.
+-- Raises:     that of reader_group_delete_check_v1
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
@@ -82,6 +83,7 @@ begin
         order by log_groups.id
         for update
     );
+    perform queen.reader_group_delete_check_v1(group_row.id) from unnest(v_groups) as group_row;
     v_large_queues := array(
         select queue.id
         from unnest(v_queues) as queue (id)

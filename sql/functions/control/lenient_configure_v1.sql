@@ -15,7 +15,8 @@ create or replace function queen.lenient_configure_v1(
     out answer jsonb,
     out warnings jsonb,
     out changed text[],
-    out weakened text[]
+    out weakened text[],
+    p_checked boolean default false
 )
 language plpgsql
 as $$
@@ -29,7 +30,7 @@ declare
 begin
     select *
     into answer, warnings, changed, weakened
-    from queen.configure_v2(p_queue, p_body, p_admin);
+    from queen.configure_v2(p_queue, p_body, p_admin, p_checked => p_checked);
 exception when invalid_parameter_value then
     get stacked diagnostics v_constraint = constraint_name;
     v_option := split_part(sqlerrm, ' ', 1);
@@ -42,7 +43,7 @@ exception when invalid_parameter_value then
     end if;
     select *
     into answer, warnings, changed, weakened
-    from queen.lenient_configure_v1(p_queue, v_rest, p_admin);
+    from queen.lenient_configure_v1(p_queue, v_rest, p_admin, p_checked);
     if v_option = 'retentionKeepLast' and changed && c_retention then
         raise;
     end if;

@@ -3,6 +3,7 @@
 -- Parameters: p_queue  name
 --             p_subject, p_address, p_request_id  for the keeper's audit line;
 --                 p_request_id NULL = count nothing
+--             p_force  as of readers_detach_v1
 -- Returns:    existed   whether there was something of it; timers or schedules may be all there is,
 --                 and would create it
 --             messages  how many it stored; NULL = queue_deletion_next_v1 will tell
@@ -13,9 +14,9 @@
 -- Tables:     queues, log_groups, consumer_groups_metadata, log_timers, schedules (delete),
 --             queue_deletions (insert, delete), queue_changes (insert), those of
 --             log_deleted_queue_v1 and log_deleted_attached_v1
--- Locks, in order: its log_timers ascending by timer_key, its schedules by key, the queues row FOR
---             UPDATE (no partition is created meanwhile), its log_groups, those of the two
---             functions.
+-- Locks, in order: that of readers_turn_v1 for a reader or a source, its log_timers ascending by
+--             timer_key, its schedules by key, the queues row FOR UPDATE (no partition is created
+--             meanwhile), those of readers_detach_v1, its log_groups, those of the two functions.
 create or replace function queen.queue_delete_v2(
     p_queue text,
     p_subject bytea,
@@ -23,7 +24,8 @@ create or replace function queen.queue_delete_v2(
     p_request_id bytea,
     out existed boolean,
     out messages bigint,
-    out timers bigint
+    out timers bigint,
+    p_force boolean default false
 )
 language plpgsql
 as $$
@@ -34,6 +36,11 @@ declare
     v_schedules bigint;
     v_in_flows uuid[];
 begin
+    perform queen.readers_turn_v1(p_queue)
+    from queen.queues q
+    where q.name = p_queue
+      and (q.reads_from is not null
+           or exists (select from queen.queue_sources link where link.source_id = q.id));
     perform 1
     from queen.log_timers t
     where t.queue = p_queue
@@ -60,6 +67,7 @@ begin
     perform queen.flow_offsets_settle_v1(k.id)
     from queen.queues q, queen.partitions_named_v1(q.id, 'Default') as k (id)
     where q.name = p_queue;
+    perform queen.readers_detach_v1(p_queue, p_force);
     delete from queen.queues q
     where q.name = p_queue
     returning q.id,

@@ -2,8 +2,8 @@
 --
 -- Returns:    a row for each option, in the order of the form. A row leaves out what does not apply.
 --             option, col    its name on the wire, and its column of queues
---             type           integer, boolean, string, choice (one of choices), choices (a list of them), rate or object.
---                            A trigger checks the members of an object, and the form has no field for it.
+--             type           integer, boolean, string, choice (one of choices), choices (a list of them), rate, object or
+--                            sources. A trigger checks the members of an object, and the form has no field for it.
 --             default_value  what is stored when nobody sets it. An option with null is reported only when set.
 --             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
 --             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
@@ -116,6 +116,19 @@ as $$
         {"option": "postponeByPush", "col": "postpone_by_push", "section": "Retention",
          "type": "boolean", "unset": true, "is_kept": true,
          "description": "A consumer can postpone its message by pushing the same transactionId with a delay; when off, every repeat is a duplicate."},
+
+        {"option": "from", "col": "reads_from", "section": "Reading",
+         "type": "sources", "is_kept": true,
+         "description": "The queue also receives copies of the messages of these queues."},
+        {"option": "where", "col": "reads_where", "section": "Reading",
+         "type": "string", "low": 0, "high": 16384, "is_kept": true,
+         "description": "Only messages that meet these conditions are copied, unless their source has conditions of its own."},
+        {"option": "partitionBy", "col": "reads_partition_by", "section": "Reading",
+         "type": "string", "low": 0, "high": 1024, "is_kept": true,
+         "description": "The partition of a copy is the same as in its source, or the value of data.PATH or headers.NAME."},
+        {"option": "start", "col": "reads_start", "section": "Reading",
+         "type": "choice", "unset": "now", "choices": ["now", "all"], "is_kept": true,
+         "description": "A source that is added gives only its later messages, or also those that it holds."},
 
         {"option": "namespace", "col": "namespace", "section": "Labels",
          "type": "string", "default": "", "low": 0, "high": 512, "is_label": true,

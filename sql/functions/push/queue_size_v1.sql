@@ -5,6 +5,7 @@
 -- Algorithm:  a stored count, together with what was pushed since, is an upper bound. Whatever else
 --             adds work, or removes partitions, deletes the count (queue_size_forget_v1), and its
 --             age covers a race with that.
+--             What only reading queues have yet to copy does not count, so they refuse no push.
 --             With p_locked, a count is stored for a second if it leaves room for further pushes.
 --             A count that has read many open rows of log_jobs is always stored, and for five
 --             minutes. Its bound may also refuse, for about ten times as long as the count takes.
@@ -40,6 +41,9 @@ begin
     select l.pending, l.pushed, l.open
     into v_load
     from queen.queue_load_v1(array[p_queue_id]) as l;
+    if v_load.pending > p_enough then
+        v_load.pending := least(v_load.pending, queen.source_size_v1(p_queue_id));
+    end if;
     if found
         and (v_load.open >= c_many or (p_locked and v_load.pending + c_spare <= p_enough))
         and pg_try_advisory_xact_lock(hashtextextended('queen.limit/' || p_queue_id, 42))

@@ -66,7 +66,7 @@ begin
     if v_queue is not null then
         -- with its timers, schedules, dead letters and stream state
         perform queen.queue_delete_v2(
-            v_queue, p_subject => null, p_address => null, p_request_id => null);
+            v_queue, p_subject => null, p_address => null, p_request_id => null, p_force => true);
         kind := 'queues';
         deleted := 1;
         return;

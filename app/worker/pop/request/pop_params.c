@@ -206,7 +206,7 @@ static int pop_check_names(struct request *r, const struct pop_params *p,
     if (status == 0 && p->kind == POP_OF_PARTITION)
         status = name_check("partition", p->partition, err);
     if (status == 0)
-        status = name_check("consumerGroup", q->group, err);
+        status = name_check_consumer("consumerGroup", q->group, err);
     if (status == 0 && labels && p->namespace.n > 0)
         status = name_check("namespace", p->namespace, err);
     if (status == 0 && labels && p->task.n > 0)
@@ -283,7 +283,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     if (p->count > 1 && !pop_check_distinct(p, err))
         return false;
     if (in->where.n > 0)
-        return err_set(err, "where (filtered groups) is not supported");
+        return err_set(err, WHERE_NOT_SUPPORTED);
     p->auto_ack |= in->commit_on_delivery; /* its newer name */
     if (!pop_normalize_subscription(p, arena, err)) {
         p->from = SLICE_LITERAL("");

@@ -1,0 +1,49 @@
+/* One claim for a reading queue: judges its messages, and holds the copies and the acks until they
+ * are committed. It runs no statement. */
+#ifndef KEEPER_READER_BATCH_H
+#define KEEPER_READER_BATCH_H
+
+#include "keeper/spool_batch.h"
+
+/* What reader_batch_judge() reads of reader_claim_v1. */
+#define READER_CLAIM_COLUMNS                                                                       \
+    "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
+    " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, is_full,"     \
+    " has_more"
+
+/* A leased partition of the source. */
+struct reader_ack {
+    struct uuid partition_id;
+    int64_t end;    /* the last offset that was judged */
+    int32_t judged; /* messages; 0 = its lease must be given back */
+};
+
+/* Zero-initialise to start. */
+struct reader_batch {
+    struct spool_batch copies;
+    struct reader_ack *acks; /* in the arena of the copies */
+    size_t ack_count;
+    size_t acked_count; /* the first of them, in which messages were judged */
+    int64_t duplicates, left_out;
+    bool is_full;  /* the reader has no room, so nothing was claimed */
+    bool has_more; /* another claim may get more at once */
+    /* Why some messages were not judged, as reader_obstacle_v1 takes it; NULL = all were. */
+    const char *obstacle;
+    struct err detail;
+};
+
+/* Fills an empty batch from the result of a claim. cipher may be NULL. */
+void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
+                        struct segment_unpacker *unpacker, struct cipher *cipher);
+
+/* Takes out the copies that a row of the commit names as duplicates. Call
+ * reader_batch_view() before the next commit. */
+void reader_batch_drop_duplicates(struct reader_batch *batch, size_t segment, const PGresult *r,
+                                  int row);
+
+/* Sets copies.views to the segments that have copies, and returns their number. */
+size_t reader_batch_view(struct reader_batch *batch);
+
+void reader_batch_clear(struct reader_batch *batch);
+
+#endif

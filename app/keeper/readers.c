@@ -1,0 +1,315 @@
+/* A round lists the places that are due, and gives each of them one claim. So a backlog delays
+ * another reader, and the other work of the lane, by one batch at a time. A place that meets an
+ * obstacle rests on this host, while other hosts may serve it. The rounds are paced (pace.h). */
+#include "keeper/readers.h"
+
+#include "base/clock.h"
+#include "base/logger.h"
+#include "keeper/pace.h"
+#include "keeper/reader_batch.h"
+#include "pg/periodic.h"
+#include "pg/result.h"
+#include "shm/sources.h"
+
+#include <stdlib.h>
+
+enum {
+    LEASE_SECONDS = 10, /* a keeper that dies or freezes delays its partitions this long */
+    CLAIM_MESSAGES = 1000,
+    CLAIM_PARTITIONS = 500,
+    CLAIM_BYTES = 4 << 20,
+    FAILED_PAUSE_MS = 500,
+    OBSTACLE_REST_MS = 1000,
+    FULL_REST_MS = 250, /* consumers make room all the time */
+};
+#define FAILURE "cannot copy, still trying"
+
+struct place {
+    int64_t group_id;
+    uint64_t rests_until_ms;
+};
+
+struct readers {
+    struct keeper *keeper;
+    struct hints *hints;
+    struct pg_periodic round;
+    struct pace pace;
+    struct segment_unpacker *unpacker;
+    struct place *places; /* those that were due at the round's start, ascending */
+    size_t place_count;
+    size_t next;         /* the first of them that has not had its turn */
+    struct place *place; /* the one whose turn it is */
+    char lease[UUID_TEXT_SIZE];
+    struct reader_batch batch;
+    size_t segment_count; /* of the commit under way */
+    bool woken;           /* since the round began */
+    bool moved;           /* the round has acked messages, or made cursors */
+    bool left;            /* it leaves messages that it could have copied */
+};
+
+PG_STATEMENT(due_statement, "readers_due",
+             "select group_id, source, is_due from queen.readers_due_v1()");
+enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE };
+
+PG_STATEMENT(claim_statement, "reader_claim",
+             "select " READER_CLAIM_COLUMNS " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6)",
+             PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4);
+
+PG_STATEMENT(commit_statement, "reader_commit",
+             "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
+             ", p_group_id => $18, p_lease => $19, p_partition_ids => $20, p_ends => $21,"
+             " p_judged => $22, p_duplicates => $23, p_left_out => $24)",
+             STORE_TYPES, PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT8,
+             PG_INT8);
+
+PG_STATEMENT(return_statement, "reader_return",
+             "select from queen.reader_return_v1($1, $2, $3, nullif($4, ''), $5)", PG_INT8, PG_TEXT,
+             PG_UUID_ARRAY, PG_TEXT, PG_TEXT);
+
+static uint64_t readers_next_turn(struct readers *readers);
+
+static struct readers *readers_of(struct pg_job *job)
+{
+    return TABLE_OWNER(job, struct readers, round.job);
+}
+
+static void put_claim(const struct readers *readers, struct pg_params *params)
+{
+    pg_param_int8(params, readers->place->group_id);
+    pg_param_text(params, (struct slice){readers->lease, sizeof readers->lease});
+}
+
+static void return_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct readers *readers = readers_of(job);
+    const struct reader_batch *batch = &readers->batch;
+    put_claim(readers, params);
+    PG_ARRAY(params, PG_UUID, batch->ack_count, &batch->acks[i].partition_id);
+    pg_param_text(params, slice_of(batch->obstacle != NULL ? batch->obstacle : ""));
+    pg_param_text(params, slice_of(batch->detail.text));
+}
+
+/* Leases that could not be given back expire. */
+static uint64_t return_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    return outcome->status == PG_DONE || outcome->status == PG_REFUSED
+               ? readers_next_turn(readers_of(job))
+               : FAILED_PAUSE_MS;
+}
+
+static const struct pg_step return_step = {&return_statement, return_build, return_done, FAILURE};
+
+/* Ends a turn that has committed nothing, and gives its leases back. */
+static uint64_t readers_give_up(struct readers *readers)
+{
+    if (readers->batch.obstacle != NULL)
+        readers->place->rests_until_ms = clock_mono_ms() + OBSTACLE_REST_MS;
+    else
+        readers->woken = true;
+    return pg_periodic_continue(&readers->round, &return_step);
+}
+
+static void commit_build(struct pg_job *job, struct pg_params *params)
+{
+    struct readers *readers = readers_of(job);
+    struct reader_batch *batch = &readers->batch;
+    struct uuid request_id = uuid_v7();
+    readers->segment_count = reader_batch_view(batch);
+    store_bind(readers->keeper->store, batch->copies.views, readers->segment_count, &request_id,
+               false, params);
+    put_claim(readers, params);
+    PG_ARRAY(params, PG_UUID, batch->acked_count, &batch->acks[i].partition_id);
+    PG_ARRAY(params, PG_INT8, batch->acked_count, batch->acks[i].end);
+    PG_ARRAY(params, PG_INT4, batch->acked_count, batch->acks[i].judged);
+    pg_param_int8(params, batch->duplicates);
+    pg_param_int8(params, batch->left_out);
+}
+
+/* Returns whether there were any, so that nothing was stored. */
+static bool commit_drop_duplicates(struct readers *readers, const PGresult *r)
+{
+    struct reader_batch *batch = &readers->batch;
+    bool found = false;
+    for (int row = 0; row < PQntuples(r); row++) {
+        if (store_row_duplicates(r, row) == 0)
+            continue;
+        size_t segment = store_row_segment(r, row, readers->segment_count);
+        (void)store_note_row(readers->keeper->store, &batch->copies.views[segment], r, row);
+        reader_batch_drop_duplicates(batch, segment, r, row);
+        found = true;
+    }
+    return found;
+}
+
+static void commit_note_stored(struct readers *readers, const PGresult *r)
+{
+    const struct store_segment *segments = readers->batch.copies.views;
+    for (int row = 0; row < PQntuples(r); row++) {
+        const struct store_segment *segment =
+            &segments[store_row_segment(r, row, readers->segment_count)];
+        (void)store_note_row(readers->keeper->store, segment, r, row);
+        slot_count(&readers->keeper->slot.counters->push_messages, segment->count);
+    }
+    hints_wake_stored(readers->hints, segments, readers->segment_count, r);
+}
+
+static const struct pg_step commit_step;
+
+/* Each repeat has fewer copies, and the lease bounds them all. */
+static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct readers *readers = readers_of(job);
+    struct reader_batch *batch = &readers->batch;
+    if (outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "QR001") != 0) {
+        batch->obstacle = "write_failed";
+        (void)err_set(&batch->detail, "%s", outcome->text);
+    }
+    if (outcome->status != PG_DONE)
+        return readers_give_up(readers);
+    if (commit_drop_duplicates(readers, outcome->result))
+        return pg_periodic_continue(&readers->round, &commit_step);
+    commit_note_stored(readers, outcome->result);
+    readers->moved = true;
+    readers->left |= batch->has_more;
+    return batch->obstacle != NULL ? pg_periodic_continue(&readers->round, &return_step)
+                                   : readers_next_turn(readers);
+}
+
+static const struct pg_step commit_step = {&commit_statement, commit_build, commit_done, FAILURE};
+
+static void claim_build(struct pg_job *job, struct pg_params *params)
+{
+    put_claim(readers_of(job), params);
+    pg_param_int4(params, LEASE_SECONDS);
+    pg_param_int4(params, CLAIM_MESSAGES);
+    pg_param_int4(params, CLAIM_PARTITIONS);
+    pg_param_int4(params, CLAIM_BYTES);
+}
+
+static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct readers *readers = readers_of(job);
+    struct reader_batch *batch = &readers->batch;
+    if (outcome->status == PG_REFUSED) {
+        batch->obstacle = "unreadable";
+        (void)err_set(&batch->detail, "%s", outcome->text);
+        return readers_give_up(readers);
+    }
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
+    reader_batch_judge(batch, outcome->result, readers->unpacker, readers->keeper->cipher);
+    if (batch->acked_count > 0)
+        return pg_periodic_continue(&readers->round, &commit_step);
+    if (batch->ack_count > 0)
+        return readers_give_up(readers);
+    if (batch->is_full)
+        readers->place->rests_until_ms = clock_mono_ms() + FULL_REST_MS;
+    readers->moved |= batch->has_more;
+    return readers_next_turn(readers);
+}
+
+static const struct pg_step claim_step = {&claim_statement, claim_build, claim_done, FAILURE};
+
+/* Returns the pause. A push that found its partition leased has woken some keeper in vain, so a
+ * round that has moved messages is followed by another. */
+static uint64_t readers_end_round(struct readers *readers)
+{
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t wait_ms = (uint64_t)readers->keeper->settings.fallback_poll_ms;
+    segment_unpacker_trim(readers->unpacker);
+    segment_packer_trim(readers->keeper->store.packer);
+    for (size_t i = 0; i < readers->place_count; i++) {
+        uint64_t until_ms = readers->places[i].rests_until_ms;
+        if (until_ms > readers->round.began_ms && until_ms < now_ms + wait_ms)
+            wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    }
+    /* Wake-ups may be in vain, so a round that has found nothing is paced too. */
+    pace_note_round(&readers->pace, readers->round.began_ms, true, readers->left);
+    return pace_pause_ms(&readers->pace, now_ms, readers->moved || readers->woken ? 0 : wait_ms);
+}
+
+static uint64_t readers_next_turn(struct readers *readers)
+{
+    reader_batch_clear(&readers->batch);
+    while (readers->next < readers->place_count) {
+        readers->place = &readers->places[readers->next++];
+        if (readers->place->rests_until_ms > clock_mono_ms())
+            continue;
+        struct uuid lease = uuid_v7();
+        uuid_format(&lease, readers->lease);
+        return pg_periodic_continue(&readers->round, &claim_step);
+    }
+    return readers_end_round(readers);
+}
+
+/* Replaces the list of places. Those that stay keep their rest. */
+static void readers_list_places(struct readers *readers, const PGresult *r)
+{
+    struct place *places = mem_alloc(((size_t)PQntuples(r) + 1) * sizeof *places);
+    size_t count = 0, old = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        sources_add(readers->keeper->shm,
+                    table_hash(pg_get_bytes(r, row, DUE_SOURCE), (struct slice){0}));
+        if (!pg_get_bool(r, row, DUE_IS_DUE))
+            continue;
+        struct place place = {.group_id = pg_get_int8(r, row, DUE_GROUP_ID)};
+        for (; old < readers->place_count && readers->places[old].group_id <= place.group_id; old++)
+            if (readers->places[old].group_id == place.group_id)
+                place = readers->places[old];
+        places[count++] = place;
+    }
+    free(readers->places);
+    readers->places = places;
+    readers->place_count = count;
+    readers->next = 0;
+}
+
+static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct readers *readers = readers_of(job);
+    if (outcome->status != PG_DONE)
+        return FAILED_PAUSE_MS;
+    readers_list_places(readers, outcome->result);
+    return readers_next_turn(readers);
+}
+
+static const struct pg_step due_step = {&due_statement, NULL, due_done, FAILURE};
+
+/* The reserve of a full disk is for consumers, and a backlog's copies could use it up. */
+static uint64_t round_skip(struct pg_job *job)
+{
+    struct readers *readers = readers_of(job);
+    readers->woken = readers->moved = readers->left = false;
+    return readers->keeper->space.full ? FAILED_PAUSE_MS : 0;
+}
+
+void readers_wake(struct readers *readers)
+{
+    readers->woken = true;
+    if (pg_periodic_pausing(&readers->round) && !readers->round.failing)
+        pg_periodic_wake(&readers->round,
+                         pace_begin_ms(&readers->pace, loop_now_ms(readers->keeper->loop)));
+}
+
+struct readers *readers_new(struct keeper *keeper, struct hints *hints)
+{
+    struct readers *readers = mem_alloc(sizeof *readers);
+    *readers = (struct readers){
+        .keeper = keeper,
+        .hints = hints,
+        .round = {.first = &due_step, .component = "readers", .skip = round_skip},
+        .pace = {.interval_ms = PACE_READERS_MS},
+        .unpacker = segment_unpacker_new(),
+    };
+    pg_periodic_start(&readers->round, keeper->loop, keeper->lane);
+    return readers;
+}
+
+void readers_free(struct readers *readers)
+{
+    pg_periodic_stop(&readers->round);
+    reader_batch_clear(&readers->batch);
+    segment_unpacker_free(readers->unpacker);
+    free(readers->places);
+    free(readers);
+}

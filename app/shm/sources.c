@@ -1,0 +1,29 @@
+/* A few words in the keeper's slot, without a lock. */
+#include "shm/sources.h"
+
+#include "shm/layout.h"
+
+static _Atomic uint64_t *sources_word(struct shm *shm, uint64_t queue)
+{
+    return &slot_cell(shm, slot_keeper(shm))->sources[queue / 64 % SOURCE_WORDS];
+}
+
+static uint64_t sources_bit(uint64_t queue)
+{
+    return UINT64_C(1) << queue % 64;
+}
+
+void sources_add(struct shm *shm, uint64_t queue)
+{
+    atomic_fetch_or(sources_word(shm, queue), sources_bit(queue));
+}
+
+bool sources_woken(struct shm *shm, const struct wake_record *records, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        uint64_t queue = records[i].queue;
+        if ((atomic_load(sources_word(shm, queue)) & sources_bit(queue)) != 0)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,63 @@
+-- reader_configured_v1: brings the rows of queue_sources into line with a queue's new options.
+--
+-- Algorithm:  a wider condition shows more of a source, so every change of a reader's intake needs
+--             the right to each source that it keeps.
+-- Raises:     SQLSTATE 22R02 and 22R06, and those of reader_link_v1
+-- Tables:     queue_sources (read), those of reader_link_v1 and reader_unlink_v1
+-- Locks:      those of the two functions. The caller holds the queue's row, and the lock of
+--             readers_turn_v1 if the sources change.
+create or replace function queen.reader_configured_v1(p_old queen.queues, p_new queen.queues)
+returns void
+language plpgsql
+as $$
+declare
+    v_name text;
+    v_link queen.queue_sources;
+begin
+    -- 1. A source must not become a job queue.
+    if queen.spread_in_effect_v1(p_new.spread, p_new.lease_scope) < 0
+        and exists (select from queen.queue_sources link where link.source_id = p_new.id)
+    then
+        raise exception 'queue "%" is the source of a reading queue, so it cannot be a job queue',
+            left(queen.name_plain_v1(p_new.name), 64)
+            using errcode = '22R02';
+    end if;
+    if (p_old.reads_from, p_old.reads_where, p_old.reads_partition_by)
+        is not distinct from (p_new.reads_from, p_new.reads_where, p_new.reads_partition_by)
+    then
+        return;
+    end if;
+
+    -- 2. Check the caller's rights.
+    select listed.name
+    into v_name
+    from queen.reader_sources_v1(p_new) as listed
+    where not queen.scope_has_v1(listed.stored_name);
+    if found then
+        raise exception 'from "%": the token does not cover this queue', left(v_name, 64)
+            using errcode = '22R06';
+    end if;
+    if p_new.name = '' and p_new.reads_from is not null then
+        raise exception 'from needs a queue with a name' using errcode = '22023';
+    end if;
+
+    -- 3. Remove and add sources.
+    for v_link in
+        select link.*
+        from queen.queue_sources link
+        join queen.queues source on source.id = link.source_id
+        where link.reader_id = p_new.id
+          and source.name not in (select stored_name from queen.reader_sources_v1(p_new))
+    loop
+        perform queen.reader_unlink_v1(v_link);
+    end loop;
+    for v_name in
+        select listed.stored_name
+        from queen.reader_sources_v1(p_new) as listed
+        where listed.stored_name not in (select stored_name from queen.reader_sources_v1(p_old))
+        order by listed.place
+    loop
+        perform queen.reader_link_v1(p_new, v_name);
+    end loop;
+end
+$$;

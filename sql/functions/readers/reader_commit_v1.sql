@@ -1,0 +1,104 @@
+-- reader_commit_v1: stores the copies of a claim and acks what was judged, all or nothing.
+--
+-- Parameters: p_queues .. p_tell  as of log_push_multi_v1; there may be no segment
+--             p_group_id, p_lease  as of reader_claim_v1
+--             p_partition_ids, p_ends, p_judged  aligned: a partition of the source, the last
+--                 offset that was judged, and the number of messages
+--             p_duplicates, p_left_out  matches that have no copy
+-- Returns:    the rows of log_push_multi_v1. If any has duplicates, nothing has changed: the keeper
+--             takes those out, and calls again.
+-- Raises:     QR001 if a lease has ended, or the reader has no room or is gone
+-- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
+--             keepers have judged a message, one of them stores its copy. The keeper never repeats
+--             a call whose outcome it does not know.
+-- Tables:     queue_sources (update), those of queue_room_take_v1, log_push_multi_v1 and
+--             log_ack_multi_v1
+-- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
+--             those of log_ack_multi_v1. It waits at most 1 s for each.
+create or replace function queen.reader_commit_v1(
+    p_queues text[],
+    p_partitions text[],
+    p_counts int[],
+    p_hashes bytea[],
+    p_verified bigint[],
+    p_blobs bytea[],
+    p_request_id uuid,
+    p_retry boolean,
+    p_verified_from bigint[],
+    p_verified_ids uuid[],
+    p_verified_at timestamptz[],
+    p_unverified_at timestamptz[],
+    p_suspect_segments int[],
+    p_suspect_items int[],
+    p_suspect_counts int[],
+    p_suspect_offsets bigint[],
+    p_tell int,
+    p_group_id bigint,
+    p_lease text,
+    p_partition_ids uuid[],
+    p_ends bigint[],
+    p_judged int[],
+    p_duplicates bigint,
+    p_left_out bigint
+)
+returns setof queen.push_result
+language plpgsql
+set lock_timeout = '1s'
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+as $$
+#variable_conflict use_column
+declare
+    c_queued constant int := 1;
+    c_acks constant int[] := array[cardinality(p_partition_ids)];
+    v_row queen.push_result;
+    v_stored boolean := true;
+    v_group text;
+begin
+    -- 1. Store the copies.
+    if cardinality(p_queues) > 0 then
+        if not queen.queue_room_take_v1(
+                p_queues, p_counts, array_fill(1, array[cardinality(p_queues)]), '{}', '{}')
+        then
+            raise exception 'the reader has become full' using errcode = 'QR001';
+        end if;
+        for v_row in
+            select *
+            from queen.log_push_multi_v1(
+                p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
+                p_retry, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
+                p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+        loop
+            v_stored := v_stored and v_row.status = c_queued;
+            return next v_row;
+        end loop;
+        if not v_stored then
+            raise sqlstate 'QT001';
+        end if;
+    end if;
+
+    -- 2. Count the matches without a copy.
+    if p_duplicates + p_left_out > 0 then
+        update queen.queue_sources link
+        set duplicates = link.duplicates + p_duplicates, left_out = link.left_out + p_left_out
+        where link.group_id = p_group_id;
+    end if;
+
+    -- 3. Move the place. The end of an intake ends its leases too.
+    select place.consumer_group
+    into v_group
+    from queen.log_groups place
+    where place.id = p_group_id;
+    if v_group is null
+        or not (
+            select bool_and(acked.ok)
+            from queen.log_ack_multi_v1(
+                p_partition_ids, array_fill(v_group, c_acks), p_ends, array_fill(p_lease, c_acks),
+                p_judged) as acked
+        )
+    then
+        raise exception 'the lease has ended' using errcode = 'QR001';
+    end if;
+exception when sqlstate 'QT001' then
+    return; -- rolls back; the rows that were returned stay
+end
+$$;
