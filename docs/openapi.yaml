@@ -63,7 +63,7 @@ info:
     |---|---|
     | A field, option, query parameter or body that the route does not use | `lease_time`; `consumerGroup` inside an item of a batch ack |
     | A number outside its range | `"leaseTime":-1`, `limit=0` |
-    | An option without effect, set to neither its default nor 0 | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
+    | An option without effect, set to neither its default nor 0; `retryDelay` also at its default | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
     | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
     | An unknown word that has a fallback | `subscriptionMode=latest` counts as `all` |
     | A query parameter with several values | `batch=1&batch=2` uses the last |
@@ -1623,7 +1623,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -1637,6 +1637,13 @@ paths:
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
                         count: {type: integer, description: 'The group''s expiredUnread, the schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
+                        options:
+                          type: object
+                          description: In no_retry_pause. Send these options to configure to add a pause.
+                          properties:
+                            enforce: {type: array, items: {type: string}}
+                            retryDelay: {type: integer}
+                        override: {type: boolean, description: 'In no_retry_pause, if the queue is protected. That call then needs override.'}
                   groups:
                     type: array
                     items:
@@ -2043,13 +2050,14 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, no_retry_pause, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides no_worker, expired_unread, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. The count is 0 if an age limit has just deleted them. Busy consumers, pauses and limits do not cause it.
                             expired_unread gives a group's expiredUnread, until an hour after the last deletion.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
+                            no_retry_pause has no count. The queue does not pause between retries, and one of its newest 100 dead letters has used up its retries in the last hour.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
                         flowKey: {type: string, description: Only in flow_blocked. One of the keys.}

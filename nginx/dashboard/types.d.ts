@@ -44,7 +44,7 @@ declare namespace Api {
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes?: Cause[];
-        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null }[];
+        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null; options?: Record<string, unknown> }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {

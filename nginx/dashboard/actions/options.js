@@ -112,6 +112,18 @@ export const setMaxDeliveries = (queue) => editOptions(queue, {
     proposed: { maxDeliveries: 2 },
 });
 
+/** @param {string} queue @param {Record<string, unknown>} changes the options of the finding no_retry_pause */
+export async function addRetryPause(queue, changes) {
+    const settings = Object.entries(changes).map(([name, value]) => `${name}=${value}`).join(' and ');
+    askToConfigure(queue, (await loadQueue(queue)).options, {
+        title: `Set ${settings} on ${queue}?`,
+        body: 'A failed message then waits before each retry. If the queue retries in order, the messages behind it in its partition wait too.',
+        confirm: 'Save',
+        changes: () => changes,
+        result: 'Saved the options.',
+    });
+}
+
 /** Whether a job queue still has the spread that 0.4.0 gave it. @param {Api.Queue['options']} options */
 export const spreadsJobs = ({ profile, spread, leaseScope }) => profile === 'jobs' && spread === 1024 && !leaseScope;
 

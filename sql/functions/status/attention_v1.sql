@@ -10,8 +10,8 @@
 --             jobs are all dead has nothing pending.
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1,
 --             queue_load_v1, maintenance_get_v1, queue_unread_v1, group_losses_v1,
---             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1 and
---             schedules_blocked_v1 (read)
+--             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1,
+--             why_no_retry_pause_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(
     p_limit int, p_offset int, p_by_cause boolean default false
@@ -29,7 +29,7 @@ declare
         '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, '
         'flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, '
         'schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, '
-        'dead_letters, retries_waiting}';
+        'no_retry_pause, dead_letters, retries_waiting}';
 begin
     return (
         -- 1. Take the queues that the caller may see.
@@ -192,6 +192,10 @@ begin
                 limit 1
             ) as newest
             where newest.failed_at > c_now - interval '1 hour'
+            union all
+            select 'no_retry_pause', queue.name, null as consumer_group, null as count,
+                   null as since
+            from own_queues as queue, queen.why_no_retry_pause_v1(queue)
             union all
             -- 4f. Blocked flows and schedules.
             select 'flow_blocked', blocked.name, null as consumer_group, blocked.keys, blocked.since

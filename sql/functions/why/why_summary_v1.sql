@@ -3,11 +3,11 @@
 -- Parameters: p_retries  some retry waits
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused,
---             starved, no_worker, worker_stuck, and expired_unread and schedules_blocked for each
---             group
+--             starved, no_worker, worker_stuck, no_retry_pause, and expired_unread and
+--             schedules_blocked for each group
 -- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1,
---             why_worker_stuck_v1, why_expired_unread_v1, schedules_summary_v1 and
---             schedules_blocked_v1 (read)
+--             why_worker_stuck_v1, why_expired_unread_v1, why_no_retry_pause_v1,
+--             schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(
     p_queue queen.queues, p_retries boolean default false
@@ -48,6 +48,9 @@ as $$
                    union all
                    select 'expired_unread', w.lost_at, w.finding
                    from queen.why_expired_unread_v1(p_queue.id) as w
+                   union all
+                   select 'no_retry_pause', null, unpaused.finding
+                   from queen.why_no_retry_pause_v1(p_queue) as unpaused
                    union all
                    select 'starved', w.since, w.finding
                    from queen.why_starved_v1(p_queue) as w
