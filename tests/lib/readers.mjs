@@ -26,6 +26,12 @@ export async function lagOf(queen, source, reader) {
     return answer.json.pending;
 }
 
+/** The names of a queue's groups. It pushes a message, because only groups with a partition are listed. */
+export async function groupsOf(queen, queue) {
+    await pushEvents(queen, queue, [[unique()]]);
+    return (await queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json.map((group) => group.name);
+}
+
 export const caughtUp = (queen, source, reader) => until(async () => await lagOf(queen, source, reader) === 0, `${reader} has read all of ${source}`);
 
 /** Takes all that a queue holds for the default group, or for the one in `parameters`. */

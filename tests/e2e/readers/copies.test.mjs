@@ -164,7 +164,7 @@ describe('the copies of a reading queue', () => {
         const reader = await queue({ from: source });
         await c.queen.post('/api/v1/transaction', { operations: [{ type: 'push', items: [{ queue: source, partition: 'a', transactionId: 't', payload: 1 }] }] });
         await c.queen.pushItems([{ queue: source, partition: 'b', transactionId: 'd', payload: 1, delaySeconds: 1 }]);
-        await c.instance.psql(`select queen.push('${source}', 'c', 1, 's')`);
+        await c.instance.psql(`select queen.push('${source}', 'c', '1'::jsonb, 's')`);
         const messages = [];
         await until(async () => messages.push(...await drain(c.queen, reader)) >= 3, 'three copies arrive');
         assert.deepEqual(idsByPartition(messages), { a: ['t'], b: ['d'], c: ['s'] });

@@ -1,10 +1,10 @@
 // The database's definition of the queue options.
 import { literal } from './sql.mjs';
 
-/* Those of the form, by the option's name. */
+/* Those of the form that any queue can have, by the option's name. */
 export const optionRules = async (instance) => JSON.parse(await instance.psql(`select json_object_agg(o.option, o) from (
     select option, type, low, high, refuse, pattern, choices, fields, default_value as "defaultValue", unset_value as "unsetValue", is_unused as "isUnused"
-    from queen.queue_options_v1() where type <> 'object') o`));
+    from queen.queue_options_v1() where type <> 'object' and section <> 'Reading') o`));
 
 /* The pause before a retry, in a queue that enforces retryDelay and has no other options than these. */
 export async function retryPauseMs(instance, { retryDelay, retryBackoff }, retry) {
