@@ -28,7 +28,7 @@ enum {
     CLAIM_DEDUPS,
     CLAIM_ENCRYPTS,
     CLAIM_NEEDS_KEY,
-    CLAIM_IS_FULL,
+    CLAIM_ROOM,
     CLAIM_HAS_MORE,
 };
 
@@ -43,6 +43,7 @@ struct judge {
     struct field partition_by;
     bool has_partition_by, keeps_partition, dedups, encrypts, needs_key;
     int32_t spread;
+    size_t room;                  /* for copies */
     struct where_message message; /* the one that is being judged */
     struct arena scratch;         /* for that message, as are the two buffers */
     struct buf plain, stored;
@@ -63,6 +64,7 @@ static bool judge_read_rules(struct judge *judge, const PGresult *r, int row, st
     judge->reader = pg_get_bytes(r, row, CLAIM_READER);
     judge->message.queue = pg_get_bytes(r, row, CLAIM_SOURCE);
     judge->spread = pg_get_int4(r, row, CLAIM_SPREAD);
+    judge->room = (size_t)pg_get_int4(r, row, CLAIM_ROOM);
     judge->keeps_partition = pg_get_bool(r, row, CLAIM_KEEPS_PARTITION);
     judge->dedups = pg_get_bool(r, row, CLAIM_DEDUPS);
     judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS) && judge->cipher != NULL;
@@ -142,6 +144,10 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
         (void)err_set(&cause, "a host lacks the key to encrypt the copy");
         return judge_stop(judge, OBSTACLE_NO_KEY, offset, &cause);
     }
+    if (batch->copies.records == judge->room) {
+        batch->is_full = true;
+        return false;
+    }
     struct txn_hash hash = txn_hash_of(frame->transaction_id);
     struct spool_record copy = {
         .message_id = frame->message_id,
@@ -203,7 +209,7 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
     int segments = PQntuples(claim) - 1;
     if (segments < 0)
         return;
-    batch->is_full = pg_get_bool(claim, segments, CLAIM_IS_FULL);
+    batch->is_full = pg_get_int4(claim, segments, CLAIM_ROOM) == 0;
     batch->has_more = pg_get_bool(claim, segments, CLAIM_HAS_MORE);
     batch->acks = arena_zarray(&batch->copies.arena, (size_t)segments + 1, sizeof *batch->acks);
     struct judge judge = {.batch = batch, .cipher = cipher};
@@ -218,7 +224,7 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
         if (ack == NULL || !uuid_equal(&id, &ack->partition_id)) {
             ack = &batch->acks[batch->ack_count++];
             ack->partition_id = id;
-            goes_on = has_rules;
+            goes_on = has_rules && !batch->is_full;
         }
         goes_on = goes_on && judge_segment(&judge, claim, row, unpacker, ack);
     }

@@ -8,7 +8,7 @@
 /* What reader_batch_judge() reads of reader_claim_v1. */
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
-    " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, is_full,"     \
+    " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, room,"        \
     " has_more"
 
 /* A leased partition of the source. */
@@ -25,7 +25,7 @@ struct reader_batch {
     size_t ack_count;
     size_t acked_count; /* the first of them, in which messages were judged */
     int64_t duplicates, left_out;
-    bool is_full;  /* the reader has no room, so nothing was claimed */
+    bool is_full;  /* the reader has no room for another copy */
     bool has_more; /* another claim may get more at once */
     /* Why some messages were not judged, as reader_obstacle_v1 takes it; NULL = all were. */
     const char *obstacle;

@@ -170,9 +170,10 @@ static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome
         return pg_periodic_continue(&readers->round, &commit_step);
     commit_note_stored(readers, outcome->result);
     readers->moved = true;
-    readers->left |= batch->has_more;
-    return batch->obstacle != NULL ? pg_periodic_continue(&readers->round, &return_step)
-                                   : readers_next_turn(readers);
+    readers->left |= batch->has_more && !batch->is_full;
+    if (batch->obstacle != NULL || batch->acked_count < batch->ack_count)
+        return pg_periodic_continue(&readers->round, &return_step);
+    return readers_next_turn(readers);
 }
 
 static const struct pg_step commit_step = {&commit_statement, commit_build, commit_done, FAILURE};

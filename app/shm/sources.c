@@ -18,11 +18,25 @@ void sources_add(struct shm *shm, uint64_t queue)
     atomic_fetch_or(sources_word(shm, queue), sources_bit(queue));
 }
 
+static bool sources_exist(struct shm *shm)
+{
+    for (size_t i = 0; i < SOURCE_WORDS; i++)
+        if (atomic_load(&slot_cell(shm, slot_keeper(shm))->sources[i]) != 0)
+            return true;
+    return false;
+}
+
+static bool sources_have(struct shm *shm, uint64_t queue)
+{
+    return (atomic_load(sources_word(shm, queue)) & sources_bit(queue)) != 0;
+}
+
 bool sources_woken(struct shm *shm, const struct wake_record *records, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        uint64_t queue = records[i].queue;
-        if ((atomic_load(sources_word(shm, queue)) & sources_bit(queue)) != 0)
+        const struct wake_record *record = &records[i];
+        if (record->queue != 0 ? sources_have(shm, record->queue)
+                               : record->group == 0 && sources_exist(shm))
             return true;
     }
     return false;

@@ -79,6 +79,18 @@ create temp table sizes as select * from pg_temp.settled(10) as small (message, 
 select cmp_ok(large_message, '<=', message + 4, 'a claim and its commit read no resting partition') from sizes;
 select cmp_ok(large_configure, '<=', configure, 'nor does a configure that changes nothing') from sizes;
 
+create function pg_temp.size_beside(p_behind int) returns bigint language plpgsql as $$
+declare c_source constant text := 'limited ' || p_behind;
+begin
+    perform pg_temp.configure(c_source, '{"maxSize": 5, "enforce": ["maxSize"]}'), pg_temp.read(c_source || ' reader', c_source);
+    perform pg_temp.push_wide(c_source, p_behind);
+    while pg_temp.pop(c_source, 'w', 1000, 1000, p_auto => true) like '%:%' loop end loop;
+    perform pg_temp.upkeep(), pg_temp.push(c_source, 'p', '{a,b}');
+    perform queen.queue_size_v1(id, 0) from queen.queues where name = c_source; -- passes the deleted rows of the work list
+    return pg_temp.cost(format('do $do$ begin assert queen.queue_size_v1(%L, 0) = 2; end $do$', (select id from queen.queues where name = c_source)));
+end $$;
+select cmp_ok(pg_temp.size_beside(300), '<=', pg_temp.size_beside(3), 'the size of a source does not read the backlog of its reader');
+
 select is(pg_temp.raises($$select pg_temp.configure('unchecked', '{"from": ["source"]}')$$) like '22023 from and where are not supported here%', true,
           'a caller that has not checked from cannot set it');
 select lives_ok($$select pg_temp.configure('reader', '{"from": ["source"]}')$$, 'but it can repeat it');

@@ -27,8 +27,8 @@
 --             among the options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), queue_changes (insert), group_usage (read), those of
 --             reader_configured_v1
--- Locks, in order: that of readers_turn_v1 if the call may change the queue's sources, the queues
---             row FOR UPDATE, those of reader_configured_v1
+-- Locks, in order: those of reader_lock_v1, the queues row FOR UPDATE, those of
+--             reader_configured_v1
 create or replace function queen.configure_v2(
     p_queue text,
     p_body jsonb,
@@ -72,9 +72,7 @@ begin
             using errcode = '22023';
     end if;
     if v_options ? 'from' then
-        perform queen.readers_turn_v1(p_queue)
-        where v_options -> 'from' <> 'null'
-           or (select queues.reads_from is not null from queen.queues where queues.name = p_queue);
+        perform queen.reader_lock_v1(p_queue, v_options -> 'from');
     end if;
 
     -- 2. Create the queue if it is missing, and lock its row. The loop repeats if the queue was
@@ -248,18 +246,10 @@ begin
                 text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
                 'to run them in parallel, set leaseScope to message');
     end if;
-    if v_old_row.reads_from is null
-        and v_new_row.reads_from is not null
-        and not queen.queue_has_retention_v1(v_old_row)
-        and queen.queue_has_retention_v1(v_new_row)
-        and not (v_is_new or v_sent ?| '{retentionEnabled,maxWaitTimeSeconds,profile}')
-    then
-        warnings := warnings
-            || to_jsonb(
-                text 'the queue has taken the retention of its first source, which also applies '
-                'to the messages that it holds; to keep them all, set retentionEnabled to false '
-                'and maxWaitTimeSeconds to 0');
-    end if;
+    warnings := warnings
+        || queen.reader_warnings_v1(
+            v_old_row, v_new_row,
+            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled');
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings
             || to_jsonb(

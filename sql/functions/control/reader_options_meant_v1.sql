@@ -22,6 +22,8 @@ declare
     c_sends_where constant boolean := (p_options -> 'where' <> 'null') is true;
     c_partition_by constant text :=
         e'^(same|data(\\.[^.]+){1,16}|headers\\.[A-Za-z0-9._-]{1,64})$';
+    c_retention constant text[] :=
+        '{retentionEnabled,retentionSeconds,completedRetentionSeconds,maxWaitTimeSeconds}';
     v_giver queen.queues := p_old;
     v_reader queen.queues := p_old;
 begin
@@ -52,10 +54,13 @@ begin
     -- 2. Supply the retention.
     if not c_sends_from
         or p_defaults ? 'retention_enabled'
-        or jsonb_strip_nulls(p_options)
-            ?| '{retentionEnabled,maxWaitTimeSeconds,retentionKeepLast}'
-        or p_options -> 'retentionSeconds' not in ('0', 'null')
-        or p_options -> 'completedRetentionSeconds' not in ('0', 'null')
+        or p_options -> 'retentionKeepLast' <> 'null'
+        or exists (
+            select
+            from unnest(c_retention) as retention (option)
+            where p_options -> retention.option
+                is distinct from queen.configure_client_defaults_v1(p_options) -> retention.option
+        )
     then
         return p_options;
     end if;

@@ -9,7 +9,8 @@
 --             With p_locked, a count is stored for a second if it leaves room for further pushes.
 --             A count that has read many open rows of log_jobs is always stored, and for five
 --             minutes. Its bound may also refuse, for about ten times as long as the count takes.
--- Tables:     queue_sizes (insert, delete), those of queue_pushed_v1 and queue_load_v1 (read)
+-- Tables:     queue_sizes (insert, delete), queue_sources, those of source_size_v1, queue_pushed_v1
+--             and queue_load_v1 (read)
 -- Locks:      to store a count, the queue's lock of queue_limits_lock_v1 (tried); its row of
 --             queue_sizes SKIP LOCKED
 create or replace function queen.queue_size_v1(
@@ -25,6 +26,9 @@ declare
     v_load record;
     v_now timestamptz;
 begin
+    if exists (select from queen.queue_sources link where link.source_id = p_queue_id) then
+        return queen.source_size_v1(p_queue_id);
+    end if;
     select s.pending, n.pushed - s.pushed as added, s.counted_at, s.shared_until
     into v_size
     from queen.queue_size_stored_v1(p_queue_id) as s, queen.queue_pushed_v1(p_queue_id) as n;
@@ -41,9 +45,6 @@ begin
     select l.pending, l.pushed, l.open
     into v_load
     from queen.queue_load_v1(array[p_queue_id]) as l;
-    if v_load.pending > p_enough then
-        v_load.pending := least(v_load.pending, queen.source_size_v1(p_queue_id));
-    end if;
     if found
         and (v_load.open >= c_many or (p_locked and v_load.pending + c_spare <= p_enough))
         and pg_try_advisory_xact_lock(hashtextextended('queen.limit/' || p_queue_id, 42))

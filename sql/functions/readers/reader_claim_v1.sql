@@ -7,7 +7,8 @@
 --             spread           as spread_in_effect_v1
 --             keeps_partition  a copy goes to the partition of the same name
 --             encrypts, needs_key  the reader has encryptionEnabled, and some host has a key
---             is_full          maxSize leaves no room, so nothing was claimed
+--             room             copies that maxSize allows, up to p_messages; with 0, nothing was
+--                              claimed
 --             has_more         another claim may get more at once
 -- Algorithm:  the reader's options are read again after the claim, so a message that was pushed
 --             after a change is never judged by the old conditions.
@@ -41,7 +42,7 @@ returns table (
     dedups boolean,
     encrypts boolean,
     needs_key boolean,
-    is_full boolean,
+    room int,
     has_more boolean
 )
 language plpgsql
@@ -53,6 +54,7 @@ declare
     v_link record;
     v_segment queen.pop_result;
     v_room bigint := p_messages;
+    v_messages int := 0;
     v_partitions int := 0;
     v_has_more boolean := false;
 begin
@@ -77,12 +79,11 @@ begin
     -- 2. Claim.
     if v_room <= 0 then
         perform queen.reader_obstacle_v1(p_group_id, 'full', null);
-        v_room := null;
     else
         for v_segment in
             select *
             from queen.log_pop_multi_v1(
-                array[v_link.source], '{null}', array[v_link.consumer_group], array[v_room::int],
+                array[v_link.source], '{null}', array[v_link.consumer_group], array[p_messages],
                 array[p_partitions], array[p_lease_seconds], array[p_lease], '{false}', '{new}',
                 '{""}', p_cut_bytes => p_bytes, p_must_exist => '{true}')
         loop
@@ -90,7 +91,7 @@ begin
             continue when v_segment.partition_id is null;
             v_partitions :=
                 v_partitions + (v_segment.partition_id is distinct from partition_id)::int;
-            v_room := v_room - v_segment.take;
+            v_messages := v_messages + v_segment.take;
             partition_id := v_segment.partition_id;
             partition := queen.partition_label_v1(v_segment.partition);
             batch_end := v_segment.batch_end;
@@ -113,8 +114,8 @@ begin
                target.spread = 0 or target.spread > 0 and queues.profile is distinct from 'jobs'),
            queues.dedup_window_seconds > 0, queues.encryption_enabled,
            queues.encryption_enabled and queen.encryption_key_seen_v1(),
-           v_room is null,
-           (v_has_more or v_room <= 0 or v_partitions >= p_partitions) is true
+           greatest(v_room, 0)::int,
+           v_has_more or v_messages >= p_messages or v_partitions >= p_partitions
     from queen.queue_sources link
     join queen.queues on queues.id = link.reader_id
     cross join queen.reader_sources_v1(queues) as listed

@@ -5,7 +5,7 @@ import { hold } from '../../lib/hold.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { lastObstacle } from '../../lib/internals/readers.mjs';
 import { damageSegments } from '../../lib/internals/segments.mjs';
-import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
+import { beforeWrites, watchCursorMoves, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { caughtUp, copies, drain, idsByPartition, lagOf, newQueue, placeOf, pushEvents } from '../../lib/readers.mjs';
 
@@ -32,6 +32,17 @@ describe('a reading queue', () => {
             ids.push(...messages.map((copy) => copy.transactionId));
         }
         assert.deepEqual(ids, numbered(10).map(([id]) => id));
+    });
+
+    it('that is nearly full passes any number of other messages in one claim', async () => {
+        const source = await queue();
+        await push(source, ...numbered(500, 'a'), ['first', { match: true }, 'a'], ['second', { match: true }, 'a']);
+        const moves = await watchCursorMoves(c.instance);
+        const reader = await queue({ from: source, start: 'all', where: 'data.match = true', maxSize: 1, enforce: ['maxSize'] });
+        await meets(reader, /^full$/);
+        assert.deepEqual(await moves(), [500]);
+        await (await c.queen.take(reader, ['first'])).complete();
+        await c.queen.take(reader, ['second'], {}, { waitMs: 30000 });
     });
 
     it('does not fill a source with a maxSize, which still counts for other groups', async () => {
@@ -120,6 +131,13 @@ describe('a keeper that looks only once a minute', () => {
             await pushEvents(c.queen, source, [[id]]);
             await (await c.queen.take(reader, [id], {}, { waitMs: 25000 })).complete();
         }
+    });
+
+    it('is woken by a push to more partitions than a worker names', async () => {
+        await sleep(200); // as above
+        await pushEvents(c.queen, source, Array.from({ length: 257 }, (_, i) => ['wide', {}, `p${i}`]));
+        await caughtUp(c.queen, source, reader);
+        assert.equal((await drain(c.queen, reader)).length, 257);
     });
 
     it('is woken by a message that it stores itself', async () => {

@@ -136,10 +136,28 @@ describe('the options of a reading queue', () => {
             assert.deepEqual(retention(await c.queen.configure(unique(), { from: [second, first] })), NONE);
         });
 
-        it('a queue that may hold messages is warned', async () => {
-            const answer = await send(await queue(), { from: await queue(RETENTION) });
+        it('a reader that holds messages is warned', async () => {
+            const [from, reader] = [await queue(RETENTION), await queue()];
+            assert.equal((await send(await queue(), { from })).headers['queen-warning'], undefined);
+            await pushEvents(c.queen, reader, [['own']]);
+            const answer = await send(reader, { from, profile: 'none' });
             assert.deepEqual(retention(answer.json), RETENTION);
             assert.match(answer.headers['queen-warning'], /has taken the retention of its first source/);
+        });
+
+        it('so is the first group of a source that deletes what is consumed', async () => {
+            const from = await queue(RETENTION), reader = unique();
+            await pushEvents(c.queen, from, [['old']]);
+            assert.match((await send(reader, { from })).headers['queen-warning'], /only group of .*completedRetentionSeconds/);
+            for (const name of [reader, unique()]) assert.equal((await send(name, { from })).headers['queen-warning'], undefined);
+        });
+
+        it('a period that the caller itself turns off stays off', async () => {
+            const from = await queue(RETENTION);
+            for (const [option, value] of [['retentionSeconds', 0], ['maxWaitTimeSeconds', null], ['retentionEnabled', null]]) {
+                const reader = await queue({ from });
+                assert.deepEqual(retention(await c.queen.configure(reader, { from, [option]: value })), { ...RETENTION, [option]: NONE[option] });
+            }
         });
 
         it('its own choice stays', async () => {
