@@ -19,6 +19,7 @@ import { patterns } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
 import { previous } from './previous.mjs';
+import { readers } from './readers.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { sustained } from './soak.mjs';
@@ -62,6 +63,7 @@ export const PARTS = {
   k: scenarios.workers,
   plans,
   previous,
+  readers,
   statements,
   waits,
   ...jobRows,
