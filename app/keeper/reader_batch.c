@@ -30,6 +30,7 @@ enum {
     CLAIM_NEEDS_KEY,
     CLAIM_ROOM,
     CLAIM_HAS_MORE,
+    CLAIM_REACHED,
 };
 
 #define OBSTACLE_NO_KEY     "no_key"
@@ -211,6 +212,7 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
         return;
     batch->is_full = pg_get_int4(claim, segments, CLAIM_ROOM) == 0;
     batch->has_more = pg_get_bool(claim, segments, CLAIM_HAS_MORE);
+    batch->reached = pg_get_int8(claim, segments, CLAIM_REACHED);
     batch->acks = arena_zarray(&batch->copies.arena, (size_t)segments + 1, sizeof *batch->acks);
     struct judge judge = {.batch = batch, .cipher = cipher};
     bool has_rules = judge_read_rules(&judge, claim, segments, &batch->detail);

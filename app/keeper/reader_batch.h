@@ -9,7 +9,7 @@
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
     " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, room,"        \
-    " has_more"
+    " has_more, reached"
 
 /* A leased partition of the source. */
 struct reader_ack {
@@ -25,8 +25,9 @@ struct reader_batch {
     size_t ack_count;
     size_t acked_count; /* the first of them, in which messages were judged */
     int64_t duplicates, left_out;
-    bool is_full;  /* the reader has no room for another copy */
-    bool has_more; /* another claim may get more at once */
+    bool is_full;    /* the reader has no room for another copy */
+    bool has_more;   /* another claim may get more at once */
+    int64_t reached; /* where the next claim goes on in the work list */
     /* Why some messages were not judged, as reader_obstacle_v1 takes it; NULL = all were. */
     const char *obstacle;
     struct err detail;

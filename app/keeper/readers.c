@@ -26,6 +26,7 @@ enum {
 
 struct place {
     int64_t group_id;
+    int64_t reached; /* in its work list, by the last claim */
     uint64_t rests_until_ms;
 };
 
@@ -52,8 +53,9 @@ PG_STATEMENT(due_statement, "readers_due",
 enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE };
 
 PG_STATEMENT(claim_statement, "reader_claim",
-             "select " READER_CLAIM_COLUMNS " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6)",
-             PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4);
+             "select " READER_CLAIM_COLUMNS
+             " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_INT8);
 
 PG_STATEMENT(commit_statement, "reader_commit",
              "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
@@ -180,11 +182,13 @@ static const struct pg_step commit_step = {&commit_statement, commit_build, comm
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
 {
-    put_claim(readers_of(job), params);
+    const struct readers *readers = readers_of(job);
+    put_claim(readers, params);
     pg_param_int4(params, LEASE_SECONDS);
     pg_param_int4(params, CLAIM_MESSAGES);
     pg_param_int4(params, CLAIM_PARTITIONS);
     pg_param_int4(params, CLAIM_BYTES);
+    pg_param_int8(params, readers->place->reached);
 }
 
 static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -199,6 +203,7 @@ static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     reader_batch_judge(batch, outcome->result, readers->unpacker, readers->keeper->cipher);
+    readers->place->reached = batch->reached;
     if (batch->acked_count > 0)
         return pg_periodic_continue(&readers->round, &commit_step);
     if (batch->ack_count > 0)
@@ -243,7 +248,7 @@ static uint64_t readers_next_turn(struct readers *readers)
     return readers_end_round(readers);
 }
 
-/* Replaces the list of places. Those that stay keep their rest. */
+/* Replaces the list of places. Those that stay keep their state. */
 static void readers_list_places(struct readers *readers, const PGresult *r)
 {
     struct place *places = mem_alloc(((size_t)PQntuples(r) + 1) * sizeof *places);

@@ -28,7 +28,7 @@ create function pg_temp.place(p_reader text) returns bigint language sql as $$
 create function pg_temp.judge(p_group_id bigint) returns void language sql as $$
     select from (
         select array_agg(partition_id) as ids, array_agg(batch_end) as ends, array_agg(take) as takes
-        from queen.reader_claim_v1(p_group_id, 'lease', 10, 1000, 500, 1 << 20) where partition_id is not null) as claim,
+        from queen.reader_claim_v1(p_group_id, 'lease', 10, 1000, 500, 1 << 20, 0) where partition_id is not null) as claim,
         queen.reader_commit_v1('{}', '{}', '{}', '{}', '{}', '{}', null, false, null, null, null, null, null, null, null, null, 0,
                                p_group_id, 'lease', claim.ids, claim.ends, claim.takes, 0, 0) $$;
 
@@ -78,6 +78,15 @@ set local enable_seqscan = off;
 create temp table sizes as select * from pg_temp.settled(10) as small (message, configure), pg_temp.settled(1500) as large (large_message, large_configure);
 select cmp_ok(large_message, '<=', message + 4, 'a claim and its commit read no resting partition') from sizes;
 select cmp_ok(large_configure, '<=', configure, 'nor does a configure that changes nothing') from sizes;
+
+create function pg_temp.claim_among(p_behind int) returns bigint language plpgsql as $$
+declare c_source constant text := 'wide ' || p_behind;
+begin
+    perform pg_temp.configure(c_source, '{}'), pg_temp.read(c_source || ' reader', c_source), pg_temp.push_wide(c_source, p_behind);
+    return pg_temp.cost(format('do $do$ begin assert (select count(partition_id) from queen.reader_claim_v1(%s, %L, 10, 20, 50, 1 << 20, 0)) = 20; end $do$',
+                               pg_temp.place(c_source || ' reader'), 'lease'));
+end $$;
+select cmp_ok(pg_temp.claim_among(1200), '<=', pg_temp.claim_among(100) + 10, 'a claim reads one page of a backlog');
 
 create function pg_temp.size_beside(p_behind int) returns bigint language plpgsql as $$
 declare c_source constant text := 'limited ' || p_behind;

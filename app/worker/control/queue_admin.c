@@ -70,6 +70,8 @@ struct slice configure_report(struct admin_call *call, const PGresult *r, struct
 {
     /* The next pop sees the new options (contract 2, section 1). */
     wake_send(call->w, table_hash(call->text[0], (struct slice){0}), 0, 0);
+    if (pg_get_int4(r, 0, CONFIGURE_CHANGE_COUNT) > 0)
+        wake_readers(call->w);
     configure_audit(call, r);
     configure_warn(call->r, pg_get_bytes(r, 0, CONFIGURE_WARNINGS));
     bool encrypted = pg_get_bool(r, 0, CONFIGURE_ENCRYPTED);

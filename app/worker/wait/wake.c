@@ -139,9 +139,14 @@ void wake_lists(struct worker *w)
     queue_lists_refresh(w);
 }
 
+void wake_readers(struct worker *w)
+{
+    static const struct wake_list list = {.records = {{WAKE_READERS, 0, WAKE_READERS}}, .count = 1};
+    wake_write(w->wake, slot_keeper(w->shm), &list);
+}
+
 static void wake_flush(struct wake_out *wake)
 {
-    static const struct wake_list for_readers = {{{WAKE_READERS, 0, WAKE_READERS}}, 1};
     loop_timer_cancel(wake->w->loop, &wake->flush_timer);
     uint32_t others[SLOT_MOST_WORKERS];
     size_t count = slot_workers(wake->w->shm, &wake->w->slot, others, SLOT_MOST_WORKERS);
@@ -151,7 +156,7 @@ static void wake_flush(struct wake_out *wake)
     if (slot_hosts_listen(wake->w->shm))
         wake_write(wake, slot_keeper(wake->w->shm), &wake->for_hosts);
     if (sources_woken(wake->w->shm, wake->for_workers.records, wake->for_workers.count))
-        wake_write(wake, slot_keeper(wake->w->shm), &for_readers);
+        wake_readers(wake->w);
     wake->for_workers.count = wake->for_hosts.count = 0;
     wake->flushed_at_ms = loop_now_ms(wake->w->loop);
 }

@@ -38,5 +38,7 @@ void wake_untaken(struct worker *w, struct board_key key);
 void wake_turn(struct worker *w, uint64_t slots);
 /* Makes every worker of this host read its lists of queues now. */
 void wake_lists(struct worker *w);
+/* Makes this host's keeper look for messages that reading queues have to copy. */
+void wake_readers(struct worker *w);
 
 #endif

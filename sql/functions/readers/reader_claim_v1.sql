@@ -2,6 +2,7 @@
 --
 -- Parameters: p_group_id  of queue_sources; p_lease  the lease's id
 --             p_messages, p_partitions, p_bytes  the most that it takes
+--             p_after  as of reader_page_v1, which also describes `reached`
 -- Returns:    no rows if the queue does not read that source any more. Otherwise a row for each
 --             segment, by partition and offset, and a last row about the reader:
 --             spread           as spread_in_effect_v1
@@ -15,15 +16,16 @@
 --             The caller reads each batch up to its batch_end. So it also copies a message that
 --             has used up the source's maxDeliveries, which a pop would set aside.
 -- Tables:     queue_sources, queues, log_groups (read), those of queue_size_v1,
---             reader_obstacle_v1 and log_pop_multi_v1
--- Locks:      those of the three functions
+--             reader_obstacle_v1, reader_page_v1 and reader_lease_v1
+-- Locks:      those of the four functions
 create or replace function queen.reader_claim_v1(
     p_group_id bigint,
     p_lease text,
     p_lease_seconds int,
     p_messages int,
     p_partitions int,
-    p_bytes int
+    p_bytes int,
+    p_after bigint
 )
 returns table (
     partition_id uuid,
@@ -43,7 +45,8 @@ returns table (
     encrypts boolean,
     needs_key boolean,
     room int,
-    has_more boolean
+    has_more boolean,
+    reached bigint
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -52,14 +55,17 @@ as $$
 #variable_conflict use_column
 declare
     v_link record;
-    v_segment queen.pop_result;
+    v_page record;
+    v_segment record;
+    v_reached bigint := p_after;
     v_room bigint := p_messages;
     v_messages int := 0;
     v_partitions int := 0;
     v_has_more boolean := false;
 begin
     -- 1. Find how many messages the reader has room for.
-    select link.reader_id, source.name as source, place.consumer_group, reader.max_size,
+    select link.reader_id, link.source_id, source.name as source, place.consumer_group,
+           reader.max_size,
            queen.queue_is_limited_v1(reader.max_size, reader.enforce) as is_limited
     into v_link
     from queen.queue_sources link
@@ -80,14 +86,17 @@ begin
     if v_room <= 0 then
         perform queen.reader_obstacle_v1(p_group_id, 'full', null);
     else
+        v_page := queen.reader_page_v1(v_link.source, v_link.consumer_group, p_after, p_partitions);
+        v_reached := v_page.reached;
+        v_has_more := v_page.has_more;
         for v_segment in
             select *
-            from queen.log_pop_multi_v1(
-                array[v_link.source], '{null}', array[v_link.consumer_group], array[p_messages],
-                array[p_partitions], array[p_lease_seconds], array[p_lease], '{false}', '{new}',
-                '{""}', p_cut_bytes => p_bytes, p_must_exist => '{true}')
+            from queen.reader_lease_v1(
+                v_link.source_id, v_link.source, v_link.consumer_group, v_page.ready,
+                (array[p_messages], array[p_partitions], array[p_lease_seconds], array[p_lease],
+                 '{false}', null, null, p_bytes, null, null))
         loop
-            v_has_more := v_has_more or (v_segment.retry_after_ms = 0) is true;
+            v_has_more := v_has_more or v_segment.more;
             continue when v_segment.partition_id is null;
             v_partitions :=
                 v_partitions + (v_segment.partition_id is distinct from partition_id)::int;
@@ -115,7 +124,8 @@ begin
            queues.dedup_window_seconds > 0, queues.encryption_enabled,
            queues.encryption_enabled and queen.encryption_key_seen_v1(),
            greatest(v_room, 0)::int,
-           v_has_more or v_messages >= p_messages or v_partitions >= p_partitions
+           v_has_more or v_messages >= p_messages or v_partitions >= p_partitions,
+           v_reached
     from queen.queue_sources link
     join queen.queues on queues.id = link.reader_id
     cross join queen.reader_sources_v1(queues) as listed

@@ -2,7 +2,8 @@
 --
 -- Returns:    no rows during push maintenance
 --             source  its stored name
---             is_due  a claim would get a message, or has a cursor to mend
+--             is_due  a claim would get a message or has a cursor to mend, or the list is so
+--                 long that only a claim should read it
 -- Algorithm:  it steps through the group ids of queue_sources and log_work in turn, each time to
 --             the next one at or after the other's. So idle readers cost nothing, nor do the
 --             lists of other groups.
@@ -17,6 +18,7 @@ as $$
 #variable_conflict use_column
 declare
     c_now constant timestamptz := clock_timestamp();
+    c_long constant int := 200; -- rows of a work list
     v_from bigint := 1;
     v_reader bigint;
 begin
@@ -41,7 +43,8 @@ begin
         exit when (select switches.push from queen.maintenance_get_v1() as switches);
         return query
         select place.id, queues.name,
-               exists (
+               queen.log_unshelved_nth_v1(queues, place.id, c_now, 0, c_long) is not null
+               or exists (
                    select
                    from queen.log_pop_pending_v2(
                        array[place.queue_id], null, place.consumer_group, c_now,

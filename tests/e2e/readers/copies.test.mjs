@@ -170,6 +170,15 @@ describe('the copies of a reading queue', () => {
         assert.deepEqual(idsByPartition(messages), { a: ['t'], b: ['d'], c: ['s'] });
     });
 
+    for (const options of [{ delayedProcessing: 1 }, { windowBuffer: 1 }, { maxConcurrency: 1 }, { rateLimit: { messages: 2, perSeconds: 1 } }]) {
+        it(`all arrive from a source with ${Object.keys(options)}`, async () => {
+            const source = await queue(options);
+            const reader = await queue({ from: source });
+            await push(source, ['1', {}, 'a'], ['2', {}, 'a'], ['3', {}, 'b']);
+            assert.deepEqual(await received(reader, source), { a: ['1', '2'], b: ['3'] });
+        });
+    }
+
     it('reach a reader whose name has the greatest length', async () => {
         const source = await queue();
         const [one, two] = ['1', '2'].map((end) => unique().padEnd(511, 'x') + end);

@@ -118,11 +118,12 @@ describe('a keeper that looks only once a minute', () => {
     let source, reader;
     before(async () => {
         source = await newQueue(c.queen);
-        reader = await newQueue(c.queen, { from: source });
         await pushEvents(c.queen, source, [['first']]);
-        await c.instance.killAll('keeper');
-        await caughtUp(c.queen, source, reader);
-        await drain(c.queen, reader);
+    });
+
+    it('is woken by a new reader', async () => {
+        reader = await newQueue(c.queen, { from: source, start: 'all' });
+        await (await c.queen.take(reader, ['first'], {}, { waitMs: 25000 })).complete();
     });
 
     it('is woken by a push to a source that it has seen', async () => {
