@@ -32,7 +32,9 @@ as $$
                 then format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
             when n.number > spec.high
                 then format('%s %s was lowered to the maximum, %s', sent.key, n.number, spec.high)
-            when sent.key in ('where', 'partitionBy', 'start') and not p_stored ? 'from'
+            when sent.key in ('where', 'partitionBy', 'start')
+                and not p_stored ? 'from'
+                and to_jsonb(sent.value) is distinct from spec.unset_value
                 then format('option %s was ignored, because it needs from', sent.key)
             when p_stored -> sent.key in (spec.unset_value, '0') then null
             when spec.needs_enforce is not null
