@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "fcgi/request_input.h"
 #include "log/cipher.h"
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
 #include "wire/uri.h"
@@ -14,6 +15,7 @@
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
 #include "worker/call/confirm.h"
+#include "worker/control/reader_options.h"
 #include "worker/core/listing.h"
 #include "worker/queue_file/contents.h"
 #include "worker/queue_file/doubts.h"
@@ -49,8 +51,8 @@ PG_STATEMENT(look_statement, "apply_look",
 
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
-                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)"
-                       " with ordinality"),
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16,"
+                       " p_checked => true) with ordinality"),
              CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
@@ -386,6 +388,21 @@ static struct apply_call *apply_new(const struct route_call *c, const struct app
     return apply;
 }
 
+/* False: refused and answered. */
+static bool readers_check(struct request *r, struct contents *file)
+{
+    for (size_t i = 0; i < file->queue_count; i++) {
+        struct reader_fault fault = {0};
+        if (reader_options_check(r, &file->queues[i].options, &fault))
+            continue;
+        struct slice name = scope_plain_name(file->queues[i].name);
+        (void)err_prefix(&fault.text, "queue \"%.*s\": options", INPUT_QUOTE(name));
+        admin_answer_coded(r, 400, fault.code, fault.text.text);
+        return false;
+    }
+    return true;
+}
+
 void queue_file_handle_apply(const struct route_call *c)
 {
     static const struct apply_steps steps = {{&check_statement, check_build},
@@ -403,7 +420,7 @@ void queue_file_handle_apply(const struct route_call *c)
         request_answer_error(c->r, status, "%s", err.text);
     else if (apply->override && !caller_may(c->caller, ACCESS_ADMIN))
         request_answer_error(c->r, 403, "override needs the admin role");
-    else
+    else if (readers_check(c->r, &apply->file))
         key_guard_await(&apply->admin, admin_call_start);
 }
 
@@ -418,7 +435,7 @@ static void definitions_start(struct apply_call *apply, bool takes_schedules)
         request_answer_error(r, 400, "dryRun is not supported by this route");
     else if (apply->file.schedule_count > 0 && !takes_schedules)
         request_answer_error(r, 400, "schedules belong in POST /api/v1/definitions");
-    else
+    else if (readers_check(r, &apply->file))
         key_guard_await(&apply->admin, admin_call_start);
 }
 

@@ -4,12 +4,14 @@
 -- Parameters: p_options   from queue_file_options_v1
 --             p_is_new    the caller has just created it
 --             p_override  an admin has asked to change protected queues
+--             p_checked   as of reader_options_meant_v1
 -- Returns:    as queues_apply_v1. A new queue has rows only for its own options.
 -- Raises:     SQLSTATE 42710 if the queue is protected
 -- Tables:     those of configure_v2
 -- Locks:      the caller holds the queue
 create or replace function queen.queue_apply_options_v1(
-    p_queue text, p_options jsonb, p_is_new boolean, p_override boolean
+    p_queue text, p_options jsonb, p_is_new boolean, p_override boolean,
+    p_checked boolean default false
 )
 returns table (kind text, subject text, old_value text, new_value text)
 language plpgsql
@@ -35,13 +37,18 @@ begin
     into v_resets
     from queen.queue_options_v1() as o
     where o.is_kept and o.option <> 'paused' or o.option = 'spread';
+    -- In a file, a period of 0 is meant too. This default says so to reader_options_meant_v1.
+    if p_options ?| '{retentionSeconds,completedRetentionSeconds}' then
+        v_resets := v_resets || '{"maxWaitTimeSeconds": 0}';
+    end if;
     select *
     into v_result
     from queen.configure_v2(
         p_queue,
         jsonb_build_object('mode', 'replace', 'override', true, 'options', v_resets || p_options),
         true,
-        p_literal => true);
+        p_literal => true,
+        p_checked => p_checked);
     if v_old.protected and not p_override and v_result.changed <> '{}' then
         raise exception 'queue "%" is protected, and the file differs in %; '
             'an admin can apply it with override',

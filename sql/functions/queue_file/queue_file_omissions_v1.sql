@@ -2,8 +2,8 @@
 -- out.
 --
 -- Parameters: p_options  from queue_file_options_v1
--- Returns:    a text if the queue stops being a job queue or loses an object, and one for each
---             period that starts to delete messages.
+-- Returns:    a text if the queue stops being a job queue or loses an object, its sources or its
+--             conditions, and one for each period that starts to delete messages.
 --             configure_weakened_v1 reports a period that was in effect already.
 -- Tables:     none
 -- Locks:      none
@@ -33,6 +33,24 @@ as $$
         o.option)
     from queen.queue_options_v1() as o
     where o.type = 'object' and to_jsonb(p_old) -> o.col <> 'null' and not p_options ? o.option
+    union all
+    select 'the file omits from, so the queue receives no more copies from its sources; '
+           'to go on reading them, copy it from an export'
+    where p_old.reads_from is not null and p_new.reads_from is null
+    union all
+    select 'the file omits where, so its conditions no longer limit what is copied; to keep them, '
+           'copy it from an export'
+    where p_old.reads_where is not null
+      and p_new.reads_where is null
+      and p_new.reads_from is not null
+    union all
+    select format(
+        'the file omits retentionEnabled, so the maxWaitTimeSeconds of the first source starts '
+        'deleting messages after %s s; to keep them, list "retentionEnabled": false',
+        p_new.max_wait_time_seconds)
+    where p_old.max_wait_time_seconds = 0
+      and p_new.max_wait_time_seconds > 0
+      and not p_options ? 'maxWaitTimeSeconds'
     union all
     select format(
         'the file omits %s, so %s starts deleting %s after %s s; to keep them, list "%s": %s',

@@ -2,9 +2,9 @@
 --
 -- Parameters: p_options  a JSON object
 -- Returns:    those that are not null, as they would be stored
--- Raises:     SQLSTATE 22023, with a text that starts with the place in the file. What configure
---             would ignore or adjust is a fault here, because a misspelled option would reset the
---             one that was meant.
+-- Raises:     SQLSTATE 22023, or 22R05 for a condition without a source, with a text that starts
+--             with the place in the file. What configure would ignore or adjust is a fault here,
+--             because a misspelled option would reset the one that was meant.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_file_options_v1(p_queue text, p_options text)
@@ -15,6 +15,7 @@ declare
     v_sent record;
     v_spec record;
     v_checked jsonb := '{}';
+    v_option text;
 begin
     for v_sent in select e.key, e.value::jsonb from json_each(p_options::json) as e loop
         select *
@@ -40,9 +41,16 @@ begin
                     when v_sent.value <> 'null' then queen.configure_value_v1(v_spec, v_sent.value)
                 end);
     end loop;
-    return jsonb_strip_nulls(v_checked);
+    v_checked := jsonb_strip_nulls(v_checked);
+    foreach v_option in array '{where,partitionBy,start}'::text[] loop
+        if v_checked ? v_option and not v_checked ? 'from' then
+            raise exception '% needs from, which names the queues that this one reads', v_option
+                using errcode = case v_option when 'where' then '22R05' else '22023' end;
+        end if;
+    end loop;
+    return v_checked;
 exception when data_exception then
     raise exception 'queue "%": options: %', left(queen.name_plain_v1(p_queue), 64), sqlerrm
-        using errcode = '22023';
+        using errcode = case sqlstate when '22R05' then sqlstate else '22023' end;
 end
 $$;

@@ -1,7 +1,8 @@
 -- queue_own_options_v1: the options that a queue file must list to describe this queue.
 --
 -- Returns:    an object of those that differ from the defaults of its profile, in the order of the
---             form. A pause is left out.
+--             form. A pause is left out. A reader that lacks retention has retentionEnabled false,
+--             or it would take its source's retention.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_own_options_v1(p_queue queen.queues)
@@ -35,6 +36,10 @@ begin
               case
                   when o.is_label
                       then to_jsonb(queen.queue_default_label_v1(p_queue.name, o.option))
+                  when o.option = 'retentionEnabled'
+                      and p_queue.reads_from is not null
+                      and not queen.queue_has_retention_v1(p_queue)
+                      then 'null'
                   else coalesce(c_defaults -> o.col, o.default_value)
               end)
     );

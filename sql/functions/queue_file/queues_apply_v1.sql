@@ -7,6 +7,7 @@
 --                 NULL. Only the caller can compare encrypted payloads.
 --             p_dry_run     everything is done and then rolled back
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
+--             p_checked     as of reader_options_meant_v1
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
@@ -16,8 +17,9 @@
 --             audit     subject lists the changed options, and old_value the weakened safeguards
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
 -- Tables:     queues, schedules (insert, update, delete)
--- Locks, in order: the queues' schedules by (queue, key), new queues by name, the queues FOR UPDATE
---             by id, new schedules
+-- Locks, in order: that of readers_turn_v1 if one of the queues is or becomes a reader, the queues'
+--             schedules by (queue, key), new queues by name, the queues FOR UPDATE by id, those of
+--             queue_file_routes_prepare_v1 and configure_v2, new schedules
 create or replace function queen.queues_apply_v1(
     p_queues text[],
     p_options text[],
@@ -34,7 +36,8 @@ create or replace function queen.queues_apply_v1(
     p_matched_at timestamptz[],
     p_override boolean,
     p_dry_run boolean,
-    p_same_at timestamptz[] default null
+    p_same_at timestamptz[] default null,
+    p_checked boolean default false
 )
 returns table (
     queue_name text,
@@ -47,11 +50,26 @@ returns table (
 language plpgsql
 as $$
 declare
+    c_options constant jsonb[] := array(
+        select queen.queue_file_options_v1(listed.name, listed.options)
+        from unnest(p_queues, p_options) as listed (name, options)
+    );
+    v_has_routes boolean;
     v_existing text[];
-    v_options text;
+    v_index int;
+    v_configuring text;
     v_wanted record;
 begin
-    -- 1. Lock the schedules, create the missing queues, and lock the queues.
+    -- 1. Wait for other changes of reading queues. Lock the schedules, create the missing queues,
+    --    and lock the queues.
+    v_has_routes :=
+        exists (select from unnest(c_options) as options where options ? 'from')
+        or exists (
+            select
+            from queen.queues
+            where queues.name = any (p_queues) and queues.reads_from is not null
+        );
+    perform queen.readers_turn_v1(p_queues[1]) where v_has_routes;
     perform
     from queen.schedules
     where schedules.queue = any (p_queues)
@@ -64,16 +82,22 @@ begin
     where queues.name = any (p_queues)
     order by queues.id
     for update;
+    perform from queen.queues where queues.name = any (p_queues) and queues.reads_from is not null;
+    if found and not v_has_routes then
+        raise serialization_failure using message = 'a queue has become a reader meanwhile';
+    end if;
 
     -- 2. Apply the options of each queue.
-    for queue_name, v_options in select * from unnest(p_queues, p_options) loop
+    foreach v_index in array queen.queue_file_routes_prepare_v1(p_queues, c_options) loop
+        queue_name := p_queues[v_index];
+        v_configuring := queue_name;
         return query
         select queue_name, change.*, null::queen.schedules as schedule
         from queen.queue_apply_options_v1(
-            queue_name,
-            queen.queue_file_options_v1(queue_name, v_options),
-            queue_name <> all (v_existing), p_override) as change;
+            queue_name, c_options[v_index], queue_name <> all (v_existing), p_override,
+            p_checked) as change;
     end loop;
+    v_configuring := null;
 
     -- 3. Put each schedule of the file, unless the stored one matches it.
     kind := 'schedule';
@@ -130,7 +154,15 @@ begin
     if p_dry_run then
         raise sqlstate 'QS004';
     end if;
-exception when sqlstate 'QS004' then
-    return; -- the rows outlast the rollback
+exception
+    when sqlstate 'QS004' then
+        return; -- the rows outlast the rollback
+    when data_exception then
+        if v_configuring is null then
+            raise;
+        end if;
+        raise exception 'queue "%": options: %',
+            left(queen.name_plain_v1(v_configuring), 64), sqlerrm
+            using errcode = sqlstate;
 end
 $$;
