@@ -5,7 +5,7 @@
 --                 only option to be set
 --             p_locks_all          it locks every queue that exists, not only the bare ones
 -- Returns:    as queues_apply_v1
--- Raises:     as queue_file_options_v1, also for a queue that exists
+-- Raises:     as queue_file_options_v1, and 22023 for the option from; also for a queue that exists
 -- Tables:     those of job_queue_create_v1
 -- Locks, in order: new queues by name, existing ones FOR UPDATE by id
 create or replace function queen.definitions_create_v1(
@@ -30,6 +30,12 @@ begin
         from unnest(p_queues, p_options) as u (name, options)
         order by (select q.id from queen.queues q where q.name = u.name) nulls first, u.name
     loop
+        if v_options ? 'from' then
+            raise exception 'queue "%": options: from does not belong in a definition; '
+                'set it with configure or a queue file',
+                left(queen.name_plain_v1(queue_name), 64)
+                using errcode = '22023';
+        end if;
         perform
         from queen.queues q
         where p_locks_all and q.name = queue_name
