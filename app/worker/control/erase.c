@@ -16,10 +16,11 @@
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(erase_statement, "partition_erase",
-             "select state, counts, counted, queue_exists"
-             " from queen.partition_erase_v1($1, $2, $3 <> 0, $4)",
+             "select state, counts, counted, queue_exists, names, hidden"
+             " from queen.partition_erase_v1($1, $2, $3 <> 0, $4),"
+             " queen.erase_readers_v1(case when state is null then $1 end)",
              PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT);
-enum { ERASE_STATE, ERASE_COUNTS, ERASE_COUNTED, ERASE_QUEUE_EXISTS };
+enum { ERASE_STATE, ERASE_COUNTS, ERASE_COUNTED, ERASE_QUEUE_EXISTS, ERASE_READERS, ERASE_HIDDEN };
 
 enum { QUEUE, PARTITION, STATE }; /* places in call.text */
 enum { DRY_RUN };                 /* in call.number */
@@ -29,6 +30,23 @@ struct spool_wait {
     struct push_gate gate;
     struct report *report;
 };
+
+/* A warning is short and in ASCII, so the body has the names too. */
+static void erase_report_readers(struct request *request, const PGresult *r, struct buf *body)
+{
+    if (!pg_is_null(r, 0, ERASE_READERS)) {
+        struct slice names = pg_get_bytes(r, 0, ERASE_READERS);
+        request_warn(request, "reading queues keep their copies, so erase there too: %.*s",
+                     SLICE_ARGS(names));
+        BUF_PUT_LITERAL(body, ",\"readers\":");
+        buf_put_slice(body, names);
+    }
+    int64_t hidden = pg_get_int8(r, 0, ERASE_HIDDEN);
+    if (hidden > 0)
+        request_warn(request,
+                     "reading queues that the token does not cover keep their copies: %lld",
+                     (long long)hidden);
+}
 
 static int erase_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
@@ -53,6 +71,7 @@ static int erase_render(struct admin_call *call, const PGresult *r, struct buf *
     json_write_string(body, call->text[PARTITION]);
     BUF_PUT_LITERAL(body, ",\"counts\":");
     buf_put_slice(body, pg_get_bytes(r, 0, ERASE_COUNTS));
+    erase_report_readers(call->r, r, body);
     buf_putc(body, '}');
     return 200;
 }
