@@ -209,6 +209,7 @@ static const struct command commands[] = {
     {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--override]",
      "Show or set a queue's options.\n"
      "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
+     "To copy from other queues: from=orders,refunds where='data.total >= 1000'.\n"
      "The value null restores the default. --override changes a protected queue.",
      remote_command},
     {TASK_QUEUES, "export", "[QUEUE...]",
@@ -239,10 +240,11 @@ static const struct command commands[] = {
      "That includes its dead letters, timers, schedules and traces. A protected queue needs "
      "--override.",
      remote_command},
-    {TASK_QUEUES, "delete", "QUEUE [--dry-run] [--yes] [--override]",
+    {TASK_QUEUES, "delete", "QUEUE [--dry-run] [--yes] [--override] [--force]",
      "Delete a queue with everything in it.\n"
      "That includes its groups, dead letters, timers and schedules. A protected queue needs "
-     "--override.",
+     "--override.\n"
+     "A queue that others read needs --force, which removes it from their sources.",
      remote_command},
     {TASK_CHECK, "status", "[--json | --upgrade]",
      "Show processes, counters, the ack registry and the database.\n"

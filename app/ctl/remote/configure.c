@@ -75,6 +75,17 @@ static bool setting_write_rate(struct arena *arena, struct buf *out, const char 
     return true;
 }
 
+/* Names with commas between them, unless the text is JSON. A name may look like a number. */
+static void setting_write_sources(struct buf *out, const char *text)
+{
+    struct json_value json;
+    if (json_validate(slice_of(text), &json, NULL) &&
+        (strchr("[{\"", *json.raw.p) != NULL || json.type == JSON_NULL))
+        buf_put_slice(out, json.raw);
+    else
+        setting_write_words(out, text);
+}
+
 /* A value is JSON, or else a short form of its type or unit, or else a string. The broker judges
  * it. */
 static void setting_write_value(struct arena *arena, struct buf *out, struct json_value entry,
@@ -85,7 +96,15 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
         strcmp(unit, "seconds") == 0 ? DURATION_SECOND_MS : strcmp(unit, "milliseconds") == 0;
     int64_t count;
     struct json_value json;
-    if (strcmp(type, "string") == 0 && *text != '"')
+    if (strcmp(type, "sources") == 0) {
+        setting_write_sources(out, text);
+        return;
+    }
+    bool is_list_of_conditions =
+        strcmp(answer_text(arena, entry, "name"), "where") == 0 && *text == '[';
+    if (is_list_of_conditions)
+        type = "conditions";
+    else if (strcmp(type, "string") == 0 && *text != '"')
         typing_check_name(answer_text(arena, entry, "name"), text);
     else if (json_present(entry) && strcmp(type, "string") != 0)
         text = typed_plain(slice_of(text), arena_alloc(arena, strlen(text) + 1));
@@ -104,10 +123,16 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
 /* A valid value of the option, as it is typed on the command line. */
 static const char *setting_example(struct arena *arena, struct json_value entry)
 {
+    static const char *const by_name[][2] = {{"from", "orders,refunds"},
+                                             {"where", "'data.total >= 1000'"},
+                                             {"partitionBy", "data.customer"}};
     static const char *const by_type_or_unit[][2] = {
         {"rate", "100/m"},    {"boolean", "true"},        {"string", "billing"},
         {"seconds", "1m30s"}, {"milliseconds", "1500ms"}, {"integer", "10"}};
     const char *type = answer_text(arena, entry, "type"), *unit = answer_text(arena, entry, "unit");
+    for (size_t i = 0; i < sizeof by_name / sizeof *by_name; i++)
+        if (strcmp(answer_text(arena, entry, "name"), by_name[i][0]) == 0)
+            return by_name[i][1];
     for (size_t i = 0; i < sizeof by_type_or_unit / sizeof *by_type_or_unit; i++)
         if (strcmp(type, by_type_or_unit[i][0]) == 0 || strcmp(unit, by_type_or_unit[i][0]) == 0)
             return by_type_or_unit[i][1];
@@ -124,7 +149,7 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
 /* The broker's complaint begins with the option's name, and knows only the forms of JSON. */
 static void setting_suggest(struct arena *arena, struct json_value table, const char *complaint)
 {
-    const char *name = arena_cstr(arena, (struct slice){complaint, strcspn(complaint, " .")});
+    const char *name = arena_cstr(arena, (struct slice){complaint, strcspn(complaint, " .:[")});
     struct json_value entry = table_find(arena, table, name);
     if (json_present(entry))
         terminal_note("For example: %s=%s, or %s=null for the default.", name,
@@ -163,6 +188,9 @@ static bool settings_write(struct arena *arena, const struct options *options,
             return terminal_error("%s is not valid UTF-8", name);
         if (json_present(table) && !json_present(entry))
             return table_refuse(arena, table, name);
+        /* An unset shell variable must neither end an intake nor widen it. */
+        if (queue_options_is_rewritten(name) && setting[length + 1] == '\0')
+            return terminal_error("%s is empty; to remove it, write %s=null", name, name);
         for (int earlier = 0; earlier < i; earlier++)
             if (strncmp(options->arguments[earlier], setting, length + 1) == 0)
                 return terminal_error("%s is given twice", name);

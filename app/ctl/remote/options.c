@@ -103,6 +103,7 @@ static const struct {
     [OPT_FLOW_COOLDOWN] = {.name = "cooldown"},
     [OPT_FLOW_AFTER] = {.name = "after"},
     [OPT_FLOW_STRICT] = {"strict", .flag = true},
+    [OPT_FORCE] = {"force", .flag = true},
 };
 
 static bool options_is_state(const char *value)

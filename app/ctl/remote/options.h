@@ -71,6 +71,7 @@ enum option_id {
     OPT_FLOW_COOLDOWN,
     OPT_FLOW_AFTER,
     OPT_FLOW_STRICT,
+    OPT_FORCE,
     OPT_COUNT,
 };
 

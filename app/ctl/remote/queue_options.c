@@ -14,6 +14,11 @@ struct json_value queue_options_get(struct json_value queue, const char *name)
     return answer_get(label ? queue : answer_get(queue, "options"), name);
 }
 
+bool queue_options_is_rewritten(const char *name)
+{
+    return strcmp(name, "from") == 0 || strcmp(name, "where") == 0;
+}
+
 /* In a string, the broker also accepts leading zeros. */
 static bool value_is_number(struct arena *arena, struct json_value value, int64_t *number)
 {
@@ -73,6 +78,9 @@ static bool queue_options_check(struct client *client, const struct options *opt
         const char *name = answer_text(arena, key, "");
         struct json_value stored = queue_options_get(client->answer, name);
         if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
+            continue;
+        if (queue_options_is_rewritten(name) &&
+            (json_present(stored) || strcmp(answer_compact(arena, sent), "[]") == 0))
             continue;
         applied =
             terminal_error("%s was not set to %s; %s%s", name, answer_compact(arena, sent),

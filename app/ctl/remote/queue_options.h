@@ -7,6 +7,9 @@
 /* An option's value in an answer that describes a queue, or JSON_ABSENT. */
 struct json_value queue_options_get(struct json_value queue, const char *name);
 
+/* The sources and conditions of a reading queue, which the broker stores in a form of its own. */
+bool queue_options_is_rewritten(const char *name);
+
 /* Sends `wanted`, a JSON object of options, with --override if it was given. Fails unless the queue
  * then has these values: the broker answers 200 for a protected queue and for unknown options. */
 MUST_CHECK bool queue_options_set(struct client *client, const struct options *options,

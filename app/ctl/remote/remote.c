@@ -58,7 +58,7 @@ static const struct remote {
     {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0, {0}}},
     {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0, {0}}},
     {"erase", NULL, command_erase, {1, 1, CHANGE | OPT(OVERRIDE), OPT(PARTITION), {0}}},
-    {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0, {0}}},
+    {"delete", NULL, command_delete, {1, 1, CHANGE | OPT(OVERRIDE), 0, {OPT(FORCE)}}},
     {"timers", "list", command_timers_list, {1, 1, OPT(LIMIT) | OPT(AFTER), 0, {0}}},
     {"timers", "show", command_timers_show, {2, 2, 0, 0, {0}}},
     {"timers", "cancel", command_timers_cancel, {2, 2, CHANGE, 0, {0}}},

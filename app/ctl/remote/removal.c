@@ -63,6 +63,37 @@ static bool removal_send(struct client *client, const struct options *options,
            (options->value[OPT_DRY_RUN] != NULL || client_call(client, "DELETE", NULL));
 }
 
+/* Joins the member `path` of a list's elements with commas. NULL if the list is empty. */
+static const char *removal_names(struct arena *arena, struct json_iter list, const char *path)
+{
+    const char *names = NULL;
+    for (struct json_value element; json_next(&list, &element);) {
+        const char *name = answer_text(arena, element, path);
+        names = names == NULL ? name : answer_format(arena, "%s, %s", names, name);
+    }
+    return names;
+}
+
+/* Names the queues that read this one. False if they keep it from being deleted. */
+static bool delete_check_readers(struct client *client, const struct options *options,
+                                 struct json_value queue)
+{
+    const char *readers =
+        removal_names(&client->arena, answer_each(queue, "route.readers"), "queue");
+    if (readers == NULL)
+        return true;
+    client->exit_code = CTL_FAILED;
+    if (options->value[OPT_FORCE] != NULL)
+        terminal_note("These queues stop reading it, and keep their copies: %s.", readers);
+    else if (options->value[OPT_DRY_RUN] != NULL)
+        terminal_note("%s is read by %s, so this needs --force.", options->queue, readers);
+    else
+        return terminal_error("%s is read by %s and was not deleted; --force removes it from "
+                              "their sources",
+                              options->queue, readers);
+    return true;
+}
+
 bool command_delete(struct client *client, const struct options *options)
 {
     struct json_value queue;
@@ -74,6 +105,8 @@ bool command_delete(struct client *client, const struct options *options)
     /* Timers and schedules can wait for a queue that their first message will create. */
     if (!json_present(queue) && timers.rows + schedules.rows == 0)
         return client_not_found(client, "queue", options->queue);
+    if (!delete_check_readers(client, options, queue))
+        return false;
     long long stored = answer_int(queue, "totals.total");
     long long pending = answer_int(queue, "totals.pending");
     long long dead = answer_int(queue, "totals.deadLetter");
@@ -84,8 +117,13 @@ bool command_delete(struct client *client, const struct options *options)
     const char *held = removal_note_held(client, answer_int(queue, "held"));
     terminal_note("The options and groups go too. A later push or pop creates the queue again.");
     client_path(client, "resources/queues/:", options->queue);
-    if (!removal_send(client, options, queue))
+    client_parameter(client, "force", options->value[OPT_FORCE] ? "true" : NULL);
+    if (!removal_send(client, options, queue)) {
+        /* The queue's page omits the readers that the token does not cover. */
+        if (slice_is(answer_get(client->answer, "code").raw, "\"has_readers\""))
+            terminal_note("--force removes it from the sources of its readers.");
         return false;
+    }
     bool dry_run = options->value[OPT_DRY_RUN];
     bool deleted = !dry_run && answer_is_true(client->answer, "deleted");
     if (options->value[OPT_JSON])
@@ -191,6 +229,9 @@ bool command_erase(struct client *client, const struct options *options)
     terminal_note("To erase permanently: %s.", counts != NULL ? counts : "nothing");
     terminal_note("Backups and copies in other queues stay. A later push creates the partition "
                   "again.");
+    const char *readers = removal_names(&client->arena, answer_each(client->answer, "readers"), "");
+    if (readers != NULL)
+        terminal_note("Afterwards, erase the copies in this order: %s.", readers);
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!removal_confirm(client, options, queue) ||
         (!dry_run && !erase_call(client, options, false)))

@@ -12,9 +12,10 @@ describe('typed values', () => {
         return (pattern.exec(err) ?? assert.fail(err)).slice(1);
     }
 
-    it('every option suggests a setting that the broker accepts', async () => {
+    it('every option but those of a reading queue suggests a setting that the broker accepts', async () => {
         const queue = unique(), settings = [];
-        for (const { name, type } of (await c.queen.get('/api/v1/resources/queue-options')).json.options) {
+        for (const { name, type, section } of (await c.queen.get('/api/v1/resources/queue-options')).json.options) {
+            if (section === 'Reading') continue;
             const wrong = type === 'string' ? 'x'.repeat(600) : '100r/m';
             settings.push(...await suggested(['configure', queue, `${name}=${wrong}`], new RegExp(`For example: (${name}=\\S+), or`)));
         }
