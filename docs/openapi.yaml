@@ -103,7 +103,7 @@ info:
     | Kind | Examples |
     |---|---|
     | Cache busters and transport options | `_=1`, `nocache`, `pretty`, `timeout=5` |
-    | Flags that hold nothing back | `force=true`, `confirm=yes`, `dryRun=false` |
+    | Flags that hold nothing back | `confirm=yes`, `dryRun=false`; `force=true`, except in the deletion of a queue, which obeys it |
     | Annotations | `comment`, `requestId`; `reason`, except in a purge of dead letters, where it is a filter |
     | A field that is `null`, or repeats the path or the query | `{"queue":"orders"}` when deleting `orders` |
 
@@ -645,6 +645,7 @@ paths:
       description: |
         These rules apply to all pop routes.
 
+        - A pop does not filter, so `where` gets 400. Configure a reading queue with `from` and `where`, and pop that.
         - During a database outage, a pop with `wait=true` gets 204 at its deadline. Any other pop gets 503 with `timeout` in the text.
         - If the client disconnects during a claim, or the claim ends over two seconds after the poll's deadline, the lease is released without counting an attempt.
         - The partition that has waited longest is served first, but plain jobs alternate with all named partitions of their queue. With `batch=1`, a pop may instead get the next message of a partition that is being acked, until another has waited 250 ms. If more than 2,000 partitions have work, they are scanned in parts of that size in turn, and the order holds within a part.
@@ -1177,6 +1178,20 @@ paths:
           A `rateLimit` needs both `messages` and `perSeconds`, and any other field in it gets 400. The listing of queues shows the three only while they are in effect.
         - `configure` with `"mode":"create"` answers 409 if the queue exists, and changes nothing. A repeat after a lost answer gets that 409 too.
 
+        ## Reading queues
+
+        With `from`, the queue also receives copies of other queues' messages. A call that sends `from` and chooses no retention keeps the queue's own,
+        or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `partitionBy` and `start` are ignored with a warning.
+
+        | Status and `code` | Cause |
+        |---|---|
+        | 400 `source_not_found` | A source does not exist. |
+        | 400 `bad_source` | An entry of `from` is malformed, repeated or a job queue, or the call would make a source a job queue. |
+        | 400 `route_loop` | The queue would read itself, at any depth, or a message would pass through more than 8 readers. |
+        | 400 `too_many_sources`, `too_many_readers` | A queue would have more than 16 sources, or more than 64 readers. |
+        | 400 `bad_where` | A condition is invalid, or the queue has no `from`. The text names the place and the cause. |
+        | 403 `forbidden` | The token does not cover a source. |
+
         ## Protected queues
 
         Every `create()` of the JavaScript, Python and PHP clients sends `leaseTime`, `retryLimit`, `priority`, `delayedProcessing`, `windowBuffer`, `maxSize`,
@@ -1225,7 +1240,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush and sqs. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy and start. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -1246,6 +1261,20 @@ paths:
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
                   pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
+                  route:
+                    type: object
+                    description: Present if the queue reads others, or the call has sent from.
+                    required: [from]
+                    properties:
+                      from:
+                        type: array
+                        items:
+                          type: object
+                          required: [queue, where]
+                          properties:
+                            queue: {type: string}
+                            where: {type: [string, 'null'], description: The conditions that apply to this source.}
+                      partitionBy: {type: string}
         '404': {$ref: '#/components/responses/NoTaskQueue'}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
@@ -1270,6 +1299,9 @@ paths:
       description: |
         One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options and schedules that a named queue does not list are reset or removed.
         Pauses and other queues stay. An unknown field or a number outside its range gets 400, and a change of a protected queue's options 409. See recipes/queue-file.md.
+
+        Sources and their readers may stand in any order. A fault in a route has the code that configureQueue gives it, and `where`, `partitionBy` or `start` without `from` gets 400.
+        A reader that lists no retention keeps its own, and a new reader without any takes that of its first source.
       tags: [Queues]
       x-access: read-write
       parameters:
@@ -1289,7 +1321,7 @@ paths:
       description: |
         One transaction with the limits of applyQueues, but without a dry run. Each queue also gets the profile jobs, and postponeByPush false.
         What an operator has changed since the last definition stays, with a warning. See job-rules.md.
-        The definitions stay in force until a worker of the queue starts.
+        The definitions stay in force until a worker of the queue starts. The options of a reading queue get 400.
       tags: [Queues]
       x-access: read-write
       requestBody:
@@ -1429,11 +1461,14 @@ paths:
     delete:
       operationId: deleteQueue
       summary: Delete a queue
-      description: This takes the same short time at any size. The keeper then removes the data in small steps.
+      description: |
+        This takes the same short time at any size. The keeper then removes the data in small steps.
+        A queue that others read gets 409 with the code `has_readers`, unless `force` is true.
       tags: [Queues]
       x-access: admin
       parameters:
         - $ref: '#/components/parameters/queueInPath'
+        - {name: force, in: query, description: Also removes the queue from the sources of its readers. They keep their copies. false gets 400 as in any deletion., schema: {type: boolean, enum: [true]}}
       responses:
         '200':
           description: OK
@@ -1447,6 +1482,7 @@ paths:
                   queue: {type: string}
                   existed: {type: boolean}
                   message: {type: string}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues/{queue}/depth:
     get:
@@ -1772,6 +1808,7 @@ paths:
         - Its leases end, and acks, stream cycles and traces that name its `partitionId` are refused. A later push creates it again, with another id and from offset 0.
         - The call first waits until this host's spool has no message of the partition.
         - Any other field or query parameter gets 400, because it may be a misspelt `dryRun`.
+        - Reading queues keep their copies. The answer warns of them, also in a dry run.
         - `Default` includes a queue's jobs. recipes/erasing.md lists what stays.
       tags: [Queues]
       x-access: admin
@@ -1816,6 +1853,10 @@ paths:
                       streamState: {type: integer, description: Keys of stream queries.}
                       jobHistory: {type: integer, description: Attempts with their results.}
                       dedupRecords: {type: integer, description: 'The hashes of a pushed batch count as one, as does a receipt or a key.'}
+                  readers:
+                    type: array
+                    items: {type: string}
+                    description: The queues that read this one, directly or through others, each after its sources. It omits those that the token does not cover, and is absent if none is left.
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/partitions:
     get:
@@ -2330,6 +2371,7 @@ paths:
     delete:
       operationId: deleteGroup
       summary: Delete a group
+      description: The group that holds a reading queue's place gets 409. Remove the source from that queue's `from` instead.
       tags: [Consumer groups]
       x-access: admin
       parameters:
@@ -2351,6 +2393,7 @@ paths:
                   metadataDeleted: {type: boolean}
                   skipped: {type: integer}
                   redelivered: {type: integer}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}/lag:
     get:
@@ -2453,6 +2496,7 @@ paths:
     delete:
       operationId: deleteGroupFromQueue
       summary: Delete a group from one queue
+      description: The group that holds a reading queue's place gets 409. Remove the source from that queue's `from` instead.
       tags: [Consumer groups]
       x-access: admin
       parameters:
@@ -2476,11 +2520,13 @@ paths:
                   metadataDeleted: {type: boolean}
                   skipped: {type: integer}
                   redelivered: {type: integer}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/subscription:
     post:
       operationId: setSubscription
       summary: Change the subscription time of a group
+      description: A group does not filter, so `where` gets 400. A reading queue does.
       tags: [Consumer groups]
       x-access: read-write
       parameters:
@@ -6573,11 +6619,45 @@ components:
         paused: {type: boolean}
         maxConcurrency: {type: integer, minimum: 0, maximum: 1000000}
         rateLimit: {$ref: '#/components/schemas/RateLimit'}
+        from:
+          description: The queues whose messages this one copies. null or an empty list ends the intake. Answers show a list.
+          anyOf:
+            - $ref: '#/components/schemas/Source'
+            - {type: array, maxItems: 16, items: {$ref: '#/components/schemas/Source'}}
+        where: {$ref: '#/components/schemas/Conditions'} # For the sources that have none of their own.
+        partitionBy: {type: string, maxLength: 1024, pattern: '^(same|data(\.[^.\x00]+){1,16}|headers\.[A-Za-z0-9._-]{1,64})$'}
+        start: {type: string, enum: [now, all]}
         sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
       description: queues.md explains each option. In a request, null restores the default.
+    Source:
+      anyOf:
+        - $ref: '#/components/schemas/Name'
+        - type: object
+          required: [queue]
+          additionalProperties: false
+          properties:
+            queue: {$ref: '#/components/schemas/Name'}
+            where: {$ref: '#/components/schemas/Conditions'}
+    Conditions:
+      description: |
+        A message is copied if all of them hold. As text, they are joined by `and`, as in `data.total >= 1000 and partition prefix 'eu-'`. Answers show the text.
+        readers.md has the rules.
+      anyOf:
+        - $ref: '#/components/schemas/Text'
+        - type: array
+          maxItems: 16
+          items:
+            anyOf:
+              - {type: array, minItems: 2, maxItems: 3, description: 'The field, the operator and the value'}
+              - type: object
+                required: [field, op]
+                properties:
+                  field: {type: string, description: 'queue, partition, transactionId, headers.NAME, data or data.PATH'}
+                  op: {type: string, enum: ['=', '==', '!=', '<>', '<', '<=', '>', '>=', in, exists, prefix, '!prefix']}
+                  value: {description: The operator exists needs none.}
     RateLimit:
       type: object
       required: [messages, perSeconds]
@@ -6590,7 +6670,7 @@ components:
       required: [name, type, default, optional, keptByReplace, hasEffect, section, description]
       properties:
         name: {type: string}
-        type: {type: string, enum: [integer, boolean, string, choice, choices, rate]}
+        type: {type: string, enum: [integer, boolean, string, choice, choices, rate, sources]}
         default: {description: What applies while nobody sets the option.}
         min: {type: integer, description: 'For a string, min and max count bytes.'}
         max: {type: integer}

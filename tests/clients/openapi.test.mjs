@@ -42,6 +42,8 @@ const BEYOND_SCHEMA = [
     'the end of the partition', 'offset needs a partition', 'offset cannot be combined',
     // The options of the queue
     'flow needs a job queue', 'expectedOffset needs a partition', 'the queue has the option spread',
+    // The grammar of conditions, the other queues that a reader names, and the options that need from
+    'bad_where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',

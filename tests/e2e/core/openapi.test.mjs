@@ -131,6 +131,25 @@ describe('the OpenAPI document', () => {
         }
     });
 
+    it('describes reading queues', async () => {
+        const w = await tenant();
+        const queue = 'source';
+        const options = { from: [{ queue, where: [['data', 'exists']] }], where: 'data = 1', partitionBy: 'data.id', start: 'all' };
+        const place = 'consumer-groups/__QUEEN_READER__:reader';
+        for (const [status, request, shows, body] of [
+            [200, 'POST configure', 'configured', { queue }],
+            [200, 'POST configure', '"route"', { queue: 'reader', options }], [200, 'GET export', 'partitionBy'],
+            [400, 'POST configure', 'route_loop', { queue, options: { from: 'reader' } }],
+            [200, `POST queues/${queue}/erase`, '"readers"', { partition: 'p' }],
+            [409, `DELETE ${place}`, 'reading queue'], [409, `DELETE ${place}/queues/${queue}`, 'reading queue'],
+            [409, `DELETE resources/queues/${queue}`, 'has_readers'], [200, `DELETE resources/queues/${queue}?force=true`, 'deleted'],
+        ]) {
+            const [method, target] = request.split(' ');
+            const answer = await w.send(method, `/api/v1/${target}`, body);
+            assert.deepEqual([answer.status, answer.text.includes(shows)], [status, true], `${request}: ${answer.text}`);
+        }
+    });
+
     it('describes pauses, limits and the state of failing work', async () => {
         const w = await tenant();
         const { queue } = w;
