@@ -247,11 +247,6 @@ const WRONG_REFUSALS = [
             "An attribute's name could have only ASCII letters."],
     ].map(([file, test, error, corrects]) => ({ releases: ['0d308695'], file, test, error, corrects })),
     {
-        releases: SECOND, file: 'newer_clients', test: 'features that are not served are refused by name, and change nothing',
-        error: served('{"success":false,"query_id":"…","partition_id":"…","queueName":null,"state_ops_applied":0,"push_results":[],"ack_result":null,"error":"source_gone"}'),
-        corrects: 'Links and binary bodies were refused.',
-    },
-    {
         releases: BOTH, file: 'dlq_replay', test: 'bad bodies',
         error: served('{"success":true,"result":"moved","queue":"…","partition":"p","consumerGroup":"__QUEUE_MODE__","dlqId":"…","originalTransactionId":"a",'
             + '"replayedAs":{"index":0,"message_id":"…","transaction_id":"dlq:…'),
@@ -587,8 +582,28 @@ const ENDLESS_CUTS = [
     corrects: 'The test expects a cycle to succeed even if its cuts end every try until the deadline.',
 }));
 
+const SINCE_EXAMPLES = [...SIXTH, ...SEVENTH, ...SINCE_FLOWS];
+const SINCE_FOLDERS = [...THIRD, ...FOURTH, ...FIFTH, ...SINCE_EXAMPLES];
+const READING_QUEUES = [
+    ...[[SECOND, 'newer_clients'], [SINCE_FOLDERS, 'clients/newer_clients']].map(([releases, file]) => ({
+        releases, file, test: 'features that are not served are refused by name, and change nothing',
+        error: unmatched('/from .* not supported/', 'from "source": no such queue; configure the source first'),
+        corrects: 'The options from and where were refused.',
+    })),
+    {
+        releases: SINCE_FOLDERS, file: 'control/queue_options', test: 'has defaults that configure takes back without a warning',
+        error: "+ 'option retryDelay has no effect until enforce lists retryDelay' - undefined",
+        corrects: 'A retryDelay of 1000 without enforce had no effect and no warning. The test also expects a queue without from to store start.',
+    },
+    {
+        releases: SINCE_EXAMPLES, file: 'ctl/typed_values', test: 'every option suggests a setting that the broker accepts',
+        error: "queenctl: where: […] For example: where='data.total >= 1000', or where=null for the default.",
+        corrects: 'There were no options from and where. The test takes every example for one word, which depends on no other queue.',
+    },
+];
+
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...PUSHED_OFFSETS, ...GROUP_ROUTE, ...HIDDEN_PARTITIONS, ...HORIZON,
     ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
-    ...FIRST_BATCHES, ...WAITING_PIGGYBACKS,
+    ...FIRST_BATCHES, ...WAITING_PIGGYBACKS, ...READING_QUEUES,
 ];

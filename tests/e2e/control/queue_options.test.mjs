@@ -108,13 +108,14 @@ describe('GET /api/v1/resources/queue-options', () => {
         assert.deepEqual(options.filter((o) => !o.hasEffect).map((o) => o.name), ['ttl', 'retentionSinkHold', 'retentionSinkHoldMaxSeconds']);
     });
 
-    it('has defaults that configure takes back without a warning', async () => {
+    it('has defaults that configure takes back, with no warning but that about retryDelay', async () => {
         const [options, fresh, filled] = [await table(), unique(), unique()];
         const defaults = (rows) => Object.fromEntries(rows.map((o) => [o.name, o.default]));
         await configure(fresh, {});
         assert.deepEqual(await stored(fresh), defaults(options.filter((o) => !o.optional)));
-        assert.equal((await configure(filled, defaults(options))).headers['queen-warning'], undefined);
-        assert.deepEqual({ rateLimit: null, ...await stored(filled) }, defaults(options));
+        assert.equal((await configure(filled, defaults(options))).headers['queen-warning'], 'option retryDelay has no effect until enforce lists retryDelay');
+        const unstored = { rateLimit: null, from: null, where: null, partitionBy: null, start: 'now' };
+        assert.deepEqual({ ...unstored, ...await stored(filled) }, defaults(options));
     });
 
     it("has the host's settings as defaults", async () => {
