@@ -1448,6 +1448,7 @@ paths:
                   totals: {$ref: '#/components/schemas/MessageCounts'}
                   retainedBytes: {type: integer}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
+                  route: {$ref: '#/components/schemas/QueueRoute'}
                   cleanup:
                     description: Present while the keeper finishes a clear or the deletion of a group.
                     type: object
@@ -1659,7 +1660,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -1673,6 +1674,17 @@ paths:
                         consumerGroup: {type: [string, 'null'], description: 'Only in schedules_blocked, which is listed for each group; see blockedBy of a schedule.'}
                         count: {type: integer, description: 'The group''s expiredUnread, the schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
+                        reader: {type: string, description: 'The reading queue that the finding concerns. With source, groups has its group, and count the messages.'}
+                        source: {type: string, description: 'In the states that begin with reader_, and in a reader''s expired_unread. Both queues have these findings, except reader_empty.'}
+                        obstacle: {$ref: '#/components/schemas/ReaderObstacle'}
+                        where: {type: [string, 'null'], description: In reader_empty. The condition for that source.}
+                        seek:
+                          type: object
+                          description: With the obstacle unreadable, the seek of the reader's group that gets past the damage.
+                          properties:
+                            partition: {type: string}
+                            offset: {type: integer}
+                            skipped: {type: integer}
                         options:
                           type: object
                           description: In no_retry_pause. Send these options to configure to add a pause.
@@ -1687,6 +1699,7 @@ paths:
                       properties:
                         name: {type: string}
                         queueMode: {type: boolean}
+                        reader: {$ref: '#/components/schemas/GroupReader'}
                         pending: {type: integer}
                         partitionsPending: {type: integer}
                         leases: {type: integer}
@@ -1736,6 +1749,7 @@ paths:
                         retryLimit: {type: integer}
                         expiries: {type: integer, description: Leases that expired at this head.}
                         cause: {type: string, description: Only with byCause.}
+                        reader: {$ref: '#/components/schemas/GroupReader'}
                         kind: {type: string, enum: [job, retry], description: Absent for the next messages of an ordered partition.}
                         batchSize: {type: integer, description: Unsettled messages of the last delivery.}
                         slowConsumer: {type: boolean, description: Present if an ack arrived after its lease had expired.}
@@ -2091,7 +2105,7 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, no_retry_pause, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, reader_stuck, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, no_retry_pause, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides no_worker, expired_unread, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
@@ -2101,7 +2115,10 @@ paths:
                             no_retry_pause has no count. The queue does not pause between retries, and one of its newest 100 dead letters has used up its retries in the last hour.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
+                            reader_stuck counts the messages of a source that a fault has kept from a reading queue for over ten seconds.
                         flowKey: {type: string, description: Only in flow_blocked. One of the keys.}
+                        reader: {$ref: '#/components/schemas/GroupReader'}
+                        obstacle: {$ref: '#/components/schemas/ReaderObstacle'}
                         queue: {type: [string, 'null']}
                         consumerGroup: {type: [string, 'null']}
                         count: {type: [integer, 'null'], description: 'The messages, timers, schedules or dead letters concerned. Only the 10,000 timers and schedules of all tenants that are due first are counted.'}
@@ -2265,6 +2282,7 @@ paths:
                         kind: {type: string, enum: [job], description: Absent in an ordered partition.}
                         partitionId: {type: string, description: Of the job. It can stand for the partition's name to end this lease.}
                         ageSeconds: {type: integer, description: Since the pop. A renewal does not reset it.}
+                        reader: {$ref: '#/components/schemas/GroupReader'}
                         expiresAt: {type: string, format: date-time}
                   total: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -2326,6 +2344,7 @@ paths:
                     offset_lag: {type: integer}
                     time_lag_seconds: {type: integer}
                     lag_hours: {type: number}
+                    reader: {$ref: '#/components/schemas/GroupReader'}
                     oldest_unconsumed_at: {type: string, format: date-time}
                     last_consumed_at: {$ref: '#/components/schemas/LastConsumedAt'}
         default: {$ref: '#/components/responses/Error'}
@@ -2352,6 +2371,7 @@ paths:
                   properties:
                     conflation: {type: boolean}
                     paused: {type: boolean, description: Present only when true.}
+                    reader: {$ref: '#/components/schemas/GroupReader'}
                     expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
                     lastExpiredAt: {type: string, format: date-time}
                     partitions:
@@ -2467,6 +2487,7 @@ paths:
                   lastAckAt: {type: [string, 'null'], format: date-time, description: The last ack that completed a message or made a dead letter.}
                   waitingPolls: {type: integer, description: 'On all hosts. Workers report this, pops and acks every five seconds.'}
                   partitionCount: {type: integer, description: 'All partitions of the queue, whatever the search.'}
+                  reader: {$ref: '#/components/schemas/GroupReader'}
                   expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
                   lastExpiredAt: {type: string, format: date-time}
                   partitions:
@@ -3011,6 +3032,7 @@ paths:
                         name: {type: string}
                         group: {type: string}
                         consumed: {type: boolean}
+                        reader: {$ref: '#/components/schemas/GroupReader'}
                         state: {type: string, enum: [ready, running, retrying, cancelled], description: Present if the group has it open or cancelled as a job or retry.}
                         attempts: {type: integer}
                         lastError: {type: string}
@@ -5360,6 +5382,7 @@ paths:
                 required: [queue, partitions, totals]
                 properties:
                   partitionCount: {type: integer}
+                  route: {$ref: '#/components/schemas/QueueRoute'}
                   queue:
                     type: object
                     properties:
@@ -7300,10 +7323,37 @@ components:
     PayloadExpired:
       type: boolean
       description: Present, as true, if an age limit had deleted the leased message before it became a dead letter. `data` is then null, and it cannot be replayed.
+    GroupReader:
+      type: string
+      description: Present if the group holds the place of a reading queue, which this names. Such a group has no consumers, and cannot be deleted.
+    ReaderObstacle:
+      type: [string, 'null']
+      description: What holds a reading queue up. It is null if the reader has read everything, or is catching up.
+      enum: [full, no_key, unreadable, write_failed, not_copying, push_maintenance, source_paused, group_paused, rate_limit, max_concurrency, delayed, window_buffer, null]
+    QueueRoute:
+      type: object
+      description: Present if the queue reads others, or is read.
+      properties:
+        from: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its sources, if it has any.'}
+        partitionBy: {type: string}
+        readers: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its readers, if it has any that the token may see.'}
+    QueueRouteLink:
+      type: object
+      required: [queue, where, oldestUnconsumedAt, lag, duplicates, leftOut, obstacle, obstacleDetail]
+      properties:
+        queue: {type: string, description: The source or the reader.}
+        where: {type: [string, 'null']}
+        oldestUnconsumedAt: {type: [string, 'null'], format: date-time, description: When the oldest message that the reader has not read was pushed.}
+        lag: {type: integer, description: 'The messages that it has not read, whether or not they match.'}
+        duplicates: {type: integer, description: Matches that the reader dropped as duplicates.}
+        leftOut: {type: integer, description: Matches for which partitionBy named no partition.}
+        obstacle: {$ref: '#/components/schemas/ReaderObstacle'}
+        obstacleDetail: {type: [string, 'null'], description: The keeper's error. Null if the token may not see the source.}
     Group:
       type: object
       properties:
         name: {type: string}
+        reader: {$ref: '#/components/schemas/GroupReader'}
         topics: {type: array, items: {type: string}}
         queueName: {type: string}
         members: {type: integer}

@@ -76,13 +76,25 @@ groups:
 
       - alert: QueenConsumerLagging
         expr: >-
-          max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds) > 600
+          max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds{group!~"__QUEEN_READER__:.*"}) > 600
           unless on (job, tenant, queue, group) queen_group_paused
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} is more than ten minutes behind on {{ $labels.queue }}."
           runbook_url: docs/troubleshooting.md#queenconsumerlagging
+
+      - alert: QueenReaderBehind
+        expr: >-
+          label_replace(
+          max by (job, tenant, queue, group) (queen_group_oldest_pending_age_seconds{group=~"__QUEEN_READER__:.*"}) > 300
+          unless on (job, tenant, queue, group) queen_group_paused,
+          "reader", "$1", "group", "__QUEEN_READER__:(.*)")
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The reading queue {{ $labels.reader }} is more than five minutes behind {{ $labels.queue }}."
+          runbook_url: docs/troubleshooting.md#queenreaderbehind
 
       - alert: QueenNoWorker
         # The broker has already waited for a minute. After an outage, workers need a few seconds to return.

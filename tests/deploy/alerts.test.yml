@@ -132,6 +132,28 @@ tests:
             exp_annotations:
               summary: Group billing is more than ten minutes behind on orders.
               runbook_url: docs/troubleshooting.md#queenconsumerlagging
+      - {alertname: QueenReaderBehind, eval_time: 40m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: queen_group_oldest_pending_age_seconds{instance="a", job="queen", queue="orders", group="__QUEEN_READER__:big", tenant="t"}
+        values: 5x20 700x20
+      - series: queen_group_oldest_pending_age_seconds{instance="b", job="queen", queue="orders", group="__QUEEN_READER__:big", tenant="t"}
+        values: 5x20 700x20
+      - series: queen_group_oldest_pending_age_seconds{instance="a", job="queen", queue="orders", group="__QUEEN_READER__:paused"}
+        values: 700x40
+      - series: queen_group_paused{instance="a", job="queen", queue="orders", group="__QUEEN_READER__:paused"}
+        values: 1x40
+    alert_rule_test:
+      - {alertname: QueenReaderBehind, eval_time: 20m, exp_alerts: []}
+      - {alertname: QueenConsumerLagging, eval_time: 40m, exp_alerts: []}
+      - alertname: QueenReaderBehind
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: queen, tenant: t, queue: orders, group: "__QUEEN_READER__:big", reader: big, severity: warning}
+            exp_annotations:
+              summary: The reading queue big is more than five minutes behind orders.
+              runbook_url: docs/troubleshooting.md#queenreaderbehind
 
   - interval: 1m
     input_series:

@@ -14,7 +14,9 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
         {"idle", "idle"},           {"maxConcurrency", "maxConcurrency"},
         {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"},
         {"blockedBy", "blocked"},   {"noWorker", "no worker"}};
-    const char *text = "";
+    const char *text = answer_has(row, "reader")
+                           ? answer_format(arena, "reader %s", answer_text(arena, row, "reader"))
+                           : "";
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)
             text = answer_format(arena, "%s%s%s", text, *text != '\0' ? ", " : "", marks[i][1]);

@@ -122,6 +122,10 @@ bool command_unsubscribe(struct client *client, const struct options *options)
     struct json_value group = {0}, diagnosis = {0};
     if (!group_find(client, options, &group) || !group_diagnose(client, options, &diagnosis))
         return false;
+    if (answer_has(group, "reader"))
+        return terminal_error("this group belongs to the reading queue %s; "
+                              "remove %s from its option from",
+                              answer_text(&client->arena, group, "reader"), options->queue);
     terminal_note("%s will lose its position on %s. Messages it has not consumed: %lld.",
                   default_group_as("The default group", name), options->queue,
                   answer_int(group, "totalLag"));

@@ -5,6 +5,7 @@
 #include "ctl/remote/suggest.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/why_cursor.h"
+#include "ctl/remote/why_reader.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,13 @@ static const struct column group_columns[] = {
     {0},
 };
 
+static const char *why_subject(struct arena *arena, struct json_value group)
+{
+    if (answer_has(group, "reader"))
+        return answer_format(arena, "The reader %s", answer_text(arena, group, "reader"));
+    return default_group_as("The default group", answer_text(arena, group, "name"));
+}
+
 static void why_print_holder(struct arena *arena, const struct options *options,
                              struct json_value group)
 {
@@ -33,10 +41,9 @@ static void why_print_holder(struct arena *arena, const struct options *options,
     (void)putchar('\n');
     if (messages > 0)
         terminal_print("%s holds back messages that every other group has consumed: %lld.",
-                       default_group_as("The default group", name), messages);
+                       why_subject(arena, group), messages);
     if (retention)
-        terminal_print("%s keeps retention from deleting old messages.",
-                       default_group_as("The default group", name));
+        terminal_print("%s keeps retention from deleting old messages.", why_subject(arena, group));
     if (answer_is_true(group, "queueMode"))
         terminal_print("  This group is created by any pop without a consumerGroup.");
     if (!answer_has(group, "idle")) {
@@ -59,8 +66,7 @@ static void why_print_pause(struct arena *arena, const struct options *options,
     if (!answer_is_true(group, "paused"))
         return;
     (void)putchar('\n');
-    terminal_print("%s is paused and receives nothing.",
-                   default_group_as("The default group", name));
+    terminal_print("%s is paused and receives nothing.", why_subject(arena, group));
     suggest(options, "  To continue:", (struct suggestion){.command = "resume", .group = name});
 }
 
@@ -125,6 +131,8 @@ static void why_print_finding(struct arena *arena, const struct options *options
     if (strcmp(state, "flow_held") == 0)
         suggest(options,
                 "  To see them:", (struct suggestion){.command = "jobs list --state held"});
+    if (answer_has(finding, "source"))
+        why_reader_suggest(arena, options, finding);
     if (answer_has(finding, "consumerGroup"))
         suggest(options, "  To remove it:",
                 (struct suggestion){.command = "unsubscribe",

@@ -44,9 +44,10 @@ static void cursor_print_facts(struct arena *arena, struct json_value cursor)
                                            {"limited:", "limitedUntil"}};
     terminal_print("  pending:  %lld, the oldest for %s", answer_int(cursor, "pending"),
                    answer_duration(arena, cursor, "oldestSeconds"));
-    terminal_print("  attempts: %lld, with %lld of %lld retries used",
-                   answer_int(cursor, "attempts"), answer_int(cursor, "retriesUsed"),
-                   answer_int(cursor, "retryLimit"));
+    if (!answer_has(cursor, "reader"))
+        terminal_print("  attempts: %lld, with %lld of %lld retries used",
+                       answer_int(cursor, "attempts"), answer_int(cursor, "retriesUsed"),
+                       answer_int(cursor, "retryLimit"));
     if (answer_int(cursor, "expiries") > 0)
         terminal_print("  expiries: %lld, with a batch of %lld", answer_int(cursor, "expiries"),
                        answer_int(cursor, "batchSize"));
@@ -86,15 +87,22 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
             (struct suggestion){.command = "end-lease", .group = group, .partition = partition});
 }
 
+static const char *cursor_owner(struct arena *arena, struct json_value cursor)
+{
+    if (answer_has(cursor, "reader"))
+        return answer_format(arena, "reader %s", answer_text(arena, cursor, "reader"));
+    return default_group_or_named(arena, answer_text(arena, cursor, "consumerGroup"));
+}
+
 void why_cursor_print(struct arena *arena, const struct options *options, struct json_value why,
                       struct json_value cursor)
 {
     struct json_value head = answer_get(cursor, "head");
-    const char *doubt = why_cursor_doubt(arena, cursor);
+    bool is_reader = answer_has(cursor, "reader");
+    const char *doubt = is_reader ? NULL : why_cursor_doubt(arena, cursor);
     (void)putchar('\n');
     terminal_print("Partition %s, %s: %s", answer_text(arena, cursor, "partition"),
-                   default_group_or_named(arena, answer_text(arena, cursor, "consumerGroup")),
-                   answer_text(arena, cursor, "state"));
+                   cursor_owner(arena, cursor), answer_text(arena, cursor, "state"));
     terminal_print("  %s", answer_text(arena, cursor, "explanation"));
     cursor_print_facts(arena, cursor);
     terminal_print("  head:     offset %lld, transaction %s", answer_int(head, "offset"),
@@ -103,5 +111,6 @@ void why_cursor_print(struct arena *arena, const struct options *options, struct
     if (doubt != NULL && !answer_is_true(cursor, "slowConsumer"))
         terminal_print("  suspect:  %s", doubt);
     terminal_print("  remedy:   %s", answer_text(arena, cursor, "remedy"));
-    cursor_print_commands(arena, options, why, cursor);
+    if (!is_reader)
+        cursor_print_commands(arena, options, why, cursor);
 }

@@ -31,11 +31,12 @@ as $$
         select q.id as queue_id, queen.name_plain_v1(q.name) as queue, true as paused from queen.queues q
         where p_group = any (q.paused_groups) and queen.scope_has_v1(q.name)
     )
-    select coalesce(json_object_agg(queue, queen.json_extend_v1(
+    select coalesce(json_object_agg(queue, queen.json_extend_v1(queen.json_extend_v1(
                case when s.paused then json_build_object('conflation', queen.group_conflates_v1(m), 'paused', true,
                                                          'partitions', coalesce(t.partitions, '[]'))
                     else json_build_object('conflation', queen.group_conflates_v1(m), 'partitions', t.partitions) end,
-               queen.group_losses_json_v1(coalesce(t.queue_id, s.queue_id), p_group))
+               queen.group_losses_json_v1(coalesce(t.queue_id, s.queue_id), p_group)),
+               queen.group_reader_json_v1(coalesce(t.queue_id, s.queue_id), p_group))
                order by queue), '{}')::text
     from (select p.queue_id, p.queue, json_agg(
                      case when (c.cursor).position_metadata is null then entry

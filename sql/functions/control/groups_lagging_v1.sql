@@ -9,14 +9,15 @@ returns text
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select coalesce(json_agg(json_build_object(
+    select coalesce(json_agg(queen.json_extend_v1(json_build_object(
                'consumer_group', t.consumer_group, 'queue_name', t.queue, 'partition_name', t.partition,
                'partition_id', t.partition_id, 'worker_id', (t.cursor).worker_id, 'offset_lag', t.lag,
                'time_lag_seconds', t.age, 'lag_hours', round(t.age / 3600.0, 2),
                'oldest_unconsumed_at', queen.time_text_v1(t.oldest)::json,
-               'last_consumed_at', queen.time_text_v1(queen.group_consumed_at_v1(t.group_id, t.cursor))::json)
+               'last_consumed_at', queen.time_text_v1(queen.group_consumed_at_v1(t.group_id, t.cursor))::json),
+               queen.group_reader_json_v1(t.queue_id, t.consumer_group))
                order by t.oldest, t.partition_id, t.consumer_group), '[]')::text
-    from (select c.*, queen.name_plain_v1(q.name) as queue, queen.seconds_since_v1(c.oldest) as age
+    from (select c.*, q.id as queue_id, queen.name_plain_v1(q.name) as queue, queen.seconds_since_v1(c.oldest) as age
           from queen.queues q, queen.log_active_v1(q.id) as a, queen.cursor_lag_v1(a.id) as c
           where queen.scope_has_v1(q.name) and c.oldest < clock_timestamp() - make_interval(secs => p_min_seconds)
           order by c.oldest, c.partition_id, c.consumer_group

@@ -4,14 +4,14 @@
 --             p_limit, p_offset  of its partitions, by name; the totals are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue (contract 2, section 1), as text; NULL = no
 --             such queue
--- Tables:     queues, queue_usage, those of queue_load_v1 (read)
+-- Tables:     queues, queue_usage, those of queue_load_v1 and queue_route_json_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_get_v1(p_queue text, p_limit int, p_offset int)
 returns text
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    select queen.json_extend_v1(queen.json_extend_v1(json_build_object(
+    select queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
         'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
         'createdAt', queen.time_text_v1(q.created_at)::json,
         'options', (select json_object_agg(o.option, to_jsonb(q) -> o.col) from queen.queue_options_v1() as o
@@ -21,7 +21,8 @@ as $$
         'retainedBytes', coalesce(u.bytes, 0),
         'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(t.total, 0))),
         (select json_build_object('cleanup', c) from queen.queue_cleanup_json_v1(q, t.partitions) as c where c is not null)),
-        queen.job_held_json_v1(q.name))::text
+        queen.job_held_json_v1(q.name)),
+        queen.queue_route_json_v1(q))::text
     from queen.queues q
     left join queen.queue_usage u on u.queue_id = q.id
     left join lateral (select * from queen.queue_load_v1(array[q.id])) as t on true

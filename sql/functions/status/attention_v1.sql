@@ -11,7 +11,7 @@
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1,
 --             queue_load_v1, maintenance_get_v1, queue_unread_v1, group_losses_v1,
 --             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1,
---             why_no_retry_pause_v1 and schedules_blocked_v1 (read)
+--             why_no_retry_pause_v1, why_readers_stuck_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(
     p_limit int, p_offset int, p_by_cause boolean default false
@@ -27,9 +27,9 @@ declare
     c_least_failed constant int := 5; -- as in the alert QueenJobsFailing
     c_urgency constant text[] :=
         '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, '
-        'flow_blocked, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, '
-        'schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, '
-        'no_retry_pause, dead_letters, retries_waiting}';
+        'flow_blocked, reader_stuck, full, timers_overdue, schedules_overdue, no_consumer, '
+        'expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, '
+        'group_paused, no_retry_pause, dead_letters, retries_waiting}';
 begin
     return (
         -- 1. Take the queues that the caller may see.
@@ -88,8 +88,11 @@ begin
                 offset 0
             ) as consumer
             cross join lateral queen.why_crash_loop_v1(
-                consumer.batch_end, consumer.expiries, consumer.expiries_since_late_ack,
-                consumer.isolating) as expiring
+                case
+                    when not queen.group_is_reader_v1(consumer.consumer_group)
+                        then consumer.batch_end
+                end,
+                consumer.expiries, consumer.expiries_since_late_ack, consumer.isolating) as expiring
             where consumer.pending > 0
         ),
         -- 3. Find the blocked flows. The queues are searched only if some flow job has failed.
@@ -101,6 +104,12 @@ begin
                 from queen.flow_jobs
                 where flow_jobs.state = 'failed' and flow_jobs.ended_at is not null
             )
+        ),
+        -- 3a. Find the reading queues that a fault holds up.
+        stuck as materialized (
+            select queue.name, held.*
+            from own_queues as queue, queen.why_readers_stuck_v1(queue) as held
+            where queue.reads_from is not null
         ),
         -- 4. Collect the findings.
         findings (state, queue, consumer_group, count, since) as materialized (
@@ -125,10 +134,15 @@ begin
                        sum(cursors.pending), min(cursors.oldest)
                 from cursors
                 where cursors.state is not null
+                  and (cursors.name, cursors.consumer_group)
+                      not in (select stuck.source, stuck.consumer_group from stuck)
                 group by cursors.name, cursors.consumer_group, cursors.state
                 order by cursors.name, cursors.consumer_group,
                          array_position(c_urgency, cursors.state)
             )
+            union all
+            select 'reader_stuck', stuck.source, stuck.consumer_group, stuck.lag, stuck.oldest
+            from stuck
             union all
             select 'retries_waiting', cursors.name, cursors.consumer_group, sum(cursors.retrying),
                    null as since
@@ -163,7 +177,8 @@ begin
                 values ('paused', queue.paused and load.pending > 0),
                        ('full',
                         queen.queue_is_limited_v1(queue.max_size, queue.enforce)
-                        and load.pending >= queue.max_size)
+                        and load.pending >= queue.max_size
+                        and (queen.source_size_v1(queue.id) < queue.max_size) is not true)
             ) as verdict (state, applies)
             where verdict.applies
             union all
@@ -245,11 +260,27 @@ begin
                             'oldestSeconds', case
                                 when page.since is not null then queen.seconds_since_v1(page.since)
                             end),
-                        (
-                            select json_build_object('flowKey', blocked.flow_key)
-                            from blocked
-                            where page.state = 'flow_blocked' and blocked.name = page.queue
-                        ))
+                        case page.state
+                            when 'flow_blocked' then (
+                                select json_build_object('flowKey', blocked.flow_key)
+                                from blocked
+                                where blocked.name = page.queue
+                            )
+                            when 'reader_stuck' then (
+                                select json_build_object(
+                                    'reader', queen.name_plain_v1(stuck.name),
+                                    'obstacle', stuck.obstacle)
+                                from stuck
+                                where (stuck.source, stuck.consumer_group)
+                                    = (page.queue, page.consumer_group)
+                            )
+                            else (
+                                select queen.group_reader_json_v1(queues.id, page.consumer_group)
+                                from queen.queues
+                                where queen.group_is_reader_v1(page.consumer_group)
+                                  and queues.name = page.queue
+                            )
+                        end)
                     order by page.place),
                 '[]'),
             'total', (select count(*) from findings))::text

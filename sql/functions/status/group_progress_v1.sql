@@ -30,6 +30,7 @@ declare
     v_active record;
     v_resting record;
     v_page uuid[];
+    v_answer json;
 begin
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found or not queen.group_is_shown_v1(v_queue, p_group) then
@@ -98,7 +99,7 @@ begin
     );
 
     -- 4. Render it. The cursors know of a pop or an ack before its worker has reported it.
-    return queen.json_extend_v1(
+    v_answer := queen.json_extend_v1(
         json_build_object(
             'consumerGroup', p_group,
             'queueName', queen.name_plain_v1(v_queue.name),
@@ -138,6 +139,7 @@ begin
                 from unnest(v_page[: p_limit]) with ordinality as page (id, place)
             ),
             'hasMore', cardinality(v_page) > p_limit),
-        queen.group_losses_json_v1(v_queue.id, p_group))::text;
+        queen.group_losses_json_v1(v_queue.id, p_group));
+    return queen.json_extend_v1(v_answer, queen.group_reader_json_v1(v_queue.id, p_group))::text;
 end
 $$;

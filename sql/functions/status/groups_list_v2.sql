@@ -8,7 +8,7 @@
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
 -- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1, why_no_worker_v1,
---             cursor_lag_v1 and group_losses_json_v1 (read)
+--             cursor_lag_v1, group_reader_json_v1 and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(
     p_queue text,
@@ -95,10 +95,12 @@ begin
                json_agg(
                    queen.json_extend_v1(
                        queen.json_extend_v1(
-                           case
-                               when page.pauses = '{}' then entry
-                               else (entry::jsonb || page.pauses)::json
-                           end,
+                           queen.json_extend_v1(
+                               case
+                                   when page.pauses = '{}' then entry
+                                   else (entry::jsonb || page.pauses)::json
+                               end,
+                               queen.group_reader_json_v1(page.queue_id, page.consumer_group)),
                            (
                                select json_build_object('noWorker', true)
                                from queen.queues,

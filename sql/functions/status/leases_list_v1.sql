@@ -31,6 +31,7 @@ begin
                         case
                             when p.job_id is not null
                                 then json_build_object('kind', 'job', 'partitionId', p.job_id)
+                            else queen.group_reader_json_v1(c_queue, p.consumer_group)
                         end)
                     order by p.acquired_at,
                     p.partition, p.consumer_group, p.job_id),

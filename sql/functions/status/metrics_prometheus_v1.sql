@@ -7,7 +7,7 @@
 --             the outbox are counted up to 10,000.
 --             Only a group that had ready jobs and a worker is checked again, so that its alert is not a minute late.
 -- Tables:     stats, queue_metrics_minute, group_losses, log_groups, queues, pg_stat_activity,
---             pg_prepared_xacts, those of metrics_overdue_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
+--             pg_prepared_xacts, those of metrics_overdue_v1, metrics_readers_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -36,6 +36,9 @@ as $$
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group.'),
         ('queen_group_expired_messages_total', 'counter', 'Messages that an age limit deleted before the group had finished them.'),
         ('queen_group_last_expiry_age_seconds', 'gauge', 'Time since an age limit last deleted such a message.'),
+        ('queen_reader_duplicate_messages_total', 'counter', 'Matches of the source that the reading queue dropped as duplicates.'),
+        ('queen_reader_left_out_messages_total', 'counter', 'Matches of the source for which partitionBy named no partition.'),
+        ('queen_reader_omitted_series', 'gauge', 'Pairs of a reading queue and a source with such messages that exceed the limit of 1,000.'),
         ('queen_queue_no_consumer_seconds', 'gauge', 'Present while messages are ready in a queue that has no consumer: how long the oldest has been.'),
         ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
@@ -139,6 +142,8 @@ as $$
             ('queen_group_expired_messages_total', loss.messages),
             ('queen_group_last_expiry_age_seconds', queen.seconds_since_v1(loss.lost_at)))
             as figure (family, value)
+        union all
+        select * from queen.metrics_readers_v1(1000)
         union all
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all

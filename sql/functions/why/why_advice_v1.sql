@@ -90,6 +90,10 @@ as $$
             'and no consumer of this group has been active in that time.',
             'Start its consumers. If the group is no longer used, remove it. '
             'Check first how many messages a consumer that returns would receive again or miss.'),
+           ('awaiting_copy',
+            'The messages wait for a keeper, which copies the matches into a reading queue.',
+            'This needs no consumer. If the reader stays behind, the finding reader_behind says '
+            'why.'),
            ('full',
             'The queue holds as many pending messages as maxSize allows, '
             'so pushes are refused with 429.',

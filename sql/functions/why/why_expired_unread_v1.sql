@@ -1,4 +1,5 @@
 -- why_expired_unread_v1: the finding for each group that has lately had messages expire unread.
+-- why_readers_v1 has that of a reading queue.
 --
 -- Tables:     those of group_losses_v1 (read)
 -- Locks:      none
@@ -10,14 +11,13 @@ as $$
            json_build_object(
                'state', 'expired_unread',
                'explanation', format(
-                   'An age limit has deleted %s %s that the group %s had not finished.',
-                   loss.messages,
-                   case loss.messages when 1 then 'message' else 'messages' end,
-                   to_json(loss.consumer_group)),
+                   'An age limit has deleted %s that the group %s had not finished.',
+                   queen.why_messages_v1(loss.messages), to_json(loss.consumer_group)),
                'remedy', 'Start or speed up its consumers, '
                    || 'or raise retentionSeconds or maxWaitTimeSeconds.',
                'groups', array[loss.consumer_group],
                'count', loss.messages)
     from queen.group_losses_v1(p_queue_id) as loss
-    where queen.loss_is_recent_v1(loss.lost_at);
+    where queen.loss_is_recent_v1(loss.lost_at)
+      and not queen.group_is_reader_v1(loss.consumer_group);
 $$;

@@ -18,6 +18,8 @@
 --             group is idle only if it has left a ready message alone for an hour, and has done
 --             nothing else in that time, here or on a queue that comes first.
 --             The hour starts again when maintenance, a pause or the window of a rate ends.
+--             A reading queue's group has no consumer that could be idle, slow or crashing, and its
+--             lag does not fill the queue.
 -- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
 --             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1 and
 --             queue_load_v1; consumer_groups_metadata, log_catalog, system_state (read)
@@ -153,6 +155,7 @@ begin
                sum(counted.retrying) as retrying,
                min(counted.next_at) as next_at,
                min(counted.ready_at) is not null
+               and not queen.group_is_reader_v1(counted.consumer_group)
                and c_quiet_since > greatest(
                    min(counted.ready_at), max(counted.active_at), max(counted.lease_expires_at),
                    v_delivering_since, v_queue.reopened_at,
@@ -232,7 +235,8 @@ begin
             where chosen.open > 0
         ) as item
         cross join lateral queen.why_crash_loop_v1(
-            item.batch_end, item.expiries, item.expiries_since_late_ack, item.isolating) as expiring
+            case when not queen.group_is_reader_v1(chosen.consumer_group) then item.batch_end end,
+            item.expiries, item.expiries_since_late_ack, item.isolating) as expiring
     ),
     -- 8. Count the partitions of each lease that has expired before.
     expiring_leases as materialized (
@@ -268,6 +272,8 @@ begin
         ) as lease
         cross join lateral (
             select case
+                when queen.group_is_reader_v1(behind.consumer_group)
+                    then coalesce(nullif(behind.reason, 'leased'), 'awaiting_copy')
                 when v_maintenance.pop then 'maintenance'
                 when behind.reason in ('paused', 'group_paused') then behind.reason
                 when queen.why_duplicate_step_v1(
@@ -348,7 +354,9 @@ begin
                        select by_group.consumer_group
                        from by_group
                        where by_group.pending > 0
-                       order by by_group.pending desc, by_group.consumer_group
+                       order by summary.is_full
+                                    and queen.group_is_reader_v1(by_group.consumer_group),
+                                by_group.pending desc, by_group.consumer_group
                        limit 1
                    ),
                    'groups', (
@@ -382,6 +390,8 @@ begin
                                                    'waitingRetries', by_group.retrying,
                                                    'nextRetryAt',
                                                        queen.time_text_v1(by_group.next_at)::json)
+                                           else queen.group_reader_json_v1(
+                                               v_queue.id, by_group.consumer_group)
                                        end),
                                    queen.group_losses_json_v1(v_queue.id, by_group.consumer_group))
                                order by by_group.pending desc, by_group.consumer_group),
@@ -441,6 +451,7 @@ begin
                        when page.is_job or page.is_row
                            then json_build_object(
                                'kind', case when page.is_job then 'job' else 'retry' end)
+                       else queen.group_reader_json_v1(v_queue.id, page.consumer_group)
                    end),
                page.head, page.oldest, segment.base_offset,
                case

@@ -1,0 +1,38 @@
+-- queue_route_json_v1: the member `route` of a queue's page.
+--
+-- Returns:    NULL if the queue is neither a reader nor a source
+-- Tables:     those of reader_links_v1 (read)
+-- Locks:      none
+create or replace function queen.queue_route_json_v1(p_queue queen.queues)
+returns json
+language plpgsql stable
+as $$
+declare
+    v_from json;
+    v_readers json;
+begin
+    select json_agg(entry order by links.ordinality) filter (where links.is_source),
+           json_agg(entry order by links.ordinality) filter (where not links.is_source)
+    into v_from, v_readers
+    from queen.reader_links_v1(p_queue) with ordinality as links,
+         json_build_object(
+             'queue', case when links.is_source then links.source else links.reader end,
+             'where', links.condition,
+             'oldestUnconsumedAt', queen.time_text_v1(links.oldest)::json,
+             'lag', links.lag,
+             'duplicates', (links.link).duplicates,
+             'leftOut', (links.link).left_out,
+             'obstacle', links.obstacle,
+             'obstacleDetail', links.detail) as entry;
+    return (
+        select json_build_object('route', json_object_agg(member.name, member.value))
+        from (
+            values ('from', v_from),
+                   ('partitionBy', to_json(p_queue.reads_partition_by)),
+                   ('readers', v_readers)
+        ) as member (name, value)
+        where member.value is not null
+        having count(*) > 0
+    );
+end
+$$;

@@ -1,0 +1,64 @@
+-- reader_links_v1: the sources of a queue in their order, then its readers by name.
+--
+-- Returns:    is_source  the row is about one of the queue's sources
+--             reader, source  plain names; condition  as of reader_sources_v1
+--             the columns from lag on are those of reader_progress_v1
+-- Algorithm:  a reader that the caller may not see is left out. A source is named in the reader's
+--             options anyway, but the detail of an obstacle may name one of its partitions.
+-- Tables:     queue_sources, queues, those of reader_progress_v1 (read)
+-- Locks:      none
+create or replace function queen.reader_links_v1(p_queue queen.queues)
+returns table (
+    is_source boolean,
+    link queen.queue_sources,
+    reader text,
+    source text,
+    condition text,
+    partition_by text,
+    lag bigint,
+    oldest timestamptz,
+    obstacle text,
+    detail text
+)
+language plpgsql stable
+rows 2
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
+as $$
+#variable_conflict use_column
+begin
+    if p_queue.reads_from is null
+        and not exists (select from queen.queue_sources where queue_sources.source_id = p_queue.id)
+    then
+        return;
+    end if;
+    return query
+    select found.is_source, found.link, queen.name_plain_v1(reader.name), listed.name,
+           listed.condition, reader.reads_partition_by, progress.lag, progress.oldest,
+           progress.obstacle,
+           case when queen.scope_has_v1(source.name) then progress.detail end
+    from (
+        select true as is_source, incoming as link
+        from queen.queue_sources incoming
+        where incoming.reader_id = p_queue.id
+        union all
+        select false, outgoing
+        from queen.queue_sources outgoing
+        where outgoing.source_id = p_queue.id
+    ) as found
+    cross join lateral (
+        select queues as queue, queues.name, queues.reads_partition_by
+        from queen.queues
+        where queues.id = (found.link).reader_id
+        limit 1
+    ) as reader
+    cross join lateral (
+        select queues.name from queen.queues where queues.id = (found.link).source_id limit 1
+    ) as source
+    cross join lateral queen.reader_sources_v1(reader.queue) as listed
+    cross join lateral queen.reader_progress_v1(found.link) as progress
+    where listed.stored_name = source.name
+      and (found.is_source or queen.scope_has_v1(reader.name))
+    order by not found.is_source, reader.name, listed.place;
+end
+$$;

@@ -1,0 +1,133 @@
+-- why_readers_v1: the findings about the sources of a queue, and about its readers.
+--
+-- Returns:    for each of them, any of reader_behind, expired_unread, reader_duplicates and
+--             reader_left_out. A reader without pending messages gets reader_empty for each source
+--             that it has read to the end.
+-- Algorithm:  a reader without an obstacle is behind only once a message has waited for some time.
+-- Tables:     those of reader_links_v1, why_reader_seek_v1, group_losses_v1 and queue_load_v1
+--             (read)
+-- Locks:      none
+create or replace function queen.why_readers_v1(p_queue queen.queues)
+returns table (state text, finding json)
+language plpgsql stable
+rows 2
+as $$
+#variable_conflict use_column
+declare
+    c_late constant timestamptz := clock_timestamp() - interval '10 seconds';
+    v_is_empty boolean := false;
+    v_link record;
+    v_group text;
+    v_names text[]; -- the reader, the source and the group, in quotes
+begin
+    if p_queue.reads_from is not null then
+        v_is_empty := not exists (
+            select from queen.queue_load_v1(array[p_queue.id]) as load where load.pending > 0);
+    end if;
+    for v_link in select * from queen.reader_links_v1(p_queue) loop
+        v_group := queen.reader_group_v1(v_link.reader);
+        v_names := array[to_json(v_link.reader), to_json(v_link.source), to_json(v_group)]::text[];
+        return query
+        select found.state,
+               queen.json_extend_v1(
+                   json_build_object(
+                       'state', found.state,
+                       'explanation', found.explanation,
+                       'remedy', found.remedy,
+                       'reader', v_link.reader,
+                       'source', v_link.source,
+                       'groups', array[v_group],
+                       'count', found.count),
+                   found.more)
+        from (
+            -- 1. It is behind.
+            select 'reader_behind' as state,
+                   concat_ws(
+                       ' ',
+                       format(
+                           'The reader %s is %s behind its source %s.',
+                           v_names[1], queen.why_messages_v1(v_link.lag), v_names[2]),
+                       advice.explanation,
+                       'The keeper reports: ' || v_link.detail || '.') as explanation,
+                   case
+                       when seek.offset is null then format(advice.remedy, variadic v_names)
+                       else format(
+                           'Seek the group %s to offset %s of the partition %s in %s. '
+                           'The reader then misses %s.',
+                           v_names[3], seek.offset, to_json(seek.partition), v_names[2],
+                           queen.why_messages_v1(seek.skipped))
+                   end as remedy,
+                   v_link.lag as count,
+                   queen.json_extend_v1(
+                       json_build_object('obstacle', v_link.obstacle),
+                       case
+                           when seek.offset is not null
+                               then json_build_object('seek', to_json(seek))
+                       end) as more
+            from queen.why_reader_advice_v1() as advice
+            left join queen.why_reader_seek_v1(
+                v_link.link, case when v_link.obstacle = 'unreadable' then v_link.detail end
+            ) as seek on true
+            where advice.obstacle is not distinct from v_link.obstacle
+              and (v_link.obstacle is not null or v_link.oldest < c_late)
+            union all
+            -- 2. Messages have no copy.
+            select 'expired_unread',
+                   format(
+                       'An age limit of %s has deleted %s that the reader %s had not read.',
+                       v_names[2], queen.why_messages_v1(loss.messages), v_names[1]),
+                   format(
+                       'Remove what holds the reader up, or raise the retentionSeconds or '
+                       'maxWaitTimeSeconds of %s.',
+                       v_names[2]),
+                   loss.messages, null
+            from queen.group_losses_v1((v_link.link).source_id) as loss
+            where loss.consumer_group = v_group and queen.loss_is_recent_v1(loss.lost_at)
+            union all
+            select 'reader_duplicates',
+                   format(
+                       'The reader %s has dropped %s of %s, because the partition of the copy '
+                       'already had the same transactionId.',
+                       v_names[1], queen.why_messages_v1((v_link.link).duplicates), v_names[2]),
+                   format(
+                       'That is expected after a seek. If the messages differ, make their ids '
+                       'unique across partitions and sources, or set dedupWindowSeconds to 0 on '
+                       '%s.',
+                       v_names[1]),
+                   (v_link.link).duplicates, null
+            where (v_link.link).duplicates > 0
+            union all
+            select 'reader_left_out',
+                   format(
+                       'The reader %s has left out %s of %s, for which partitionBy found neither '
+                       'a number nor a string that can name a partition.',
+                       v_names[1], queen.why_messages_v1((v_link.link).left_out), v_names[2]),
+                   format(
+                       'Correct the partitionBy of %1$s or the producer, or exclude such messages '
+                       'with where. To read them again, seek the group %3$s back in %2$s.',
+                       variadic v_names),
+                   (v_link.link).left_out, null
+            where (v_link.link).left_out > 0
+            union all
+            -- 3. It has nothing to deliver.
+            select 'reader_empty',
+                   format(
+                       'Nothing is pending. This queue reads %s, and has reached the end.',
+                       case
+                           when v_link.condition is null then 'every message of ' || v_names[2]
+                           else format('%s where %s', v_names[2], v_link.condition)
+                       end),
+                   case
+                       when v_link.condition is not null
+                           then 'If you expect messages, compare the condition with those of the '
+                               'source: a missing field never matches, and 5 differs from ''5''. '
+                       else ''
+                   end || format(
+                       'To read earlier messages, seek the group %3$s back in %2$s.',
+                       variadic v_names),
+                   0, json_build_object('where', v_link.condition)
+            where v_link.is_source and v_is_empty and v_link.lag = 0
+        ) as found;
+    end loop;
+end
+$$;
