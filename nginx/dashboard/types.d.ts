@@ -11,13 +11,13 @@ declare namespace Api {
         minutes: { minute: string; pushedPerSecond: number; consumedPerSecond: number; pending: number | null; processing: number | null }[];
     }
     interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string; draining?: boolean }
-    interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null; flowKey?: string }
-    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string }
+    interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null; flowKey?: string; reader?: string; obstacle?: string }
+    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string; reader?: string }
     interface Leases { leases: Lease[]; total: number }
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
-        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; default: unknown; section: string; description: string;
+        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate' | 'sources'; default: unknown; section: string; description: string;
         min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string; jobsDefault?: Option['default'];
     }
     interface QueueRow extends Limits {
@@ -25,17 +25,27 @@ declare namespace Api {
         pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number; noWorker?: boolean;
     }
     interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
-    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown> }
+    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown>; route?: Route }
+    type Source = string | { queue: string; where: string };
+    interface Route { from?: RouteLink[]; partitionBy?: string; readers?: RouteLink[] }
+    interface RouteLink {
+        queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number; leftOut: number;
+        obstacle: string | null; obstacleDetail: string | null;
+    }
+    interface ReaderFinding {
+        state: string; explanation: string; remedy: string; reader: string; source: string; groups: string[];
+        obstacle?: string | null; seek?: { partition: string; offset: number };
+    }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
-        expiredUnread?: number; lastExpiredAt?: string;
+        expiredUnread?: number; lastExpiredAt?: string; reader?: string;
     }
     interface LagPoint { timestamp: string; totalLag: number; maxTimeLag: number }
     interface GroupProgress extends LagPoint {
         consumerGroup: string; queueName: string; paused: boolean; queuePaused: boolean; partitionsWithLag: number; partitionCount: number;
-        lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean;
+        lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean; reader?: string;
     }
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
@@ -58,7 +68,7 @@ declare namespace Api {
         cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
-        head: { offset: number; transactionId: string | null; data: unknown } | null;
+        head: { offset: number; transactionId: string | null; data: unknown } | null; reader?: string;
     }
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null; status: string;

@@ -23,6 +23,13 @@ function confirmSeek(title, route, target, plan) {
     });
 }
 
+/** @param {string} queue @param {string} group @param {{partition: string, offset: number}} place */
+export async function seekToOffset(queue, group, { partition, offset }) {
+    const route = path`consumer-groups/${group}/queues/${queue}/partitions/${partition}/seek`;
+    const plan = await post(route, { offset, dryRun: true });
+    confirmSeek(`Seek ${groupPhrase(group)} in ${queue} / ${partition}`, route, { offset }, plan);
+}
+
 /** The body of the seek that the dialog's values describe. The broker checks the offset. @param {Record<string, string>} values */
 function seekTarget({ position, time, offset }) {
     if (position === 'end') return { toEnd: true };

@@ -103,6 +103,13 @@ export const editMaxSize = (queue) => editOptions(queue, {
 });
 
 /** @param {string} queue */
+export const editSources = (queue) => editOptions(queue, {
+    title: 'Sources',
+    purpose: 'A change applies to the messages that have not been read yet. Without a source, the queue keeps what has arrived.',
+    names: ['from', 'where', 'partitionBy', 'start'],
+});
+
+/** @param {string} queue */
 export const setMaxDeliveries = (queue) => editOptions(queue, {
     title: 'Delivery limit',
     purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '

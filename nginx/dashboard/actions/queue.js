@@ -1,11 +1,11 @@
 // Changes to a queue.
 import { address } from '../core/address.js';
-import { get, path, post, remove } from '../core/api.js';
+import { ApiError, get, path, post, remove } from '../core/api.js';
 import { count } from '../core/format.js';
 import { checkJson } from '../core/json.js';
 import { ask, toast } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { cursorEffects, field, textField } from '../ui/parts.js';
+import { cursorEffects, field, notice, textField } from '../ui/parts.js';
 
 /** @param {string} queue @returns {Promise<Api.Queue>} */
 export const loadQueue = (queue) => get(path`resources/queues/${queue}`, { limit: 1 });
@@ -48,6 +48,29 @@ export async function clearQueue(queue) {
     });
 }
 
+/** Resolves to the step that follows the dialog. @param {string} queue @param {{force?: boolean}} [query] */
+async function sendDeletion(queue, query) {
+    await remove(path`resources/queues/${queue}`, query);
+    return () => {
+        toast(`Deleted ${queue}.`);
+        location.hash = address('queues');
+    };
+}
+
+/** @param {string} queue @param {string} refusal the broker's answer to the plain deletion */
+function deleteSource(queue, refusal) {
+    ask({
+        title: `Delete the source ${queue}?`,
+        body: [
+            notice('bad', `Nothing was deleted: ${refusal}.`),
+            el('p', '', 'A forced deletion also removes the queue from the sources of its readers. They keep their copies, and miss what they have not read yet.'),
+        ],
+        confirm: 'Delete anyway',
+        danger: true,
+        run: () => sendDeletion(queue, { force: true }),
+    });
+}
+
 /** @param {string} queue */
 export async function deleteQueue(queue) {
     const { totals, held } = await loadQueue(queue);
@@ -58,11 +81,12 @@ export async function deleteQueue(queue) {
         confirm: 'Delete',
         danger: true,
         async run() {
-            await remove(path`resources/queues/${queue}`);
-            return () => {
-                toast(`Deleted ${queue}.`);
-                location.hash = address('queues');
-            };
+            try {
+                return await sendDeletion(queue);
+            } catch (refusal) {
+                if (!(refusal instanceof ApiError && refusal.answer.code === 'has_readers')) throw refusal;
+                return () => deleteSource(queue, refusal.message);
+            }
         },
     });
 }

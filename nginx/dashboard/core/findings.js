@@ -1,10 +1,19 @@
 // What needs attention, in words, each with the page that has its remedy.
-import { count, DEFAULT_GROUP, duration } from './format.js';
+import { count, DEFAULT_GROUP, duration, groupName } from './format.js';
 
 /** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
 
 const DOCTOR = 'Run queenctl doctor on the host.';
 export const FLOW_REMEDY = 'Replay its dead jobs, or run or cancel the held job.';
+
+/** The faults that hold a reading queue up. @type {Record<string, string>} */
+export const OBSTACLES = {
+    full: 'The reader is full',
+    no_key: 'A keeper lacks an encryption key',
+    unreadable: 'A keeper cannot read the source',
+    write_failed: 'The copies cannot be stored',
+    not_copying: 'No keeper is copying',
+};
 
 /** @param {string} kind @param {string} state */
 const restart = (kind, state) => `The ${kind} ${state === 'stalled' ? 'is frozen' : 'does not run'}. Read its log and restart it; queenctl status lists the processes.`;
@@ -45,9 +54,9 @@ export function groupBy(items, keyOf) {
 }
 
 /** @param {Api.Finding} finding @returns {Advice} */
-export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds, flowKey }) {
+export function queueAdvice({ state, queue, consumerGroup, count: amount, oldestSeconds, flowKey, reader, obstacle }) {
     const messages = count(amount ?? 0, 'message'), age = duration(oldestSeconds);
-    const subject = [queue, consumerGroup !== DEFAULT_GROUP && consumerGroup && `group ${consumerGroup}`].filter(Boolean).join(', ');
+    const subject = [queue, consumerGroup !== DEFAULT_GROUP && consumerGroup && (reader ? groupName(consumerGroup) : `group ${consumerGroup}`)].filter(Boolean).join(', ');
     const overdue = (/** @type {string} */ noun) => `${count(amount ?? 0, noun)} overdue, by up to ${age}. Check that a keeper runs and that firing is on.`;
     /** @type {Record<string, [Advice['tone'], string, string, string?, Advice['query']?]>} */
     const advice = {
@@ -59,11 +68,12 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         crash_loop: ['bad', `Leases keep expiring, and block ${messages}.`, 'Find the poison message'],
         duplicate_step: ['bad', `A consumer's transaction is rolled back as a duplicate, and blocks ${messages}.`, 'See the remedy'],
         jobs_failing: ['bad', `Most of the recent jobs have failed: ${count(amount ?? 0, 'job')} are dead or will be retried.`, 'See the errors', 'jobs'],
+        reader_stuck: ['bad', `${OBSTACLES[obstacle ?? ''] ?? 'It is held up'}, with ${messages} unread for up to ${age}.`, 'See the remedy', 'queue', { queue: reader, consumerGroup: null }],
         full: ['bad', `Pushes are refused, with ${messages} pending.`, 'Make room'],
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
         no_consumer: ['bad', `Nobody reads this queue, where ${messages} ${amount === 1 ? 'has' : 'have'} gone unread for up to ${age}. Start a consumer, or check the queue's name.`, 'See the remedy'],
-        expired_unread: ['bad', `${messages} expired unread, the newest in the last hour. Start or speed up the consumers, or raise the age limit.`, 'See why'],
+        expired_unread: ['bad', `${messages} expired unread, the newest in the last hour. ${reader ? 'Remove what holds the reader up' : 'Start or speed up the consumers'}, or raise the age limit.`, 'See why'],
         schedules_blocked: ['warn', `Ticks of ${count(amount ?? 0, 'schedule')} are skipped, because the last job has waited ${age} for a consumer`
             + `${consumerGroup === DEFAULT_GROUP ? ' in the default group' : ''}. Start one${consumerGroup ? ', or remove the group if it is not used' : ''}.`, 'See the remedy'],
         defaults_differ: ['warn', `The hosts differ in ${count(amount ?? 0, 'QUEEN_DEFAULT_* setting')}, so they treat queues differently. queenctl doctor names them.`, 'Show this host', 'system'],

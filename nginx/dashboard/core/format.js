@@ -49,11 +49,20 @@ export const localTime = (time) => new Date(time).toLocaleString('sv-SE');
 /** The API's name for the group of the consumers that name none. */
 export const DEFAULT_GROUP = '__QUEUE_MODE__';
 
+/** How the name of a reading queue's group in its sources begins. */
+const READER_GROUP = '__QUEEN_READER__:';
+
+/** @param {string | null | undefined} name */
+export const isReaderGroup = (name) => name?.startsWith(READER_GROUP) === true;
+
 /** @param {string | null} name */
-export const groupName = (name) => (name === null || name === DEFAULT_GROUP ? 'default group' : name);
+export function groupName(name) {
+    if (name === null || name === DEFAULT_GROUP) return 'default group';
+    return isReaderGroup(name) ? `reader ${name.slice(READER_GROUP.length)}` : name;
+}
 
 /** A group within a sentence. @param {string | null} name @param {string} lead what precedes any other group's name */
-export const groupPhrase = (name, lead = '') => (name === null || name === DEFAULT_GROUP ? 'the default group' : lead + name);
+export const groupPhrase = (name, lead = '') => (groupName(name) === name ? lead + name : `the ${groupName(name)}`);
 
 /** @param {string} text */
 export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);

@@ -12,7 +12,7 @@ import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, groupFilter, listing } from '../ui/listing.js';
-import { badge, buttons, empty, facts, link, time } from '../ui/parts.js';
+import { badge, buttons, empty, facts, link, readerLink, time } from '../ui/parts.js';
 import { payloadPreview, textPreview } from '../ui/payload.js';
 import { queueNotices } from './queue_notices.js';
 
@@ -25,12 +25,14 @@ const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects 
 
 /** @param {Context} context @param {Api.Cursor} cursor */
 function remedies({ queue, why, configurable }, cursor) {
+    const seekButton = jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition));
+    if (cursor.reader !== undefined) return buttons(readerLink(cursor), seekButton);
     const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
     return buttons(
         configurable && cursor.state === 'crash_loop' && !why.maxDeliveries && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
         id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
-        jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition)));
+        seekButton);
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */
@@ -59,9 +61,9 @@ function cursorReport(context, cursor) {
             facts({
                 'Pending': number(cursor.pending),
                 'Oldest': duration(cursor.oldestSeconds),
-                'Attempts': number(cursor.attempts),
+                'Attempts': cursor.reader === undefined && number(cursor.attempts),
                 'Expired leases': cursor.expiries > 0 && number(cursor.expiries),
-                'Retries used': `${cursor.retriesUsed} of ${cursor.retryLimit}`,
+                'Retries used': cursor.reader === undefined && `${cursor.retriesUsed} of ${cursor.retryLimit}`,
                 'Leased until': time(cursor.leasedUntil),
                 'Paused until': time(cursor.pausedUntil),
                 'Delayed until': time(cursor.delayedUntil),

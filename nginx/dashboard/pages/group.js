@@ -1,14 +1,14 @@
 // One consumer group in one queue: its figures, its lag over time, and its position in each partition.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get, path } from '../core/api.js';
-import { count, duration, groupName, localTime, NONE, number, since } from '../core/format.js';
+import { count, duration, groupName, isReaderGroup, localTime, NONE, number, since } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, choice, countLink, facts, field, heading, link, notice, queueLink, time } from '../ui/parts.js';
+import { badge, choice, countLink, facts, field, heading, link, notice, queueLink, readerLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 const SORTS = { lag: 'Lag in messages', time: 'Lag in time', name: 'Name' };
@@ -25,9 +25,15 @@ function tiles(progress) {
         'Partitions behind': `${number(progress.partitionsWithLag)} of ${number(progress.partitionCount)}`,
         'Last pop': ago(progress.lastPopAt),
         'Last ack': ago(progress.lastAckAt),
-        'Waiting polls': number(progress.waitingPolls),
+        'Waiting polls': progress.reader === undefined && number(progress.waitingPolls),
         'Expired unread': expiredUnread ? el('span', 'alarming', number(expiredUnread)) : null,
     }, 'tiles');
+}
+
+/** @param {Api.GroupProgress} progress */
+function readerNotice({ reader, queueName }) {
+    return reader !== undefined && notice('info', `The broker reads as this group, and copies the matches into ${reader}. `
+        + `To end that, remove ${queueName} from the reader's option from.`, readerLink({ reader }));
 }
 
 /** @param {Api.GroupProgress} progress */
@@ -95,12 +101,12 @@ export function groupPage(query) {
     function render(progress) {
         pause.hidden = progress.paused;
         history.add(progress);
-        return el('div', 'stack group-summary', pauseNotices(progress), tiles(progress), history.charts);
+        return el('div', 'stack group-summary', readerNotice(progress), pauseNotices(progress), tiles(progress), history.charts);
     }
 
     return [
         heading(groupName(consumerGroup), ['Consumer group of ', queueLink(queue)], history.rangeChoice,
-            isAdmin() && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
+            isAdmin() && !isReaderGroup(consumerGroup) && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
             mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
         panel(load, render, { live: true }),
         partitionListing(query, route),

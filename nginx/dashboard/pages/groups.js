@@ -1,12 +1,12 @@
 // Consumer groups and their lag, one row for each queue of a group.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get } from '../core/api.js';
-import { duration, localTime, number } from '../core/format.js';
+import { duration, isReaderGroup, localTime, number } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, buttons, countLink, groupLink, heading, noWorkerBadge, queueLink } from '../ui/parts.js';
+import { badge, buttons, countLink, groupLink, heading, noWorkerBadge, queueLink, readerLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @type {import('../ui/table.js').Column<Api.Group>} */
@@ -34,9 +34,10 @@ export function groupListing(query, ordered = true) {
             ...(ordered ? [PARTITIONS_BEHIND] : []),
             ...(rows.some((row) => row.expiredUnread) ? [EXPIRED_UNREAD] : []),
             ['', (row) => buttons(
+                readerLink(row),
                 mayWrite() && action(row.paused ? 'Resume' : 'Pause', () => setGroupPaused(row.queueName, row.name, !row.paused)),
                 mayWrite() && action('Seek', () => seek(row.queueName, row.name)),
-                isAdmin() && action('Remove', () => removeGroup(row.queueName, row.name), 'danger')), 'actions'],
+                isAdmin() && !isReaderGroup(row.name) && action('Remove', () => removeGroup(row.queueName, row.name), 'danger')), 'actions'],
         ]),
         nothing: 'No groups found. A group appears with its first pop.',
         live: true,

@@ -12,7 +12,7 @@ import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, buttons, deadLetterLink, facts, groupLink, heading, link, navLink, time } from '../ui/parts.js';
+import { badge, buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
@@ -58,7 +58,7 @@ function leaseListing({ queue }) {
             ['Messages', (row) => number(row.messages), 'figure'],
             ['Running for', (row) => duration(row.ageSeconds), 'figure'],
             ['Expires', (row) => time(row.expiresAt), 'figure'],
-            ['', (row) => isAdmin() && action('End lease', () => endLease(queue, row)), 'actions'],
+            ['', (row) => readerLink(row) || (isAdmin() && action('End lease', () => endLease(queue, row))), 'actions'],
         ]),
         nothing: 'No consumer holds a lease.',
         live: true,

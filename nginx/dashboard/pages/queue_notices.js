@@ -8,6 +8,7 @@ import { isAdmin, mayWrite, session } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { panel } from '../ui/panel.js';
 import { badge, link, notice } from '../ui/parts.js';
+import { isAboutReader, readerNotice } from './queue_route.js';
 
 /** @param {string} group */
 const subject = (group) => capitalized(groupPhrase(group, 'the group '));
@@ -60,7 +61,8 @@ const isUrgent = (finding) => stopsJobs(finding) || ['expired_unread', 'no_retry
 export function queueAlarms(queue, tab) {
     /** @type {() => Promise<Pick<Api.Why, 'findings'>>} */
     const load = () => get(path`resources/queues/${queue}/why`, { limit: 1 }).catch(() => ({ findings: [] }));
-    const element = panel(load, ({ findings }) => findings.filter(isUrgent).map((finding) => findingNotice(queue, finding, false, tab)), { live: true });
+    const element = panel(load, ({ findings }) => findings.filter(isUrgent).map((finding) => (
+        isAboutReader(finding) ? readerNotice(queue, finding, false) : findingNotice(queue, finding, false, tab))), { live: true });
     element.classList.add('alarms');
     return element;
 }
@@ -72,7 +74,7 @@ export function queueNotices(queue, { maintenance, findings, groups, heldBackBy,
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool. A host without one refuses them.'),
-        ...withoutRepeats(findings).map((finding) => findingNotice(queue, finding, configurable)),
+        ...withoutRepeats(findings).map((finding) => (isAboutReader(finding) ? readerNotice(queue, finding, configurable) : findingNotice(queue, finding, configurable))),
         unread && notice('warn', 'No consumer has read this queue yet. Start one, or check the queue name that it uses.'),
         ...groups.filter(({ paused }) => paused).map((group) => groupPauseNotice(queue, group)),
         ...slow.map((group) => holdBackNotice(queue, group)),

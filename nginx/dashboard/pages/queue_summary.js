@@ -1,4 +1,4 @@
-// The top of a queue's page: its figures, the history of its backlog, its pause and its limits.
+// The top of a queue's page: its figures, the history of its backlog, its pause, its limits, and its sources and readers.
 import { editLimits, leaseEachJob, mayConfigure, setQueuePaused, spreadsJobs } from '../actions/options.js';
 import { loadQueue } from '../actions/queue.js';
 import { get, path } from '../core/api.js';
@@ -11,6 +11,7 @@ import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { panel } from '../ui/panel.js';
 import { card, countLink, deadLetterLink, facts, link, notice } from '../ui/parts.js';
+import { routeCards } from './queue_route.js';
 
 /** @param {string} queue @param {Api.Queue['options']} options */
 function restrictions(queue, options) {
@@ -71,7 +72,7 @@ export function queueSummary(queue, pause) {
         backlog.add(activity.minutes, Date.parse(activity.timestamp), activity);
         pause.hidden = found.options.paused === true || !mayConfigure(found.options);
         return el('div', 'stack', el('div', 'columns summary', tiles(queue, found, activity, running, meter(activity)), history),
-            restrictions(queue, found.options));
+            restrictions(queue, found.options), routeCards(queue, found));
     }
 
     return { element: panel(load, render, { live: true, firstPauseMs: SECOND_LOOK_MS }), latest: () => latest };

@@ -1,7 +1,7 @@
 // A list that the broker filters and pages. The browser holds one page at a time.
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
-import { DEFAULT_GROUP, groupName, number } from '../core/format.js';
+import { DEFAULT_GROUP, groupName, isReaderGroup, number } from '../core/format.js';
 import { el, fill } from './dom.js';
 import { panel, refresh } from './panel.js';
 import { buttons, choice, empty, field, formValues } from './parts.js';
@@ -93,7 +93,7 @@ export function exactFilter(label, name, query) {
 /** The user sees and types a group as the pages name it. @param {Record<string, string>} query */
 export function groupFilter({ consumerGroup = '' }) {
     const sent = el('input', { type: 'hidden', name: 'consumerGroup', value: consumerGroup });
-    const label = field('Group', '', { type: 'search', value: groupName(consumerGroup), placeholder: 'Exact name' });
+    const label = field('Group', '', { type: 'search', value: isReaderGroup(consumerGroup) ? consumerGroup : groupName(consumerGroup), placeholder: 'Exact name' });
     const input = /** @type {HTMLInputElement} */ (label.lastChild);
     input.oninput = () => {
         sent.value = input.value === groupName(DEFAULT_GROUP) ? DEFAULT_GROUP : input.value;

@@ -2,6 +2,7 @@
 import { dormantOptions, withEnforce } from '../core/enforce.js';
 import { number } from '../core/format.js';
 import { el } from './dom.js';
+import { button } from './parts.js';
 
 /** read() gives the value as configure takes it; null restores the default.
  * @typedef {{element: HTMLElement, read: () => unknown}} Control */
@@ -26,10 +27,44 @@ function booleanControl(option, value) {
     return { element: el('div', 'control', box), read: () => box.checked };
 }
 
-/** @param {Api.Option} option @param {unknown} value @returns {Control} */
+/** An input drops line breaks, so read() gives the original until the user changes it. @param {string} label @param {string} original */
+function textInput(label, original, placeholder = '') {
+    const input = el('input', { ariaLabel: label, value: original, placeholder, autocomplete: 'off', spellcheck: false });
+    const shown = input.value;
+    return { input, read: () => (input.value === shown ? original : input.value) };
+}
+
+/** An empty field removes an option that has no default. @param {Api.Option} option @param {unknown} value @returns {Control} */
 function stringControl(option, value) {
-    const input = el('input', { ariaLabel: option.name, value: String(value ?? ''), autocomplete: 'off', spellcheck: false });
-    return { element: el('div', 'control', input), read: () => input.value };
+    const { input, read } = textInput(option.name, String(value ?? ''));
+    return { element: el('div', 'control text', input), read: () => read() || (option.default === null ? null : '') };
+}
+
+/** @param {Api.Source} source */
+function sourceRow(source) {
+    const stored = typeof source === 'string' ? { queue: source, where: '' } : source;
+    const queue = textInput('Source queue', stored.queue, 'Queue'), where = textInput('Source condition', stored.where, 'Its own where');
+    /** @type {HTMLElement} */
+    const element = el('div', 'control source', queue.input, where.input, button('Remove', () => element.remove()));
+    return { element, input: queue.input, read: () => (where.read() ? { queue: queue.read(), where: where.read() } : queue.read()) };
+}
+
+/** A condition without a queue is sent too, so that the broker names the missing part.
+ * @param {Api.Option} option @param {unknown} value @returns {Control} */
+function sourcesControl({ name }, value) {
+    const rows = /** @type {Api.Source[]} */ (value ?? []).map(sourceRow);
+    const add = button('Add a source', () => {
+        const row = sourceRow('');
+        rows.push(row);
+        add.before(row.element);
+        row.input.focus();
+    });
+    const element = el('div', { className: 'sources', role: 'group', ariaLabel: name }, rows.map((row) => row.element), add);
+    function read() {
+        const sources = rows.filter((row) => element.contains(row.element)).map((row) => row.read()).filter((source) => source !== '');
+        return sources.length > 0 ? sources : null;
+    }
+    return { element, read };
 }
 
 /** @param {Api.Option} option @param {unknown} value @returns {Control} */
@@ -67,7 +102,7 @@ function rateControl({ name }, value) {
 
 const CONTROLS = {
     integer: integerControl, boolean: booleanControl, string: stringControl,
-    choice: choiceControl, choices: choicesControl, rate: rateControl,
+    choice: choiceControl, choices: choicesControl, rate: rateControl, sources: sourcesControl,
 };
 
 /** The limits of 32 bits are not worth a mention, nor is a minimum of 0 alone. @param {Api.Option} option */
