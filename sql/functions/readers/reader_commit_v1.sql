@@ -7,12 +7,13 @@
 --             p_duplicates, p_left_out  matches that have no copy
 -- Returns:    the rows of log_push_multi_v1. If any has duplicates, nothing has changed: the keeper
 --             takes those out, and calls again.
--- Raises:     QR001 if a lease has ended, or the reader has no room or is gone
+-- Raises:     QR001 if a lease has ended, the source was cleared, or the reader has no room or is
+--             gone
 -- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
 --             keepers have judged a message, one of them stores its copy. The keeper never repeats
 --             a call whose outcome it does not know.
--- Tables:     queue_sources (update), those of queue_room_take_v1, log_push_multi_v1 and
---             log_ack_multi_v1
+-- Tables:     queue_sources (update), those of queue_room_take_v1, log_push_multi_v1,
+--             log_ack_multi_v1 and log_cleared_v1
 -- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
 --             those of log_ack_multi_v1. It waits at most 1 s for each.
 create or replace function queen.reader_commit_v1(
@@ -53,6 +54,7 @@ declare
     v_row queen.push_result;
     v_stored boolean := true;
     v_group text;
+    v_source_id uuid;
 begin
     -- 1. Store the copies.
     if cardinality(p_queues) > 0 then
@@ -84,8 +86,8 @@ begin
     end if;
 
     -- 3. Move the place. The end of an intake ends its leases too.
-    select place.consumer_group
-    into v_group
+    select place.consumer_group, place.queue_id
+    into v_group, v_source_id
     from queen.log_groups place
     where place.id = p_group_id;
     if v_group is null
@@ -97,6 +99,16 @@ begin
         )
     then
         raise exception 'the lease has ended' using errcode = 'QR001';
+    end if;
+
+    -- 4. The clear of a large source ends its leases only later, in the cleanup.
+    if exists (
+        select
+        from unnest(p_partition_ids, p_ends, p_judged) as claimed (id, last_offset, judged),
+             queen.log_cleared_v1(v_source_id, claimed.id) as cleared
+        where cleared.upto > claimed.last_offset - claimed.judged
+    ) then
+        raise exception 'the source has been cleared' using errcode = 'QR001';
     end if;
 exception when sqlstate 'QT001' then
     return; -- rolls back; the rows that were returned stay
