@@ -9,6 +9,7 @@ import { checkout, run, startInstance } from '../lib/instance.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs';
 import { Queen, until } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
+import { caughtUp, copies, placeOf } from '../lib/readers.mjs';
 import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
@@ -83,6 +84,27 @@ describe('the private cluster', () => {
         await queen.take('spooled', ['a'], {}, { waitMs: 20000 });
         await queen.push('orders', ['later']);
         await queen.take('orders', ['saved', 'later'], { batch: 10 });
+    });
+
+    it("a restore brings back a reading queue's place together with its copies", async () => {
+        const place = (action) => queen.post(`/api/v1/consumer-groups/${encodeURIComponent(placeOf('reader'))}/queues/events/${action}`, {});
+        await queen.push('events', ['earlier']);
+        await queen.configure('reader', { from: 'events', dedupWindowSeconds: 0 });
+        await queen.push('events', ['copied']);
+        await caughtUp(queen, 'events', 'reader');
+        await place('pause');
+        await queen.push('events', ['waiting']);
+        await expect(0, /backed up/, ['backup', archive]);
+        await place('resume');
+        await queen.push('events', ['unsaved']);
+        await caughtUp(queen, 'events', 'reader');
+        await instance.down();
+        await expect(0, /restored/, ['restore', archive]);
+        await instance.up();
+        await place('resume');
+        await queen.push('events', ['new']);
+        assert.deepEqual((await copies(queen, 'reader', 'events')).map(({ transactionId }) => transactionId), ['copied', 'waiting', 'new']);
+        assert.deepEqual([(await queen.delete('events')).status, (await queen.delete('reader')).status, (await queen.delete('events')).status], [409, 200, 200]);
     });
 });
 
