@@ -112,7 +112,9 @@ begin
         v_options := '{"leaseScope": null}' || v_options;
     end if;
     v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads);
-    v_options := queen.reader_options_meant_v1(v_old_row, v_options, p_checked, v_defaults);
+    v_options := queen.reader_options_meant_v1(
+        v_old_row, v_options, p_checked, v_defaults,
+        case when not p_literal then queen.configure_client_defaults_v1(v_sent) end);
     -- A profile must not start to delete unconsumed messages, by a period that has had no effect so
     -- far.
     v_dormant :=

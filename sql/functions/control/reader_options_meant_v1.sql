@@ -4,6 +4,7 @@
 --             p_checked  the caller has put `from` and `where` into their stored forms
 --                 (app/worker/control/reader_options.h). Any other may only repeat or remove them.
 --             p_defaults  of the queue's profile
+--             p_unasked  the values that the caller's library sends by itself
 -- Algorithm:  a queue without sources stores none of the four options.
 --             A call that sends `from` and chooses no retention gets the queue's own, or else
 --             that of the first source of a new reader. So its repeat changes nothing, although
@@ -12,7 +13,7 @@
 -- Tables:     queues (read)
 -- Locks:      none
 create or replace function queen.reader_options_meant_v1(
-    p_old queen.queues, p_options jsonb, p_checked boolean, p_defaults jsonb
+    p_old queen.queues, p_options jsonb, p_checked boolean, p_defaults jsonb, p_unasked jsonb
 )
 returns jsonb
 language plpgsql stable
@@ -58,8 +59,7 @@ begin
         or exists (
             select
             from unnest(c_retention) as retention (option)
-            where p_options -> retention.option
-                is distinct from queen.configure_client_defaults_v1(p_options) -> retention.option
+            where p_options -> retention.option is distinct from p_unasked -> retention.option
         )
     then
         return p_options;

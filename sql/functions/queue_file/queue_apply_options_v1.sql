@@ -37,10 +37,6 @@ begin
     into v_resets
     from queen.queue_options_v1() as o
     where o.is_kept and o.option <> 'paused' or o.option = 'spread';
-    -- In a file, a period of 0 is meant too. This default says so to reader_options_meant_v1.
-    if p_options ?| '{retentionSeconds,completedRetentionSeconds}' then
-        v_resets := v_resets || '{"maxWaitTimeSeconds": 0}';
-    end if;
     select *
     into v_result
     from queen.configure_v2(
