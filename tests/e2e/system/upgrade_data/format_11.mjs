@@ -1,4 +1,4 @@
-// What the release after 1.0.0 was the first to store.
+// What 1.1.0 was the first to store.
 import assert from 'node:assert/strict';
 import { queen, take } from './client.mjs';
 
@@ -9,6 +9,15 @@ export const FORMAT_11 = {
         return async () => {
             await queen.push('followed.later', ['a']);
             await take('followed.later', ['a'], group);
+        };
+    },
+
+    async 'a reading queue'() {
+        await queen.configure('read.source');
+        await queen.configure('read.matches', { from: 'read.source', where: "data.t prefix 'yes'" });
+        return async () => {
+            await queen.push('read.source', ['no', 'yes']);
+            await queen.take('read.matches', ['yes'], {}, { waitMs: 30000 });
         };
     },
 
