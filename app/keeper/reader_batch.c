@@ -33,6 +33,7 @@ enum {
     CLAIM_REACHED,
 };
 
+#define OBSTACLE_FULL       "full"
 #define OBSTACLE_NO_KEY     "no_key"
 #define OBSTACLE_UNREADABLE "unreadable"
 
@@ -147,6 +148,8 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
     }
     if (batch->copies.records == judge->room) {
         batch->is_full = true;
+        if (batch->obstacle == NULL)
+            batch->obstacle = OBSTACLE_FULL;
         return false;
     }
     struct txn_hash hash = txn_hash_of(frame->transaction_id);
@@ -186,6 +189,7 @@ static bool judge_segment(struct judge *judge, const PGresult *r, int row,
             return false;
         ack->end = offset;
         ack->judged++;
+        judge->batch->judged++;
     }
     if (offset >= first + pg_get_int4(r, row, CLAIM_TAKE))
         return true;

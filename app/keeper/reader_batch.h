@@ -24,6 +24,7 @@ struct reader_batch {
     struct reader_ack *acks; /* in the arena of the copies */
     size_t ack_count;
     size_t acked_count; /* the first of them, in which messages were judged */
+    int32_t judged;     /* messages */
     int64_t duplicates, left_out;
     bool is_full;    /* the reader has no room for another copy */
     bool has_more;   /* another claim may get more at once */

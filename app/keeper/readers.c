@@ -1,6 +1,7 @@
 /* A round lists the places that are due, and gives each of them one claim. So a backlog delays
  * another reader, and the other work of the lane, by one batch at a time. A place that meets an
- * obstacle rests on this host, while other hosts may serve it. The rounds are paced (pace.h). */
+ * obstacle and makes no progress rests on this host, while other hosts may serve it. The rounds are
+ * paced (pace.h). */
 #include "keeper/readers.h"
 
 #include "base/clock.h"
@@ -27,7 +28,8 @@ enum {
 struct place {
     int64_t group_id;
     int64_t reached; /* in its work list, by the last claim */
-    uint64_t rests_until_ms;
+    int32_t budget;  /* messages of the next claim */
+    uint64_t moved_ms, rests_until_ms;
 };
 
 struct readers {
@@ -65,8 +67,8 @@ PG_STATEMENT(commit_statement, "reader_commit",
              PG_INT8);
 
 PG_STATEMENT(return_statement, "reader_return",
-             "select from queen.reader_return_v1($1, $2, $3, nullif($4, ''), $5)", PG_INT8, PG_TEXT,
-             PG_UUID_ARRAY, PG_TEXT, PG_TEXT);
+             "select from queen.reader_return_v1($1, $2, $3, nullif($4, ''), nullif($5, ''))",
+             PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_TEXT, PG_TEXT);
 
 static uint64_t readers_next_turn(struct readers *readers);
 
@@ -101,11 +103,14 @@ static uint64_t return_done(struct pg_job *job, const struct pg_outcome *outcome
 
 static const struct pg_step return_step = {&return_statement, return_build, return_done, FAILURE};
 
-/* Ends a turn that has committed nothing, and gives its leases back. */
+/* Ends a turn that has committed nothing, and gives its leases back. One held-up partition can fill
+ * a whole claim, so the place goes on while others are being copied. */
 static uint64_t readers_give_up(struct readers *readers)
 {
-    if (readers->batch.obstacle != NULL)
-        readers->place->rests_until_ms = clock_mono_ms() + OBSTACLE_REST_MS;
+    struct place *place = readers->place;
+    uint64_t now_ms = clock_mono_ms();
+    if (readers->batch.obstacle != NULL && now_ms > place->moved_ms + OBSTACLE_REST_MS)
+        place->rests_until_ms = now_ms + OBSTACLE_REST_MS;
     else
         readers->woken = true;
     return pg_periodic_continue(&readers->round, &return_step);
@@ -155,6 +160,14 @@ static void commit_note_stored(struct readers *readers, const PGresult *r)
     hints_wake_stored(readers->hints, segments, readers->segment_count, r);
 }
 
+/* What a full reader cannot take was claimed in vain, so the claims follow its consumers' pace. */
+static void place_note_moved(struct place *place, const struct reader_batch *batch)
+{
+    int32_t budget = 2 * (batch->is_full ? batch->judged : place->budget);
+    place->budget = budget < CLAIM_MESSAGES ? budget : CLAIM_MESSAGES;
+    place->moved_ms = clock_mono_ms();
+}
+
 static const struct pg_step commit_step;
 
 /* Each repeat has fewer copies, and the lease bounds them all. */
@@ -171,6 +184,7 @@ static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome
     if (commit_drop_duplicates(readers, outcome->result))
         return pg_periodic_continue(&readers->round, &commit_step);
     commit_note_stored(readers, outcome->result);
+    place_note_moved(readers->place, batch);
     readers->moved = true;
     readers->left |= batch->has_more && !batch->is_full;
     if (batch->obstacle != NULL || batch->acked_count < batch->ack_count)
@@ -185,7 +199,7 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     const struct readers *readers = readers_of(job);
     put_claim(readers, params);
     pg_param_int4(params, LEASE_SECONDS);
-    pg_param_int4(params, CLAIM_MESSAGES);
+    pg_param_int4(params, readers->place->budget);
     pg_param_int4(params, CLAIM_PARTITIONS);
     pg_param_int4(params, CLAIM_BYTES);
     pg_param_int8(params, readers->place->reached);
@@ -258,7 +272,8 @@ static void readers_list_places(struct readers *readers, const PGresult *r)
                     table_hash(pg_get_bytes(r, row, DUE_SOURCE), (struct slice){0}));
         if (!pg_get_bool(r, row, DUE_IS_DUE))
             continue;
-        struct place place = {.group_id = pg_get_int8(r, row, DUE_GROUP_ID)};
+        struct place place = {.group_id = pg_get_int8(r, row, DUE_GROUP_ID),
+                              .budget = CLAIM_MESSAGES};
         for (; old < readers->place_count && readers->places[old].group_id <= place.group_id; old++)
             if (readers->places[old].group_id == place.group_id)
                 place = readers->places[old];

@@ -78,15 +78,20 @@ async function copyByClients({ call }, { source, messages: count, sink }, queue,
 /** @param {Host} host @param {Backlog} backlog @param {string} queue @param {number} expected copies @returns {Promise<Copying>} */
 async function copyByReader(host, { source, sink }, queue, expected) {
   const deadlineMs = performance.now() + LIMIT_MS, before = await written(host);
-  let first;
-  await host.call('configure', { queue, options: { ...sink.options, from: source, where: sink.where, start: 'all' } });
-  for (;;) {
-    const last = { copies: await written(host) - before, atMs: performance.now() };
-    if (last.copies > 0) first ??= last;
-    if (last.copies >= expected) return { first, last, group: placeOf(queue) };
-    if (last.atMs > deadlineMs) throw new Error(`the reader got only ${last.copies} of ${expected} copies`);
-    await sleep(POLL_MS);
+  async function watch() {
+    let first;
+    for (;;) {
+      const last = { copies: await written(host) - before, atMs: performance.now() };
+      if (last.copies > 0) first ??= last;
+      if (last.copies >= expected) return { first, last, group: placeOf(queue) };
+      if (last.atMs > deadlineMs) throw new Error(`the reader got only ${last.copies} of ${expected} copies`);
+      await sleep(POLL_MS);
+    }
   }
+  // The copying may end before the configure of a job queue is answered.
+  const options = { ...sink.options, from: source, where: sink.where, start: 'all' };
+  const [copying] = await Promise.all([watch(), host.call('configure', { queue, options })]);
+  return copying;
 }
 
 const serverSeconds = (/** @type {Host} */ { instance }) => total(Object.values(parts(instance)).map(({ cpu }) => cpu));

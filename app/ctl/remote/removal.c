@@ -231,7 +231,9 @@ bool command_erase(struct client *client, const struct options *options)
                   "again.");
     const char *readers = removal_names(&client->arena, answer_each(client->answer, "readers"), "");
     if (readers != NULL)
-        terminal_note("Afterwards, erase the copies in this order: %s.", readers);
+        terminal_note("Afterwards, erase the copies in this order: %s. Do not erase the partition "
+                      "Default of a job queue, which holds other jobs too.",
+                      readers);
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!removal_confirm(client, options, queue) ||
         (!dry_run && !erase_call(client, options, false)))

@@ -6,11 +6,12 @@
 --             adds work, or removes partitions, deletes the count (queue_size_forget_v1), and its
 --             age covers a race with that.
 --             What only reading queues have yet to copy does not count, so they refuse no push.
+--             A source is counted each time, because the bound would read its readers' backlog.
 --             With p_locked, a count is stored for a second if it leaves room for further pushes.
 --             A count that has read many open rows of log_jobs is always stored, and for five
 --             minutes. Its bound may also refuse, for about ten times as long as the count takes.
--- Tables:     queue_sizes (insert, delete), queue_sources, those of source_size_v1, queue_pushed_v1
---             and queue_load_v1 (read)
+-- Tables:     queue_sizes (insert, delete), those of source_size_v1, queue_pushed_v1 and
+--             queue_load_v1 (read)
 -- Locks:      to store a count, the queue's lock of queue_limits_lock_v1 (tried); its row of
 --             queue_sizes SKIP LOCKED
 create or replace function queen.queue_size_v1(
@@ -22,12 +23,13 @@ as $$
 declare
     c_many constant int := 1000;
     c_spare constant int := 10;
+    c_of_source constant bigint := queen.source_size_v1(p_queue_id);
     v_size record;
     v_load record;
     v_now timestamptz;
 begin
-    if exists (select from queen.queue_sources link where link.source_id = p_queue_id) then
-        return queen.source_size_v1(p_queue_id);
+    if c_of_source is not null then
+        return c_of_source;
     end if;
     select s.pending, n.pushed - s.pushed as added, s.counted_at, s.shared_until
     into v_size

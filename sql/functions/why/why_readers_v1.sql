@@ -15,6 +15,9 @@ as $$
 #variable_conflict use_column
 declare
     c_late constant timestamptz := clock_timestamp() - interval '10 seconds';
+    c_seek_back constant text :=
+        'seek the group %3$s back in %2$s. That also copies the other matches again, unless they '
+        'are still in the dedup window of %1$s.';
     v_is_empty boolean := false;
     v_link record;
     v_group text;
@@ -104,7 +107,7 @@ begin
                        v_names[1], queen.why_messages_v1((v_link.link).left_out), v_names[2]),
                    format(
                        'Correct the partitionBy of %1$s or the producer, or exclude such messages '
-                       'with where. To read them again, seek the group %3$s back in %2$s.',
+                       'with where. To read them again, ' || c_seek_back,
                        variadic v_names),
                    (v_link.link).left_out, null
             where (v_link.link).left_out > 0
@@ -122,9 +125,7 @@ begin
                            then 'If you expect messages, compare the condition with those of the '
                                'source: a missing field never matches, and 5 differs from ''5''. '
                        else ''
-                   end || format(
-                       'To read earlier messages, seek the group %3$s back in %2$s.',
-                       variadic v_names),
+                   end || format('To read earlier messages, ' || c_seek_back, variadic v_names),
                    0, json_build_object('where', v_link.condition)
             where v_link.is_source and v_is_empty and v_link.lag = 0
         ) as found;

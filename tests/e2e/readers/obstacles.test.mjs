@@ -5,7 +5,7 @@ import { hold } from '../../lib/hold.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { lastObstacle } from '../../lib/internals/readers.mjs';
 import { damageSegments } from '../../lib/internals/segments.mjs';
-import { beforeWrites, watchCursorMoves, WRITES } from '../../lib/internals/write_hooks.mjs';
+import { beforeWrites, watchCursorMoves, watchLeases, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { caughtUp, copies, drain, idsByPartition, lagOf, newQueue, placeOf, pushEvents } from '../../lib/readers.mjs';
 
@@ -43,6 +43,22 @@ describe('a reading queue', () => {
         assert.deepEqual(await moves(), [500]);
         await (await c.queen.take(reader, ['first'])).complete();
         await c.queen.take(reader, ['second'], {}, { waitMs: 30000 });
+    });
+
+    it('that is full claims little more than it can take', async () => {
+        const source = await queue();
+        await push(source, ...Array.from({ length: 200 }, (_, i) => [`${i}`, {}, `p${i}`]));
+        const leases = await watchLeases(c.instance, source);
+        const reader = await queue({ from: source, start: 'all', maxSize: 2, enforce: ['maxSize'] });
+        let taken = 0;
+        await until(async () => (taken += (await drain(c.queen, reader)).length) >= 12, 'twelve copies');
+        assert.ok(await leases() <= 200 + 4 * (taken + 2), `${await leases()} leases for ${taken} copies`);
+    });
+
+    it('is known to be full as soon as a claim does not fit', async () => {
+        const source = await queue({ rateLimit: { messages: 3, perSeconds: 3600 } }); // allows no second claim
+        await push(source, ...numbered(3));
+        await meets(await queue({ from: source, start: 'all', maxSize: 1, enforce: ['maxSize'] }), /^full$/);
     });
 
     it('does not fill a source with a maxSize, which still counts for other groups', async () => {
@@ -97,6 +113,17 @@ describe('a reading queue', () => {
         assert.deepEqual(idsByPartition(await drain(c.queen, reader)), { bad: ['0'], good: ['x', 'y'] });
         await place(reader, source, 'partitions/bad/seek', { offset: 2 });
         assert.deepEqual(idsByPartition(await copies(c.queen, reader, source)), { bad: ['2'] });
+    });
+
+    it('keeps its pace beside a damaged partition that fills a claim', async () => {
+        const source = await queue();
+        await push(source, ...numbered(1000, 'bad'));
+        await damageSegments(c.instance, source, [0]);
+        // With a rest after each claim of the damaged partition, these would take 50 s.
+        for (let i = 0; i < 10; i++) await push(source, ...numbered(5000, 'good').map(([id, ...rest]) => [`${i}-${id}`, ...rest]));
+        const reader = await queue({ from: source, start: 'all', where: 'data.match exists' });
+        await until(async () => await lagOf(c.queen, source, reader) === 1000, 'the other partition is read');
+        await c.queen.configure(reader, { from: null });
     });
 
     it('waits during push maintenance', async () => {

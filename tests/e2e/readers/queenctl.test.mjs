@@ -78,6 +78,7 @@ describe('queenctl', { concurrency: 4 }, () => {
             const { err } = await ctl(['erase', source, '--partition', 'p', flag], { warns: true });
             assert.match(err, /warning: reading queues keep their copies/);
             assert.ok(err.includes(reader), err);
+            assert.match(err, /Do not erase the partition Default of a job queue/);
         }
     });
 });

@@ -248,6 +248,19 @@ describe('the reports on reading queues', () => {
         assert.deepEqual(states(await attention(source)), ['full', 'group_paused']);
     });
 
+    it('still list a full queue that has neither readers nor groups', async () => {
+        const plain = await queue({ maxSize: 2, enforce: ['maxSize'] });
+        await push(plain, ['1'], ['2']);
+        assert.deepEqual(states(await attention(plain)), ['full']);
+    });
+
+    it('warn that a seek back repeats copies', async () => {
+        const [source, reader] = await pair({}, { partitionBy: 'data.to' });
+        await push(source, ['1']);
+        await caughtUp(c.queen, source, reader);
+        for (const state of ['reader_left_out', 'reader_empty']) assert.match((await finding(reader, state)).remedy, /seek .* copies the other matches again/);
+    });
+
     it('tell both queues of messages that expired before the reader came', async () => {
         const [source, reader] = await pair({ maxWaitTimeSeconds: 3600 });
         await pause(source, reader);

@@ -13,7 +13,7 @@ export const ageReaders = (instance, source, interval) => instance.psql(`
 
 /* SQL that leases the source's first message, as a keeper does. */
 const claim = (source, group, seconds) => `perform from queen.reader_claim_v1(
-    queen.log_group_id_v1((select id from queen.queues where name = ${literal(source)}), ${literal(group)}), gen_random_uuid()::text, ${seconds}, 1, 1, 100000)`;
+    queen.log_group_id_v1((select id from queen.queues where name = ${literal(source)}), ${literal(group)}), gen_random_uuid()::text, ${seconds}, 1, 1, 100000, 0)`;
 
 /* Leaves the lease of a keeper that is frozen. */
 export const freezeKeeper = (instance, source, group) => instance.psql(`do $$ begin ${claim(source, group, 3600)}; end $$`);

@@ -50,6 +50,13 @@ export async function watchLinkReads(instance) {
     return async () => Number(await instance.psql('select last_value * is_called::int from public.segments_read'));
 }
 
+/* Resolves to a function that tells how many partitions of the queue have been leased since. */
+export async function watchLeases(instance, queue) {
+    await instance.psql('create sequence public.leases');
+    await beforeWrites(instance, [write('log_consumers', `new.worker_id is not null and new.partition_id in ${partitionsOf(queue)}`, 'update')], "perform nextval('public.leases')");
+    return async () => Number(await instance.psql('select last_value * is_called::int from public.leases'));
+}
+
 /* Resolves to a function that gives the offsets to which cursors have moved since, in ascending order. */
 export async function watchCursorMoves(instance) {
     await instance.psql('create table public.moves (committed bigint)');
