@@ -72,7 +72,7 @@ async function measureTimers(host) {
     line(`Lateness of ${EVERYDAY.rate} timers a second`, ['figure', 'beside a backlog, ms', 'alone, ms', 'ratio', 'copies/s'],
       [title, ...compared(rounds.map(({ beside, alone }) => [beside[figure], alone[figure]])), copyRate]);
   }
-  return [["timers' median lateness, beside a backlog / alone", median(rounds.map(({ beside, alone }) => beside.p50 / alone.p50)), '<= 1.5']];
+  return [["timers' lateness beside a backlog, p99, ms", median(rounds.map(({ beside }) => beside.p99)), '< 100']];
 }
 
 /** @type {ReaderLoad[]} */
