@@ -6674,7 +6674,7 @@ components:
           maxItems: 16
           items:
             anyOf:
-              - {type: array, minItems: 2, maxItems: 3, description: 'The field, the operator and the value'}
+              - {type: array, minItems: 2, maxItems: 3, items: {}, description: 'The field, the operator and the value'}
               - type: object
                 required: [field, op]
                 properties:
@@ -6948,11 +6948,12 @@ components:
     QueuesByName:
       type: object
       description: By name
+      propertyNames: {$ref: '#/components/schemas/NameOrEmpty'}
       additionalProperties:
         type: object
         properties:
           options: {$ref: '#/components/schemas/QueueOptions'}
-          schedules: {type: object, description: By key, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
+          schedules: {type: object, description: By key, propertyNames: {$ref: '#/components/schemas/Name'}, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
     SchedulePause:
       type: object
       required: [queue, key, paused, changed, next]
