@@ -6693,7 +6693,8 @@ components:
       required: [name, type, default, optional, keptByReplace, hasEffect, section, description]
       properties:
         name: {type: string}
-        type: {type: string, enum: [integer, boolean, string, choice, choices, rate, sources]}
+        type: {type: string, enum: [integer, boolean, string, choice, choices, rate]}
+        format: {type: string, description: 'With sources, the option also takes a list of sources.'}
         default: {description: What applies while nobody sets the option.}
         min: {type: integer, description: 'For a string, min and max count bytes.'}
         max: {type: integer}

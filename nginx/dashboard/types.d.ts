@@ -17,7 +17,7 @@ declare namespace Api {
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
-        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate' | 'sources'; default: unknown; section: string; description: string;
+        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; format?: 'sources'; default: unknown; section: string; description: string;
         min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string; jobsDefault?: Option['default'];
     }
     interface QueueRow extends Limits {

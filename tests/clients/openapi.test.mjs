@@ -40,8 +40,8 @@ const BEYOND_SCHEMA = [
     'uri_too_long', 'must have 1 to 64 bytes',
     // The offset of a seek
     'the end of the partition', 'offset needs a partition', 'offset cannot be combined',
-    // The options of the queue
-    'flow needs a job queue', 'expectedOffset needs a partition', 'the queue has the option spread',
+    // The name and the options of the queue
+    'schedule .*: queue is empty', 'flow needs a job queue', 'expectedOffset needs a partition', 'the queue has the option spread',
     // The grammar of conditions, the other queues that a reader names, and the options that need from
     'bad_where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
     // One query parameter depends on another

@@ -96,7 +96,7 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
         strcmp(unit, "seconds") == 0 ? DURATION_SECOND_MS : strcmp(unit, "milliseconds") == 0;
     int64_t count;
     struct json_value json;
-    if (strcmp(type, "sources") == 0) {
+    if (strcmp(answer_text(arena, entry, "format"), "sources") == 0) {
         setting_write_sources(out, text);
         return;
     }

@@ -135,7 +135,7 @@ function explanation(option, note) {
 export function optionFields(described, stored, { names, proposed = {} } = {}) {
     const options = described.filter(({ name }) => names?.includes(name) ?? true), dormant = dormantOptions(described, stored);
     const fields = options.map((option) => {
-        const { name, type } = option, off = dormant.includes(name);
+        const { name } = option, type = option.format ?? option.type, off = dormant.includes(name);
         const unchanged = off ? CONTROLS[type]({ ...option, default: 'Off' }, null) : CONTROLS[type](option, stored[name]);
         const control = name in proposed ? CONTROLS[type](option, proposed[name]) : unchanged;
         return { option, ...control, note: off && dormantNote(option, stored[name]), before: JSON.stringify(unchanged.read()) };

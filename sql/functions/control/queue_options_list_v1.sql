@@ -3,6 +3,8 @@
 -- Returns:    the answer of GET /api/v1/resources/queue-options, as text
 -- Algorithm:  default is what applies when nobody sets the option, so it includes the calling
 --             host's settings.
+--             Released forms and generated clients fail on a type that they do not know, so a
+--             later one is a format of string.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_options_list_v1()
@@ -14,7 +16,7 @@ as $$
             queen.json_extend_v1(
                 json_build_object(
                     'name', o.option,
-                    'type', o.type,
+                    'type', case o.type when 'sources' then 'string' else o.type end,
                     'default', coalesce(
                         case o.type
                             when 'integer' then to_jsonb(setting::int)
@@ -26,6 +28,7 @@ as $$
                         o.unset_value, o.default_value)),
                 json_strip_nulls(
                     json_build_object(
+                        'format', case o.type when 'sources' then o.type end,
                         'min', o.low,
                         'max', o.high,
                         'unit', o.unit,

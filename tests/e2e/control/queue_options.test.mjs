@@ -118,6 +118,12 @@ describe('GET /api/v1/resources/queue-options', () => {
         assert.deepEqual({ ...unstored, ...await stored(filled) }, defaults(options));
     });
 
+    it('has only the types that released forms know', async () => {
+        const options = await table();
+        assert.deepEqual([...new Set(options.map((o) => o.type))].sort(), ['boolean', 'choice', 'choices', 'integer', 'rate', 'string']);
+        assert.deepEqual(options.filter((o) => o.format).map((o) => [o.name, o.format]), [['from', 'sources']]);
+    });
+
     it("has the host's settings as defaults", async () => {
         const listed = await optionsOfHost(c.instance, { enforce: 'maxSize, priority', retryScope: 'message', maxDeliveries: 7 });
         const defaults = Object.fromEntries(listed.map((o) => [o.name, o.default]));
