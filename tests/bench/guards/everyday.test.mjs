@@ -85,7 +85,7 @@ describe('the cost of a message, with one worker', () => {
             }
         };
         for (let i = 0; i < 20; i++) poll().catch(() => {});
-        assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, searches: 1 });
+        assert.deepEqual((await messageCost(c, queue, () => served)).statements, { pushes: 1, claims: 1 });
     });
 
     it('has no claim for the idle polls of other partitions under autoAck', async (t) => {
