@@ -266,7 +266,7 @@ const WRONG_REFUSALS = [
     ...[
         ['seeks to a time in any accepted form, and shows it as understood',
             '{"success":true,"consumerGroup":"g","queueName":"…","seekToEnd":false,"targetTimestamp":"2026-05-01T00:00:00.000000Z","partitionsUpdated":1}'],
-        ['reads from and to of listings and reports as times', '{"messages":[],"mode":{"hasQueueMode":false,"busGroupsCount":1,"type":"bus"},"total":0}'],
+        ['reads from and to of listings and reports as times', '{"messages":[],"mode":{"hasQueueMode":false,"busGroupsCount":…,"type":"bus"},"total":0}'],
     ].map(([test, body]) => ({
         releases: SECOND, file: 'input', test, error: served(body),
         corrects: 'Dates that the first release read with the month first were refused.',
