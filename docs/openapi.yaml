@@ -337,7 +337,7 @@ tags:
       ## Turns
 
       Due retries and replays get every second pop, and at least a fifth of the deliveries. Beside named partitions, plain jobs get about every second pop.
-      Autopilot takes up to 1,000 quick jobs at once, but only one under `retryLimit: 0`, where a failed batch would make dead letters of them all.
+      For a named group, autopilot takes up to 1,000 quick jobs at once, but only one under `retryLimit: 0`, where a failed batch would make dead letters of them all.
 
       ## Ids
 
@@ -683,6 +683,7 @@ paths:
         - A pop with `autoAck` does not show when its work ends, so it counts as quick.
         - The pace is that of the last batch, in the group or in the partition. So a new partition may start with 100 messages again.
         - Pops of a named partition, or by namespace or task, get one partition and up to 200 messages. If they leave out `batch`, they also start with 100, and the last three rules apply.
+          So do pops without a group, unless the host has `QUEEN_AUTOPILOT_DEFAULT_GROUP=true`.
         - A group with `maxConcurrency` or `rateLimit` usually gets one partition for each pop. Autopilot does not apply to a conflating group.
       tags: [Messaging]
       x-access: read-write

@@ -14,6 +14,7 @@ import { isSelected } from './selection.mjs';
 
 /** @typedef {import('../lib/instance.mjs').Instance} Instance */
 
+const SETTINGS = { workers: 1, env: { QUEEN_AUTOPILOT_DEFAULT_GROUP: 'true' } };
 const BUSY = 0.8;
 const DRAINED_PARTITIONS = 600;
 const BUSY_LOAD = `${EVERYDAY.rate} random arrivals a second keep ${EVERYDAY.consumers} handlers ${100 * BUSY}% busy`;
@@ -72,7 +73,7 @@ async function compareDrains(host) {
   report(DRAIN_LOAD, ['without a group', 'with a group'], { ms: 'time, ms', pops: 'pops' }, pairs);
 }
 
-export const autopilot = () => onPlainInstance({ workers: 1 }, async (host) => {
-  if (isSelected(BUSY_LOAD)) await onPlainInstance({ workers: 1 }, (second) => compareBusyHandlers([host, second]));
+export const autopilot = () => onPlainInstance(SETTINGS, async (host) => {
+  if (isSelected(BUSY_LOAD)) await onPlainInstance(SETTINGS, (second) => compareBusyHandlers([host, second]));
   if (isSelected(DRAIN_LOAD)) await compareDrains(host);
 });

@@ -1,4 +1,4 @@
-// Autopilot chooses the partitions of consumers without a group, as it does for a named one.
+// With QUEEN_AUTOPILOT_DEFAULT_GROUP, autopilot chooses the partitions of consumers without a group, as it does for a named one.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
@@ -8,7 +8,7 @@ import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 const POLL = { autopilot: true, wait: true, timeout: 30000 };
 
 describe('autopilot without a group', { concurrency: 4 }, () => {
-    const c = useQueen();
+    const c = useQueen({ env: { QUEEN_AUTOPILOT_DEFAULT_GROUP: 'true' } });
     const KINDS = {
         partitions: { make: async () => unique(), item: () => ({ partition: unique() }) },
         jobs: { make: () => jobQueue(c.queen, []), item: () => ({}) },

@@ -37,7 +37,7 @@ describe("autopilot's pace", { concurrency: 4 }, () => {
     const POPS = {
         'a pop': [byName(AUTO), 1000],
         'a poll': [byName({ ...AUTO, ...WAIT }), 1000],
-        'a poll without a group': [byName({ autopilot: true, ...WAIT }), 1000],
+        'a poll without a group': [byName({ autopilot: true, ...WAIT }), 200],
         'a poll of a list': [(queue) => popList(c.queen, [`${queue}-empty`, queue], { ...AUTO, ...WAIT }), 1000],
         'a pop of a partition': [(queue) => c.queen.popPartition(queue, 'p0', AUTO), 200],
         'a poll of a namespace': [(namespace) => c.queen.popDiscover({ ...AUTO, ...WAIT, namespace }), 200],

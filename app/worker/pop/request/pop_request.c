@@ -19,8 +19,17 @@ static struct slice request_keep(char **at, struct slice s)
     return kept;
 }
 
+/* Whether autopilot may deliver several partitions or jobs in one batch. */
+static bool entry_may_widen(const struct pop_queue_params *q, const struct pop_params *p,
+                            const struct settings *settings)
+{
+    if (!p->autopilot || p->kind == POP_OF_PARTITION || p->kind == POP_OF_LABELS)
+        return false;
+    return settings->autopilot_default_group || !slice_is(q->group, QUEUE_MODE_GROUP);
+}
+
 static void entry_set_sizes(struct pop_entry *e, const struct pop_queue_params *q,
-                            const struct pop_params *p)
+                            const struct pop_params *p, const struct settings *settings)
 {
     bool no_batch = q->batch == POP_LEFT_OUT, no_partitions = q->partitions == POP_LEFT_OUT;
     e->lease_seconds = (int32_t)q->lease_seconds;
@@ -32,7 +41,7 @@ static void entry_set_sizes(struct pop_entry *e, const struct pop_queue_params *
     e->lacks_partitions = q->batch > 1 && no_partitions;
     int32_t width = no_partitions ? e->batch : e->partitions;
     e->width = width < POP_MAX_WIDTH ? width : POP_MAX_WIDTH;
-    if (!p->autopilot || p->kind == POP_OF_PARTITION || p->kind == POP_OF_LABELS)
+    if (!entry_may_widen(q, p, settings))
         return;
     if (no_batch)
         e->batch = 0;
@@ -60,7 +69,7 @@ size_t pop_request_bytes(const struct request *client, const struct pop_params *
 }
 
 static void request_copy_entries(struct pop_request *request, const struct pop_params *p,
-                                 char **text)
+                                 const struct settings *settings, char **text)
 {
     const struct slice none = {0};
     request->count = p->count;
@@ -70,7 +79,7 @@ static void request_copy_entries(struct pop_request *request, const struct pop_p
         e->group = entry_repeats_group(p, i) ? e[-1].group : request_keep(text, p->queues[i].group);
         e->key.queue = p->kind == POP_OF_LABELS ? 0 : table_hash(e->queue, none);
         e->key.group = table_hash(e->group, none);
-        entry_set_sizes(e, &p->queues[i], p);
+        entry_set_sizes(e, &p->queues[i], p, settings);
         request->queues_hash += e->key.queue;
     }
     if (p->kind == POP_OF_LABELS)
@@ -104,7 +113,7 @@ void pop_request_copy(struct pop_request *request, const struct worker *w,
     request->tenant = admission_tenant(client);
     request->stop_key = p->stop_key;
     request->started_ms = loop_now_ms(w->loop);
-    request_copy_entries(request, p, &text);
+    request_copy_entries(request, p, &w->settings, &text);
     request->partition = request_keep(&text, p->partition);
     request->from = request_keep(&text, p->from);
     request->namespace = request_keep(&text, p->namespace);
