@@ -1,7 +1,8 @@
-// The released tests that the current server fails on purpose.
+// The released tests that the current server fails on purpose. Each entry admits one difference, which its error must name.
+// A model gets a patch instead (patches.mjs).
 //
 //   releases  whose copy of the test fails
-//   file      its path below tests/e2e, without .test.mjs
+//   file      its path without .test.mjs, and without a leading tests/e2e
 //   test      its own name, without the names of its suites
 //   error     the whole message, as the runner prints it: + marks today's result and - the expected one.
 //             … stands for one id, time or count that varies, and […] for any text
@@ -21,7 +22,6 @@ const BOTH = [...FIRST, ...SECOND];
 const inAll = (folder, file, exception, earlier = BOTH) =>
     [{ releases: earlier, file, ...exception }, { releases: THIRD, file: `${folder}/${file}`, ...exception }];
 
-const MODEL_SETTINGS = ['registry and fusion on', 'fusion off', 'fusion off, and leases not durable at once', 'registry, fusion, ready board and dedup index off'];
 const UNRESOLVABLE = 'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers';
 const COMMITTED = 'QTXN transaction rolled back: operation 1: already committed: the cursor moved past this message before this ack';
 const unmatched = (pattern, text) => `The input did not match the regular expression ${pattern}. Input: '${text}'`;
@@ -36,15 +36,6 @@ const WRONG_RESULTS = [
     {
         releases: SEVENTH, file: 'ctl/passwords', test: 'is hidden in the error of a command that prints its environment',
         error: "[…]+ 'exit code 1: http://127.0.0.1:…' - 'exit code 1: http://user:[…]", corrects: "A job's command inherited the password in QUEENCTL_URL.",
-    },
-    {
-        releases: SEVENTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
-        error: 'seed 12, […] position __QUEUE_MODE__/jobs 7 under […] -> ["@8 m15 b15 #1 "] the model expects ["@7 m13 b13 #1 "]',
-        corrects: 'A position directly after the running job of another lease rewound the group.',
-    },
-    {
-        releases: SIXTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on', sometimes: true,
-        error: 'seed […] dead letters -> […] the model expects […]', corrects: 'A job that had succeeded after a seek back, or by a late ack, kept its dead letter.',
     },
     ...[
         {
@@ -77,36 +68,9 @@ const WRONG_RESULTS = [
         error: '{ + ever: 300, + hour: 300, - ever: 31536000, - hour: 3600, past: 1, soon: 1 }',
         corrects: "A handler could postpone a job beyond the queue's retryDelayMax.",
     },
-    ...["[ '1', '2', + '3' ]", '{ […]- […] }'].map((error) => ({
-        releases: FOURTH, file: 'ctl/work', test: 'fails a job on any other answer, with the status and the start of the body', error,
-        corrects: 'A 503 or a broken connection used a retry even if no job succeeded, so an outage of the handler made dead letters of all jobs.',
-    })),
-    {
-        releases: FOURTH, file: 'system/queue_model', test: 'registry and fusion on', sometimes: true,
-        error: 'the paths that were taken + actual - expected [ true, + false, - true, true ]',
-        corrects: "Pops rode on acks while another host's polls waited, and starved them.",
-    },
     {
         releases: FOURTH, file: 'system/frozen_host', test: 'the sessions of every lane can be ended', error: "[…]queen-[…] - ''",
         corrects: "Every slow session with a lane's name was ended. The test looks for those names in the text of that function.",
-    },
-    ...MODEL_SETTINGS.map((test) => ({
-        releases: [...THIRD, ...FOURTH, ...FIFTH], file: 'system/queue_model', test, sometimes: true,
-        error: 'seed […] #2"[…] the model expects ["…@… […] #1"[…]',
-        corrects: 'A message behind the first of an expired batch came back with deliveryAttempt 1.',
-    })),
-    {
-        releases: THIRD, file: 'system/queue_model', test: 'met every kind of step and outcome', error: '+ [ + […] + ] - []',
-        corrects: 'The walks end at the first corrected deliveryAttempt.',
-    },
-    {
-        releases: FOURTH, file: 'system/queue_model', test: 'agrees with the server', error: "+ 'queued' - 'duplicate'", line: 85, sometimes: true,
-        corrects: 'A delayed push with the id of a leased message was a duplicate, so a consumer that postponed it lost it.',
-    },
-    {
-        releases: FIFTH, file: 'system/queue_model', test: 'agrees with the server: registry and fusion on',
-        error: 'seed […]/jobs=L… -> ["@2 m4 b4 #1 "] the model expects ["@0 m4 b4 #1 "]',
-        corrects: "Jobs began at offset 0 in a queue whose Default had messages, so one offset named two payloads.",
     },
     {
         releases: FOURTH, file: 'push/delay', test: 'refuses a bad value, and stores nothing of the request',
@@ -150,8 +114,8 @@ const WRONG_RESULTS = [
         ].map(([test, error]) => ({ releases: THIRD, file: 'transaction/link', test, error })),
     ].map((exception) => ({ ...exception, corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
     ...[[THIRD, '0.3.0'], [FOURTH, '0.4.0'], [FIFTH, '0.5.0'], [['b02cbabf'], '0.6.0'], [['0d308695'], '0.7.0'], [['6036d3ea'], '0.8.0'], [['0395f1c3'], '0.9.0'], [['9f7c862c'], '1.0.0'], [['ab1ad7e3'], '1.1.0']].map(([releases, version]) => ({
-        releases, file: 'status/version', test: 'is reported by /health and by each program', error: `+ '…' - '${version}'[…]`,
-        corrects: 'The test expects the version of its own release.',
+        releases, file: 'status/version', test: 'is the newest in the changelog', error: `+ '${version}' - '…'[…]`,
+        corrects: "The test reads its release's changelog.",
     })),
     {
         releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting',
@@ -193,18 +157,12 @@ const WRONG_RESULTS = [
         error: `{"transactionId":"…","success":false,"reason":"ack_rejected","error":"${COMMITTED}","results":[]} false !== true`,
         corrects: 'A step committed again after its message was settled, which doubled its output.',
     },
-    ...['registry and fusion on', 'fusion off', 'registry, fusion, ready board and dedup index off'].map((test) => ({
-        releases: SECOND, file: 'queue_model', test,
-        error: 'seed 4, last steps: […] transaction [{"partition":"p1","id":"m34"}] g p1 [m1:completed,m8:dlq] -> "ack_rejected" '
-            + `the model expects "committed" + actual - expected + 'ack_rejected' - 'committed'`,
-        corrects: 'The model let a step commit under a lease after its message was settled.',
-    })),
     {
         releases: FIRST, file: 'transaction', test: 'an exhausted budget dead-letters, or drops when dead-lettering is off', error: "[ + 'no\ufffdmore' - 'no' ]",
         corrects: 'A failure reason was cut at its first NUL.',
     },
     {
-        releases: FIRST, file: 'push', test: 'keeps an empty transactionId as it is', error: "+ '…' - ''",
+        releases: FIRST, file: 'push', test: 'keeps an empty transactionId as it is', error: "+ '…' - ''", line: 260,
         corrects: 'All but the first message with an empty transactionId were dropped as duplicates.',
     },
     {
@@ -290,7 +248,7 @@ const ADDITIONS = [
     })),
     {
         releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
-        error: "[…]+ [ + '--[…]' + ] - []", corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
+        error: "[…]+ [ + '--[…]' + ] - []", line: 35, corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
     },
     ...[
         ['has no empty claim in a job queue with rateLimit', '{ acks: 1, pushes: 1, - searches: 1 }',
@@ -465,10 +423,6 @@ const HIDDEN_PARTITIONS = [
         file: 'jobs/retry_later', test: 'returns to a poll that names its partition, also under a limit', error: '200 !== 204', line: 211,
         corrects: "A retry had the partitionId of a hidden partition. The test pops that one with another group, and now gets the message's own.",
     },
-    {
-        file: 'system/queue_model', test: 'agrees with the server', error: 'did not happen within 30000 ms: one of these is delivered: […]', line: 85, sometimes: true,
-        corrects: "A retry was leased only by the cursor of a hidden partition. The test ends such a lease in the cursors' table.",
-    },
 ].map((exception) => ({ releases: FOURTH, ...exception }));
 
 const WITH_DELAYS = [...FOURTH, ...FIFTH, ...SIXTH, '0d308695'];
@@ -515,10 +469,6 @@ const DELAYED_IN_FLOWS = [
     { file: 'jobs/flow_reports', test: 'shows held jobs apart from scheduled ones and timers', error: '[…]+ 2, + 2 - 3, - 1[…]' },
     { file: 'jobs/flow_reports', test: 'takes any text as a key, and refuses bad input', error: '[…]+ 0, - 1,[…]' },
     { file: 'jobs/move', test: 'keeps the flow, and changes the order in it', error: "[…]+ 'scheduled' - 'held'[…]" },
-    {
-        file: 'system/job_model', test: 'agrees with the server on flows: registry and fusion on', error: 'seed […] the model expects […]', sometimes: true,
-        corrects: 'A job of a flow was held before its own time, a dead one was forgotten, and a held one was a duplicate beyond its window.',
-    },
 ].map((exception) => ({ releases: ['6036d3ea'], corrects: 'A job of a flow was held before its own time.', ...exception }));
 
 const SCRIPTED_DEFINITIONS = [{
@@ -547,18 +497,6 @@ const WAITING_PIGGYBACKS = [
     corrects: "The test waits until an ack's statement has leased to another request's pop. Such a pop claims for itself, and gets the same answer.",
 }));
 
-// A walk shows such a nack only by a later answer, so the error may be about any step.
-const SINCE_FLOWS = ['6036d3ea', '0395f1c3', '9f7c862c'];
-const UNHELD_NACKS = MODEL_SETTINGS.flatMap((settings) => [
-    { releases: SECOND, file: 'queue_model', test: settings },
-    { releases: [...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, ...SINCE_FLOWS], file: 'system/queue_model', test: settings },
-    { releases: [...FIFTH, ...SIXTH, ...SEVENTH], file: 'system/queue_model', test: `agrees with the server: ${settings}` },
-    ...['', ' on flows'].map((kind) => ({ releases: SINCE_FLOWS, file: 'system/job_model', test: `agrees with the server${kind}: ${settings}` })),
-]).map((exception) => ({
-    ...exception, error: 'seed […] the model expects […]', sometimes: true,
-    corrects: 'A nack without a lease id changed nothing if nobody held its message, and why called a duplicate step a crash loop.',
-}));
-
 // These tests play a host of an earlier release by running its SQL themselves. Only the previous release can keep running.
 const OLDER_HOSTS = [
     ...inAll('clients', 'newer_combinations', {
@@ -582,7 +520,7 @@ const ENDLESS_CUTS = [
     corrects: 'The test expects a cycle to succeed even if its cuts end every try until the deadline.',
 }));
 
-const SINCE_EXAMPLES = [...SIXTH, ...SEVENTH, ...SINCE_FLOWS];
+const SINCE_EXAMPLES = [...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'];
 const SINCE_FOLDERS = [...THIRD, ...FOURTH, ...FIFTH, ...SINCE_EXAMPLES];
 const READING_QUEUES = [
     ...[[SECOND, 'newer_clients'], [SINCE_FOLDERS, 'clients/newer_clients']].map(([releases, file]) => ({
@@ -604,6 +542,6 @@ const READING_QUEUES = [
 
 export const EXCEPTIONS = [
     ...WRONG_RESULTS, ...RUNNER, ...WRONG_REFUSALS, ...ADDITIONS, ...LISTED_OFFSETS, ...PUSHED_OFFSETS, ...GROUP_ROUTE, ...HIDDEN_PARTITIONS, ...HORIZON,
-    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...UNHELD_NACKS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
+    ...REPEATED_JOBS, ...DELAYED_IN_FLOWS, ...REFUSED_JOBS, ...SCRIPTED_DEFINITIONS, ...OLDER_HOSTS, ...ENDLESS_CUTS,
     ...FIRST_BATCHES, ...WAITING_PIGGYBACKS, ...READING_QUEUES,
 ];

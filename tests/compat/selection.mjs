@@ -1,11 +1,16 @@
-// Which released tests run. One that is the same today, with all that it depends on, has run in make test-all.
+// Which released tests run. One that is the same today, with all that it depends on, runs among the current tests instead.
 import fs from 'node:fs';
 import path from 'node:path';
 import { filesAt, unchangedSince } from '../lib/history.mjs';
+import { RELEASES, USES_HISTORY } from '../lib/release.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
+import { isModel } from './verdict.mjs';
 
-/** The released tests start the server from these folders, and learn from them how it stores its data. */
-export const CURRENT_FOLDERS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals'];
+/** From these the released tests start the server, learn how it stores its data, and build the job packages. */
+export const CURRENT_PATHS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals', 'app/clients', 'app/base/version.h'];
+const PACKAGE_TEST = /^tests\/(libraries\/|clients\/(library_|node_|python_package|once_ledger))/;
+/** Earlier tests of the packages import internals that have since changed. */
+const WITH_PACKAGE_TESTS = RELEASES.slice(RELEASES.indexOf('ab1ad7e3'));
 /** A background timer can add to the counts of these released files. */
 const GUARDS_A_LOAD = /\/(pop|push|ctl|sqs)\/(everyday|\w+_cost)\./;
 
@@ -13,7 +18,18 @@ const GUARDS_A_LOAD = /\/(pop|push|ctl|sqs)\/(everyday|\w+_cost)\./;
 const NAME = /(?:['"`]|\}\/)([\w.][\w./-]*)/g;
 
 /**
- * A test depends on the files that it names in a string, on the folders of the manual that it names, and on what its modules name.
+ * @param {string} checkout
+ * @param {string} release
+ * @returns {string[]} its test files that can run against the current broker and packages
+ */
+export function releasedTests(checkout, release) {
+    /** @type {(file: string) => boolean} */
+    const canRun = (file) => (PACKAGE_TEST.test(file) ? WITH_PACKAGE_TESTS.includes(release) : file.startsWith('tests/e2e/') && !USES_HISTORY.test(file));
+    return filesAt(checkout, release).filter((file) => file.endsWith('.test.mjs') && canRun(file));
+}
+
+/**
+ * A test depends on the files that it names in a string, on the folders of the manual and of the tests that it names, and on what its modules name.
  * @param {string} tree the release's source
  * @param {string} test relative to that, like the other paths
  * @param {Set<string>} files those of the release that a run takes from there
@@ -24,8 +40,8 @@ function inputsOf(tree, test, files) {
     for (const file of found) {
         if (!file.endsWith('.mjs')) continue;
         for (const [, name] of fs.readFileSync(path.join(tree, file), 'utf8').matchAll(NAME)) {
-            const pages = /^docs\b/.test(name) ? [...files].filter((page) => page.startsWith(name)) : [];
-            for (const input of [name, path.join(path.dirname(file), name), ...pages]) if (files.has(input)) found.add(input);
+            const below = /^(docs\b|tests\/)/.test(name) ? [...files].filter((other) => other.startsWith(name)) : [];
+            for (const input of [name, path.join(path.dirname(file), name), ...below]) if (files.has(input)) found.add(input);
         }
     }
     return [...found];
@@ -36,16 +52,16 @@ function inputsOf(tree, test, files) {
  * @param {{checkout: string, release: string, tree: string}} source `tree` is the extracted release
  * @param {object} options
  * @param {boolean} [options.all] adds the tests that are the same today
- * @param {boolean} [options.short] leaves out the crash tests and the guards on loads
+ * @param {boolean} [options.short] leaves out the guards on loads, and the crash tests except for the models
  * @param {string} [options.next] the next release of this run, which takes over the tests that are the same there
  * @returns {string[]}
  */
 export function selectTests(tests, { checkout, release, tree }, { all, short, next }) {
-    const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_FOLDERS.some((folder) => file.startsWith(`${folder}/`))));
+    const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_PATHS.some((name) => `${file}/`.startsWith(`${name}/`))));
     const sameToday = all ? new Set() : unchangedSince(checkout, release);
     const sameInNext = next ? unchangedSince(checkout, release, next) : new Set();
     return tests.filter((test) => {
-        if (short && (isCrashTest(test) || GUARDS_A_LOAD.test(test))) return false;
+        if (short && ((isCrashTest(test) && !isModel(test)) || GUARDS_A_LOAD.test(test))) return false;
         const inputs = inputsOf(tree, test, files);
         return ![sameToday, sameInNext].some((same) => inputs.every((file) => same.has(file)));
     });

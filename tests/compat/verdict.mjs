@@ -4,7 +4,23 @@
 /** @typedef {Failure & {line?: number, sometimes?: boolean}} Exception */
 
 /** @type {(file: string) => string} */
-export const shortName = (file) => file.replace(/^.*tests\/e2e\//, '').replace(/\.test\.mjs$/, '');
+export const shortName = (file) => file.replace(/^.*\/(?=tests\/)/, '').replace(/^tests\/e2e\//, '').replace(/\.test\.mjs$/, '');
+
+/** @type {(file: string) => boolean} */
+export const isModel = (file) => shortName(file).endsWith('_model');
+
+/** The wildcards, and the words that are common to failures of every kind. */
+const SAYS_NOTHING = /did not happen within \d+ ms|AssertionError|ERR_ASSERTION|\b(actual|expected)\b|[^\p{L}\p{N}]/gu;
+
+/**
+ * @param {Exception} exception
+ * @returns {string | undefined} why it would admit more than one named difference
+ */
+export function whyTooWide({ file, error, line }) {
+    if (isModel(file)) return 'a walk ends at its first difference, which may show at any later step; correct the model with a patch';
+    if (line === undefined && error.replace(SAYS_NOTHING, '') === '') return 'its error fits any failure; give the values, or the line of the assertion';
+    return undefined;
+}
 
 /**
  * An error's message in one line, without the stack and the fixed sentences of node:assert.

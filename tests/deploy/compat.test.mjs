@@ -1,7 +1,8 @@
 // An exception of make test-compat covers one wrong result and nothing else.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { judge } from '../compat/verdict.mjs';
+import { EXCEPTIONS } from '../compat/exceptions.mjs';
+import { judge, whyTooWide } from '../compat/verdict.mjs';
 
 const LISTED = { file: 'pop/pop', test: 'pops', error: "{ + a: 2, - a: 1, b: 0, queue: 'q-…' }" };
 const FILE = '/tree/tests/e2e/pop/pop.test.mjs';
@@ -35,6 +36,24 @@ describe('an exception for a released test', () => {
         assert.deepEqual(problems(report(2), rerun), []);
         assert.match(problems(report(3), rerun)[0], /^"pops" failed/);
     });
+});
+
+describe('an exception is too wide', () => {
+    it('for a model, whatever its error', () => {
+        for (const file of ['queue_model', 'system/job_model']) {
+            assert.match(whyTooWide({ file, error: 'seed […] the model expects […]', line: 85 }), /with a patch/);
+        }
+    });
+
+    it('if its error names nothing, unless it gives the assertion', () => {
+        for (const error of ['[…]', '{ […]- […] }', '… !== …', 'did not happen within 30000 ms: […]', '[…] + actual - expected […]']) {
+            assert.match(whyTooWide({ ...LISTED, error }), /fits any failure/, error);
+            assert.equal(whyTooWide({ ...LISTED, error, line: 1 }), undefined);
+        }
+        assert.equal(whyTooWide(LISTED), undefined);
+    });
+
+    it('in none of the listed cases', () => assert.deepEqual(EXCEPTIONS.filter(whyTooWide), []));
 });
 
 describe('a released test file runs again', () => {

@@ -28,8 +28,6 @@ const OLD_RELEASES = { name: 'build the old releases', suite: 'build', backgroun
 const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], env: { TMPDIR: os.tmpdir() }, showsOutput: true };
 /** @type {Job} */
 const PACKAGE = { name: 'tests/package/run.sh', suite: 'test-package', background: true, command: ['tests/package/run.sh'] };
-/** For the jobs that install packages. The pool takes the variable from all others. */
-const CERTIFICATES = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
 
 /** @type {(folder: string, ending: string) => string[]} */
 const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();
@@ -89,7 +87,7 @@ export function fileJobs(file) {
 /** @type {() => Job[]} */
 function clientJobs() {
     const files = testsIn('tests/clients').filter((file) => !process.env.QUEEN_TEST_SHORT || !SLOWEST_CLIENTS.includes(file));
-    return nodeJobs(files, 'test-clients').map((job) => ({ ...job, installs: true, env: CERTIFICATES }));
+    return nodeJobs(files, 'test-clients');
 }
 
 /** @type {(job: Job) => boolean} */

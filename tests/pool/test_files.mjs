@@ -1,6 +1,9 @@
 // Files of Node.js tests as jobs.
 import fs from 'node:fs';
 
+/** For the jobs that install packages. The pool takes the variable from all others. */
+const CERTIFICATES = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
+
 /**
  * A file that is not seen to ask for a shared instance starts one of its own.
  * @param {string} source
@@ -20,11 +23,13 @@ function instanceKind(source) {
  */
 export function testFileJob(file, options, suite) {
     const source = fs.readFileSync(file, 'utf8');
+    const name = file.replace(/^.*\/tests\//, 'tests/');
     return {
-        name: file.replace(/^.*\/tests\//, 'tests/'),
+        name,
         suite,
         command: [process.execPath, ...options, file],
         instance: instanceKind(source),
         startsPostgres: source.includes('startPostgres('),
+        ...(name.startsWith('tests/clients/') && { installs: true, env: CERTIFICATES }),
     };
 }
