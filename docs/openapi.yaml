@@ -842,7 +842,8 @@ paths:
         - Repeating the call that released a cursor's last lease gives the same answer.
         - A completed item that follows a nack in its partition succeeds with `"redelivers":true`, because its message comes again. Stop at the first failure.
         - If the flusher dies, the worker commits the ack itself. 503 `outcome_unknown` means that PostgreSQL did not answer, or that another consumer has held the lease since.
-        - A batch that is unfinished at `QUEEN_REQUEST_TIMEOUT_MS` gets 200. The `error` of each unfinished item starts with `timeout` or `outcome_unknown`: send those items again. Its `next` is then null.
+        - A batch that is unfinished at `QUEEN_REQUEST_TIMEOUT_MS` gets 503 `outcome_unknown` if none of its items is finished.
+          Otherwise it gets 200, and the `error` of each unfinished item starts with `timeout` or `outcome_unknown`: send those items again. Its `next` is then null.
         - If an ack is refused because its lease belongs to another `consumerGroup`, a warning names that group.
         - A delivered message can be acknowledged at any age. If retention deletes it while it is leased, a copy is kept for its ack until at most 15 minutes after the lease.
         - An empty `consumerGroup` gets 400.

@@ -26,12 +26,36 @@ static enum pop_next_acks ack_route_kind(const struct ack_call *call)
     return jobs ? NEXT_AFTER_JOBS : NEXT_AFTER_MESSAGES;
 }
 
+static bool ack_item_met_deadline(const struct ack_item *item)
+{
+    return item->error == ACK_TIMED_OUT || item->error == ACK_UNKNOWN_AT_DEADLINE;
+}
+
 static bool ack_route_is_unfinished(const struct ack_call *call)
 {
     for (const struct ack_item *item = call->items; item < call->items + call->count; item++)
-        if (item->error == ACK_TIMED_OUT || item->error == ACK_UNKNOWN_AT_DEADLINE)
+        if (ack_item_met_deadline(item))
             return true;
     return false;
+}
+
+static bool ack_route_has_finished_item(const struct ack_call *call)
+{
+    for (const struct ack_item *item = call->items; item < call->items + call->count; item++)
+        if (!ack_item_met_deadline(item) && item->error != ACK_DATABASE_AWAY)
+            return true;
+    return false;
+}
+
+/* Many clients repeat an ack only after a 503, so a batch gets one unless it would hide results. */
+static bool ack_route_asks_for_repeat(const struct ack_route *route)
+{
+    const struct ack_call *call = &route->call;
+    if (call->outcome == ACK_CALL_UNKNOWN)
+        return true;
+    if (!route->batch)
+        return call->items[0].error == ACK_UNKNOWN_AT_DEADLINE;
+    return ack_route_is_unfinished(call) && !ack_route_has_finished_item(call);
 }
 
 static void ack_route_answer(const struct ack_route *route)
@@ -39,8 +63,7 @@ static void ack_route_answer(const struct ack_route *route)
     const struct ack_call *call = &route->call;
     struct buf body = {0};
     int status = 200;
-    if (call->outcome == ACK_CALL_UNKNOWN ||
-        (!route->batch && call->items[0].error == ACK_UNKNOWN_AT_DEADLINE)) {
+    if (ack_route_asks_for_repeat(route)) {
         status = 503;
         BUF_PUT_LITERAL(&body, "{\"error\":\"outcome_unknown: the ack may or may not have applied; "
                                "send it again\",\"code\":\"outcome_unknown\"}");

@@ -9,6 +9,7 @@ import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen({ workers: 1, env: { QUEEN_REQUEST_TIMEOUT_MS: '1000' } });
 const NOT_FINISHED = /^(timeout: the ack was not applied before the deadline|outcome_unknown: the ack may or may not have applied); send it again$/;
+const OUTCOME_UNKNOWN = { error: 'outcome_unknown: the ack may or may not have applied; send it again', code: 'outcome_unknown' };
 
 /* On a slow machine, any call may meet the short deadline. Each of these can be repeated. */
 async function untilAnswered(what, call, isRight) {
@@ -48,6 +49,27 @@ describe('a batch ack that is still at work at its deadline', () => {
             await untilAnswered('the repeat succeeds', () => c.queen.ackBatch(acks), ({ json }) => json[0]?.success);
         });
     }
+
+    it('gets 503 if no item is finished, because older clients repeat only that', async () => {
+        const locked = await delivered(), stuck = await delivered(), dying = await delivered({ profile: 'jobs' });
+        const acks = [ackOf(locked.message, 'completed'), ackOf(stuck.message, 'failed'), ackOf(dying.message, 'dlq')];
+        const next = { queue: unique() };
+        await untilAnswered('the push', () => c.queen.pushItems([{ ...next, transactionId: 'a', payload: 1 }]), ({ status }) => status === 201);
+        const restore = await slow([WRITES.cursor(stuck.queue), WRITES.letter(dying.queue)]);
+        const unlock = await hold(c.instance, lockCursorsSql(locked.queue));
+        try {
+            for (const body of [{ acknowledgments: acks.slice(0, 1), answer: 'counts' }, { acknowledgments: acks }, { acknowledgments: acks, next }]) {
+                const { status, headers, json } = await untilAnswered('an answer without an outage', () => c.queen.post('/api/v1/ack/batch', body),
+                    ({ text }) => !text.includes('database unavailable'));
+                assert.deepEqual([status, headers['retry-after'], json], [503, '1', OUTCOME_UNKNOWN]);
+            }
+        } finally {
+            await unlock();
+            await restore();
+        }
+        await untilAnswered('the repeat succeeds', () => c.queen.ackBatch(acks), ({ status, json }) => status === 200 && json.every(({ success }) => success));
+        await c.queen.take(next.queue, ['a'], {}, { waitMs: 60000 });
+    });
 
     it('delivers nothing for next, which would wait while the client repeats its acks', async () => {
         const stuck = await delivered(), free = await delivered();
