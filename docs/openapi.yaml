@@ -859,11 +859,14 @@ paths:
 
         Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
 
+        **An ack without a `leaseId`** does not pass the message of its partition's last `failed` or `retry` until that is delivered again, unless the call names it.
+        A `completed` behind that message is not counted: it gets `"redelivers":true` and a warning.
+
         **A nack without a `leaseId`** also acts on an open message that nobody holds. So a repeated `failed` uses another retry.
 
-        - In an ordered partition, `dlq` also completes the messages before it, and warns of that.
+        - Within an expired batch, a nack that makes a dead letter also completes the messages before it, and warns of that.
         - While a failed message waits to come again in order, `failed` and `retry` count only for it and for the first open message. Any other gets a warning, and comes again with them.
-        - Outside an expired batch, a `failed` that would exhaust the retries is not counted while open messages precede it. It gets a warning.
+        - Outside such a batch, a `dlq` or a `failed` that would exhaust the retries is not counted while open messages precede it. It gets a warning.
         - Under `retryMode` `later`, the same holds for any nack of a message that more than 1,000 open ones precede.
         - A message that has stepped aside under `retryMode` `later` takes a nack only while it is delivered.
         - `failed` or a delay for a job that was never delivered is `unresolvable` if 1,000 or more such jobs precede it.

@@ -8,9 +8,11 @@
 --             warning  for the client; NULL = none
 -- Algorithm:  some clients fail each message of a batch in a call of its own. The first call ends
 --             the lease. If the others counted too, they would use up the retries, and the dead
---             letter would skip messages that have failed only once. Nor may a late failure end a
---             message beyond the recorded batch, if that skips open ones.
--- Tables, Locks: none
+--             letter would skip messages that have failed only once. Nor may a nack end a message
+--             outside the recorded batch, if that skips open ones: only within a batch does an ack
+--             say that the consumer has finished the messages before its own.
+-- Tables:     log_partitions (read)
+-- Locks:      none
 create or replace function queen.ack_unheld_v1(
     p_cursor queen.log_consumers,
     p_queue queen.queues,
@@ -39,7 +41,11 @@ declare
         (p_signal.status = 'dlq' or c_is_last)
         and c_before > 0
         and not c_steps_aside
-        and not p_cursor.lease_conflated;
+        and not p_cursor.lease_conflated
+        and p_signal.offset > (
+            select partition.log_start
+            from queen.log_partition_v1(p_cursor.partition_id) as partition
+        );
     c_in_batch constant boolean := c_has_batch and p_signal.offset <= p_cursor.batch_end;
     c_reach constant int := 1000; -- a message that steps aside gives a row to each one before it
 begin
@@ -63,8 +69,8 @@ begin
         return;
     end if;
 
-    -- The messages before it may never have been delivered.
-    if not c_in_batch and (c_skips and c_is_last or c_steps_aside and c_before > c_reach) then
+    -- The messages before it may have failed, or may never have been delivered.
+    if not c_in_batch and (c_skips or c_steps_aside and c_before > c_reach) then
         status := null;
         warning :=
             'a nack without a leaseId was not counted, because open messages precede its '

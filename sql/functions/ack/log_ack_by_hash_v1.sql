@@ -15,6 +15,7 @@
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
 --             cursor. The lowest failed/retry/dlq clamps the cursor below itself.
 --             If no live lease holds that message, ack_unheld_v1 has the rules.
+--             The nack of an earlier call can clamp it too: see ack_skips_nack_v1.
 --             A completed message of a conflated lease stands for the whole batch ("conflated": how many
 --             others); without the lease's id only its newest one does.
 --             A repeat of the call that released the lease is decided against the span and the cursor
@@ -100,6 +101,21 @@ begin
     if v_repeat then
         v_lists := v_lists || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_row.released_upto);
         return queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
+    end if;
+
+    if p_worker = '' and v_row.released_offset > v_cursor and v_row.released_offset < v_max_ok then
+        if queen.ack_skips_nack_v1(v_row, p_hashes) then
+            v_signal := null; -- it lies behind the earlier nack
+            v_max_ok := (
+                select max(place) from unnest(v_offsets) as place
+                where place < v_row.released_offset);
+            v_lists := v_lists
+                || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_row.released_offset)
+                || jsonb_build_object(
+                    'warning',
+                    'an ack without a leaseId was not counted, because an earlier message of its '
+                    'partition waits for a retry. Both are delivered again');
+        end if;
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);

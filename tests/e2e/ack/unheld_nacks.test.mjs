@@ -80,15 +80,15 @@ for (const [route, send] of Object.entries(ROUTES)) {
             await c.queen.nothing(queue);
         });
 
-        it('dlq reaches beyond an expired batch, and warns of what it passes', async () => {
+        it('dlq beyond an expired batch does not pass it, and warns', async () => {
             const queue = unique();
             await c.queen.push(queue, IDS);
             const { messages: [first] } = await c.queen.take(queue, ['a'], { batch: 1 });
             await expireLeases(c.instance, queue);
             const answer = await send(ackOf(first, 'dlq', { leaseId: undefined, transactionId: 'b', error: 'poison' }));
-            assert.match(answer.headers['queen-warning'] ?? '', /also completed the open messages before/);
-            assert.deepEqual(await letters(queue), [['b', 'b', 'poison']]);
-            await c.queen.take(queue, ['c'], { batch: 3 });
+            assert.match(answer.headers['queen-warning'] ?? '', /was not counted/);
+            assert.deepEqual(await letters(queue), []);
+            await c.queen.take(queue, IDS, { batch: 3 });
         });
 
         for (const deadLetterQueue of [true, false]) {
