@@ -17,7 +17,7 @@ export function ack(cursor, lease, marks) {
         openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
     requireRemembered(view, marks, liveLease !== null);
     if (!liveLease && next < log.emptiedAt) throw new Unspecified('a cursor that an empty pop may have moved past deleted messages');
-    const plan = resolve(view, marks);
+    const plan = lease ? resolve(view, marks) : stopAtNacked(cursor, resolve(view, marks));
     recordCoverage(cursor, lease, plan);
 
     const nackActs = plan.nack !== undefined && (liveLease !== null || holdForNack(cursor, plan));
@@ -36,8 +36,17 @@ export function ack(cursor, lease, marks) {
     return results(plan, leaseReleased, dlq, cursor.next);
 }
 
+/* An ack without a lease id does not pass a message that waits for its retry, unless it names it. */
+function stopAtNacked({ queue, log, next, head, batch, released }, plan) {
+    const nacked = released?.nacked, { marks } = plan;
+    const skips = nacked >= head && nacked < plan.next && !(nacked < batch?.end) && !marks.some(({ id }) => id === log.messages[nacked].id);
+    if (!skips) return plan;
+    queue.saw('ack: without a lease id behind a nacked message');
+    return { marks, next: Math.max(next, ...marks.filter(({ offset }) => offset < nacked).map(({ offset }) => offset + 1)) };
+}
+
 /* A nack that no live lease holds acts as if an expired one did. Returns false if another message's failure stands for it,
- * or if its last failure would skip open messages. */
+ * or if the end of its message would skip open ones. */
 function holdForNack(cursor, { nack, next, marks }) {
     const { batch, released, failures, queue } = cursor;
     const otherHasFailed = !batch && failures.count > 0 && failures.offset >= next && failures.offset !== nack.offset;
@@ -47,7 +56,11 @@ function holdForNack(cursor, { nack, next, marks }) {
     }
     const { retryLimit, retryScope } = queue.options;
     const used = retryScope === 'message' && failures.offset !== nack.offset ? 0 : failures.count;
-    if (nack.status === 'failed' && used >= retryLimit && nack.offset > next && !(nack.offset < batch?.end)) return false;
+    const ends = nack.status === 'dlq' || (nack.status === 'failed' && used >= retryLimit);
+    if (ends && nack.offset > Math.max(next, cursor.log.start) && !(nack.offset < batch?.end)) {
+        queue.saw('nack that nobody holds: behind an open message');
+        return false;
+    }
     if (!(nack.offset < batch?.end)) queue.saw(`nack that nobody holds: ${nack.status}`);
     const end = Math.max((batch ?? released)?.end ?? 0, ...marks.map(({ offset = -1 }) => offset + 1));
     cursor.batch = { ...batch, end };
