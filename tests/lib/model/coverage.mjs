@@ -31,9 +31,10 @@ const CASES = {
     ack: [
         'success', 'success leaseReleased', 'success leaseReleased dlq', 'success noop', 'invalid or expired lease', 'already committed', 'unresolvable',
         'on the same host', 'on another host', 'repeat of a release', 'without a lease id after expiry', 'deleted under its lease',
+        'without a lease id behind a nacked message',
         'success leaseReleased redelivers',
     ],
-    'nack that nobody holds': ['failed', 'retry', 'dlq', 'beside another failure'],
+    'nack that nobody holds': ['failed', 'retry', 'dlq', 'beside another failure', 'behind an open message'],
     'old message': ['completed', 'failed', 'retry', 'dlq', 'without a lease id'],
     'repeated id': ['taken for the settled copy', 'taken for the open copy'],
     transaction: [

@@ -73,12 +73,12 @@ export async function failHead(t) {
     await sendAcks(t, [{ ...delivery, marks: [{ id: delivery.messages[0].id, status: 'failed' }] }]);
 }
 
-/* Nacks messages of a recent batch, whose lease is over, without its id. */
+/* Acks messages of a recent batch, whose lease is over, without its id. Most are nacks. */
 export async function nackUnheld(t) {
     const delivery = t.random.pick(t.deliveries.slice(-RECENT).filter(({ cursor, messages }) => !cursor.liveLease && messages.at(-1).offset >= cursor.head));
     if (!delivery) return false;
     for (const { id } of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.head).slice(0, 2)) {
-        const acks = [{ ...delivery, lease: null, marks: [{ id, status: t.random.pick(['failed', 'failed', 'retry', 'dlq']) }] }];
+        const acks = [{ ...delivery, lease: null, marks: [{ id, status: t.random.pick(['failed', 'failed', 'retry', 'dlq', 'completed']) }] }];
         await (t.random.chance(0.3) ? sendTransaction(t, { acks, requiredLeases: [] }) : sendAcks(t, acks));
     }
 }
