@@ -15,6 +15,7 @@ from .._errors import PermanentError
 from ._framework import DjangoResult, DjangoTask, TaskError, TaskResultStatus, task_backends
 from ._registry import belongs_to, find_task
 from ._routes import Route
+from ._task import with_recorded_time
 
 STATUSES = {
     "running": "RUNNING",
@@ -86,7 +87,7 @@ def result_of_payload(
         case {"args": list(args), "kwargs": dict(kwargs)} if path:
             task = _task_in(route, path)
             if RUN_AFTER in headers:
-                task = task.using(run_after=time_of(headers[RUN_AFTER]))
+                task = with_recorded_time(task, time_of(headers[RUN_AFTER]))
             return new_result(task, route.result_id(job_id), args, kwargs)
     form = json.dumps(route.payload_of("path", [], {}))
     raise PermanentError(f"the payload of a Django task must be {form}")

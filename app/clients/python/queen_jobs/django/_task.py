@@ -3,6 +3,7 @@
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
+from datetime import datetime
 from typing import Any
 
 from .._checks import check_names, check_range
@@ -40,12 +41,15 @@ class Task(DjangoTask):
     """The decorator's keywords that are Queen's."""
     call_options: Mapping[str, Any] = field(hash=False, repr=False)
     """Those of `using`."""
+    # Whether `run_after` only tells of a result's call, so that a new call may debounce.
+    _is_time_recorded: bool = field(compare=False, repr=False)
 
     def __init__(self, **keywords: Any) -> None:
         """Takes the decorator's keywords, or the fields of a task to copy."""
         inherited = {name: keywords.pop(name) for name in DJANGO_FIELDS if name in keywords}
         call_options = keywords.pop("call_options", {})
         copied_options = keywords.pop("options", {})
+        object.__setattr__(self, "_is_time_recorded", keywords.pop("_is_time_recorded", False))
         check_names(keywords, TaskOptions, "a task")
         object.__setattr__(self, "options", {**copied_options, **keywords})
         object.__setattr__(self, "call_options", call_options)
@@ -74,6 +78,11 @@ class Task(DjangoTask):
             InvalidTask: The backend cannot run the task with these options.
         """
         task: Task = super().using(**changes)
+        if self._is_time_recorded and changes.get("run_after") is not None:
+            task = replace(task, _is_time_recorded=False)
+        elif self._is_time_recorded and debounce is not None:
+            unset: dict[str, Any] = {"run_after": None}  # `using` takes None for no change.
+            task = replace(task, _is_time_recorded=False, **unset)
         added = present(unique_key=unique_key, flow=flow, debounce=debounce)
         return replace(task, call_options={**self.call_options, **added}) if added else task
 
@@ -100,6 +109,12 @@ def options_of(task: DjangoTask) -> dict[str, Any]:
     """A task of another backend has only a priority. Django's default of 0 counts as unset."""
     options = task.options if isinstance(task, Task) else {}
     return {**options, **present(priority=task.priority or None)}
+
+
+def with_recorded_time(task: DjangoTask, run_after: datetime | None) -> DjangoTask:
+    """For the result of a deferred call."""
+    task = task.using(run_after=run_after)
+    return replace(task, _is_time_recorded=True) if isinstance(task, Task) else task
 
 
 def call_options_of(task: DjangoTask) -> Mapping[str, Any]:
