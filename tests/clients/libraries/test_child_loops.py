@@ -1,4 +1,7 @@
-"""A child's event loop keeps to one thread. library_children.test.mjs runs this in each RUNTIME."""
+"""A child's event loop keeps a background task's objects usable.
+
+library_children.test.mjs runs this in each RUNTIME.
+"""
 
 import os
 import tempfile
@@ -33,7 +36,7 @@ class Loops(Case):
         self.assertNotIn("Traceback", worker.output())
 
     def test_plain_and_async_jobs_share_a_child_with_a_background_task(self):
-        worker = self.start("mixed")
+        worker = self.start("mixed", "--pin-loop")
         [child] = self.results("query")
         self.assertEqual(worker.events(*PAUSE), [])
         for text in "x" * 300_000, "y", "z" * 900_000:
@@ -55,7 +58,7 @@ class Loops(Case):
                 self.assert_stops(worker)
 
     def test_a_thread_that_waits_for_the_paused_loop_gets_a_warning(self):
-        worker = self.start("mixed", AROUND)
+        worker = self.start("mixed", AROUND, "--pin-loop")
         self.add("use_loop_from_thread")
         worker.event(*PAUSE)
 

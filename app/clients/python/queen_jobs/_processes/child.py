@@ -13,8 +13,8 @@ from .._worker.reports import begin_on_error, finish_on_error, log_failure
 from .channel import BlockingChannel, Message
 from .interrupts import Interrupts
 from .limits import Limits
+from .loop_choice import main_thread_for
 from .main_attempt import MainAttempt
-from .main_thread import main_thread_for
 
 
 class JobServer:
@@ -26,12 +26,15 @@ class JobServer:
         on_error: OnError | None,
         limits: Limits,
         *,
+        pin_loop: bool,
         has_async_tasks: bool,
     ) -> None:
         for_jobs, for_stops = map(int, descriptors.split(","))
         self._channel = BlockingChannel(for_jobs)
         self._interrupts = Interrupts(BlockingChannel(for_stops), self._channel)
-        self._main = main_thread_for(self._channel, has_async_tasks=has_async_tasks)
+        self._main = main_thread_for(
+            self._channel, pin_loop=pin_loop, has_async_tasks=has_async_tasks
+        )
         self._broker = broker.in_background()
         self._broker.token_loop = self._main.loop
         self._handlers = handlers

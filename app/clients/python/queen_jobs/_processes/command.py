@@ -80,6 +80,11 @@ def add_arguments(parser: ArgumentParser) -> None:
     add("--around", metavar="MODULE:NAME", help="a function (job, run) that wraps each attempt")
     add("--on-error", metavar="MODULE:NAME", help="a function (error, job) that gets each failure")
     add(
+        "--pin-loop",
+        action="store_true",
+        help="keep each child's event loop in one thread, even if it must then pause",
+    )
+    add(
         "--health",
         type=_address_of,
         metavar="HOST:PORT",
@@ -171,6 +176,7 @@ def work(
                 handlers,
                 on_error,
                 limits,
+                pin_loop=given.pin_loop,
                 has_async_tasks=any(map(has_async_task, queues)),
             ).serve()
         return

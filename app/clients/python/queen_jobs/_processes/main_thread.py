@@ -1,12 +1,11 @@
 """What a child's main thread runs, and where its event loop lives.
 
 Only the main thread can handle signals, so a task's function runs there, whichever kind it is.
-A child has one event loop, so that tasks and hooks can share async clients. The loop has one thread
-for its life, because its asyncio tasks may hold objects that belong to a thread.
+A child has one event loop, so that tasks and hooks can share async clients.
 
 A plain function must find no running loop, or it could use neither asyncio.run nor Django's ORM.
-So the loop has its own thread where possible, and otherwise pauses during a plain function,
-except while that function waits for it.
+By default, the loop moves to another thread meanwhile; see `moving_loop`. With --pin-loop, it has
+one thread for its life: its own where possible, and otherwise the main thread, where it pauses.
 """
 
 import asyncio
@@ -127,7 +126,7 @@ class WithoutLoop(MainThread):
 
 
 class WithLoop(MainThread):
-    """Runs the loop whenever it is not in a plain call.
+    """Runs the loop for async calls and between jobs. A subclass decides on plain calls.
 
     A stop can outlast its run and end the next one, so each run is repeated until its aim is met.
     """
@@ -136,30 +135,13 @@ class WithLoop(MainThread):
         super().__init__()
         self._channel = channel
         self._has_run = False  # Until then, the application cannot have given the loop any work.
-        self._has_warned = False
         self._own_task: asyncio.Task[Any] | None = None
+        self._is_watching = False
         self._is_readable = False
-        channel.watch(self.loop, self._end_idling)
-        watch_handovers(self.loop, self._on_handover)
-
-    def run_plain(self, call: Callable[[], T]) -> T:
-        start = time.monotonic()
-        try:
-            return super().run_plain(call)
-        finally:
-            is_long = time.monotonic() - start >= LONG_PAUSE_SECONDS
-            if is_long and asyncio.all_tasks(self.loop) - {self._own_task}:
-                self._warn_of_pause()
 
     def submit(self, call: Callable[[], T]) -> Future[T]:
         self.loop.stop()
         return super().submit(call)
-
-    def can_wait_for_loop(self) -> bool:
-        return self.loop_thread is not None or self._can_run_loop()
-
-    def wait_for(self, future: Future[T]) -> T:
-        return self._wait(future, future.result)
 
     def run_async(self, call: Coroutine[Any, Any, T]) -> T:
         task = self.loop.create_task(call)
@@ -172,14 +154,68 @@ class WithLoop(MainThread):
         return task.result()
 
     def idle(self) -> None:
+        if not self._is_watching:
+            self._is_watching = True
+            self._channel.watch(self.loop, self._end_idling)
         self._is_readable = False
         while self._has_run and not self._is_readable:
             self._run_loop()
 
     def close(self) -> None:
         with closing(self.loop):
-            self.loop.remove_reader(self._channel.descriptor)
+            self._stop_watching()
             self.run_async(shut_down(self.loop))
+
+    def _run_loop(self) -> None:
+        self._prepare_to_run()
+        super()._run_loop()
+
+    def _prepare_to_run(self) -> None:
+        """Its first call must be in the main thread."""
+        if not self._has_run:
+            self._has_run = True
+            self.greenlet.keep_loops_apart()
+
+    def _stop_watching(self) -> None:
+        if self._is_watching:
+            self._is_watching = False
+            self.loop.remove_reader(self._channel.descriptor)
+
+    def _end_idling(self) -> None:
+        if not self._is_readable:
+            self._is_readable = True
+            self.loop.stop()
+
+    def _end_own_task(self, task: object) -> None:
+        self._own_task = None
+        self.loop.stop()
+
+    def _background_tasks(self) -> set[asyncio.Task[Any]]:
+        return {task for task in asyncio.all_tasks(self.loop) if task is not self._own_task}
+
+
+class WithPausingLoop(WithLoop):
+    """Pauses the loop during a plain call, except while that call waits for it."""
+
+    def __init__(self, channel: BlockingChannel) -> None:
+        super().__init__(channel)
+        self._has_warned = False
+        watch_handovers(self.loop, self._on_handover)
+
+    def run_plain(self, call: Callable[[], T]) -> T:
+        start = time.monotonic()
+        try:
+            return super().run_plain(call)
+        finally:
+            is_long = time.monotonic() - start >= LONG_PAUSE_SECONDS
+            if is_long and self._background_tasks():
+                self._warn_of_pause()
+
+    def can_wait_for_loop(self) -> bool:
+        return self.loop_thread is not None or self._can_run_loop()
+
+    def wait_for(self, future: Future[T]) -> T:
+        return self._wait(future, future.result)
 
     def _can_run_loop(self) -> bool:
         """False in the job's own threads, and inside its own asyncio.run."""
@@ -217,34 +253,10 @@ class WithLoop(MainThread):
             timer.cancel()
         return read(0)
 
-    def _run_loop(self) -> None:
-        if not self._has_run:
-            self._has_run = True
-            self.greenlet.keep_loops_apart()
-        super()._run_loop()
-
-    def _end_idling(self) -> None:
-        if not self._is_readable:
-            self._is_readable = True
-            self.loop.stop()
-
-    def _end_own_task(self, task: object) -> None:
-        self._own_task = None
-        self.loop.stop()
-
     def _warn_of_pause(self) -> None:
         if not self._has_warned:
             self._has_warned = True
             log.warning(
                 "A plain function has paused the asyncio tasks in the background of its child "
-                "process. To avoid that, run plain and async tasks in separate workers"
+                "process. To avoid that, omit --pin-loop, or give async tasks a separate worker"
             )
-
-
-def main_thread_for(channel: BlockingChannel, *, has_async_tasks: bool) -> MainThread:
-    """Must be called in the main thread."""
-    if has_async_tasks:
-        return WithLoop(channel)
-    # gevent's threads share a real one, which a plain function may never give up.
-    has_real_threads = in_thread(threading.get_native_id).result() != threading.get_native_id()
-    return WithoutLoop() if has_real_threads else WithLoop(channel)
