@@ -81,12 +81,17 @@ describe('queen platform', { timeout: 300000 }, () => {
                 await served(() => queen.get('/api/v1/resources/queues'));
             }
         }
-        const consume = () => until(async () => {
+        async function work() {
             const { messages = [] } = await served(() => queen.pop('jobs', { batch: 10 }));
             for (const { transactionId, partitionId, leaseId } of messages) {
                 const [result] = await served(() => queen.ack({ transactionId, partitionId, leaseId, status: 'completed' }));
                 if (result.success) done.add(transactionId);
             }
+            return messages.length > 0;
+        }
+        // until() pauses between its tries, so a try takes all the jobs that are ready.
+        const consume = () => until(async () => {
+            while (await work());
             return done.size === 4 * CLIENTS * ROUNDS;
         }, 'all jobs are done', 240000);
         async function operate() {
