@@ -50,6 +50,13 @@ select is(pg_temp.refills('b'), '{1,1,1}', 'and beside retries that have just be
 select queen.flow_jobs_clear_v1('long', null), pg_temp.complete('long') \g /dev/null
 select queen.flow_offsets_settle_v1(pg_temp.jobs('long')), pg_temp.rounds() \g /dev/null
 
+select pg_temp.occupy('other', 'g', 1) \g /dev/null
+insert into queen.flow_changes (key) select 'burst' from generate_series(1, 10001);
+delete from queen.log_jobs j using queen.flow_jobs f
+where f.key = 'g1' and j.partition_id = f.partition_id and j."offset" = f."offset";
+select is(pg_temp.rounds_for('g1'), 1, 'and beside more changes than a round counts');
+select pg_temp.rounds() \g /dev/null
+
 select pg_temp.add('flood', 'flood', 3 * :many, 1, '{"concurrency": 1}') \g /dev/null
 select pg_temp.round() from generate_series(5000, 3 * :many, 5000) \g /dev/null
 select pg_temp.add('other', 'd', 1, 1, '{"concurrency": 1}') \g /dev/null

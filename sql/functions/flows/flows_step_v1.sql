@@ -26,6 +26,7 @@ declare
     v_checks queen.flow_agenda[];
     v_keys text[];
     v_idle_keys text[];
+    v_is_behind boolean;
 begin
     if (
             select true
@@ -61,7 +62,8 @@ begin
         end if;
     end if;
     v_now := clock_timestamp();
-    if queen.flows_count_v1(v_now) then
+    v_is_behind := queen.flows_count_v1(v_now);
+    if v_is_behind then
         v_next := v_now;
     end if;
     v_wakeups := queen.flows_turn_v1(v_now);
@@ -73,6 +75,11 @@ begin
         from unnest(v_wakeups) as w;
         perform queen.flow_keys_forget_v1(v_idle_keys, v_now),
                 queen.flows_check_v1(v_checks, v_now);
+    end if;
+    if v_is_behind then
+        v_keys := (
+            select array_agg(distinct key) from unnest(v_keys || queen.flow_keys_freed_v1()) as key
+        );
     end if;
     if v_keys is not null then
         -- The next step counts what these change.
