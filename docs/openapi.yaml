@@ -1551,7 +1551,7 @@ paths:
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
         | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue |
-        | `heldBackBy` | The group with the largest backlog |
+        | `heldBackBy` | The group with the largest backlog. One with `awaitsFirstPop` comes last. |
 
         | Of each of `groups` | Meaning |
         |---|---|
@@ -1712,6 +1712,7 @@ paths:
                         lastActiveAt: {type: [string, 'null'], format: date-time}
                         holdsBack: {type: integer}
                         holdsRetention: {type: boolean}
+                        awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
                         expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
                         lastExpiredAt: {type: string, format: date-time}
                         waitingRetries: {type: integer, description: 'Retries that wait for their time, if there are any. pending includes them.'}
@@ -2485,6 +2486,7 @@ paths:
                   timestamp: {type: string, format: date-time}
                   paused: {type: boolean}
                   queuePaused: {type: boolean}
+                  awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
                   totalLag: {type: integer}
                   maxTimeLag: {type: integer, description: The age in seconds of the oldest pending message.}
                   partitionsWithLag: {type: integer}
@@ -7319,6 +7321,11 @@ components:
       type: [string, 'null']
       format: date-time
       description: The group's last ack that completed a message or made a dead letter. An ack inside a batch counts from that batch's pop. The ack of a job shows within about five seconds.
+    AwaitsFirstPop:
+      type: boolean
+      description: >-
+        Present while a group that a pop by namespace or task, or a seek, has subscribed has not popped this queue. It keeps its place and holds retention.
+        It counts for the queue's `pending`, `maxSize`, flows and the job routes' default group only in the partitions where a seek has placed it.
     ExpiredUnread:
       type: integer
       description: >-
@@ -7379,3 +7386,4 @@ components:
         conflation: {type: boolean}
         paused: {type: boolean, description: Present only when true.}
         queuePaused: {type: boolean, description: Present only when true.}
+        awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}

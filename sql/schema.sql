@@ -216,7 +216,7 @@ create table queen.consumer_groups_metadata (
     conflation boolean default false,                   -- NULL = the group's first pop will choose
     epoch bigint default nextval('log_groups_id_seq'),  -- where mode new starts; NULL = subscription_timestamp decides
     by_sqs boolean,                                     -- true = an SQS receive has registered the group
-    by_labels boolean,                                  -- true = it came with the queue's labels, and no pop has followed
+    by_labels boolean,                                  -- true = labels, or a start time after a seek, have set its start, and no pop has followed
     sought_from timestamptz,                            -- a seek made it, and no pop has followed; where mode new would start
     primary key (queue_id, consumer_group),
     foreign key (queue_id) references queues(id) on delete cascade,

@@ -40,12 +40,13 @@ declare namespace Api {
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
-        expiredUnread?: number; lastExpiredAt?: string; reader?: string;
+        expiredUnread?: number; lastExpiredAt?: string; reader?: string; awaitsFirstPop?: boolean;
     }
     interface LagPoint { timestamp: string; totalLag: number; maxTimeLag: number }
     interface GroupProgress extends LagPoint {
         consumerGroup: string; queueName: string; paused: boolean; queuePaused: boolean; partitionsWithLag: number; partitionCount: number;
         lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean; reader?: string;
+        awaitsFirstPop?: boolean;
     }
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
@@ -59,7 +60,7 @@ declare namespace Api {
     }
     interface WhyGroup {
         name: string; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
-        paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean;
+        paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean; awaitsFirstPop?: boolean;
     }
     interface Cause { cause: string; total: number; pending: number; groups: string[] }
     interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }

@@ -108,4 +108,14 @@ describe("a group's page", () => {
         await ui.visit('group', { queue, consumerGroup: 'unknown' });
         await ui.sees('Consumer group not found in this queue');
     });
+
+    it('says that a group has not popped the queue yet', async () => {
+        const namespace = unique('n'), later = `${namespace}.later`;
+        await c.queen.popDiscover({ namespace, consumerGroup: 'away' });
+        await c.queen.push(later, ['a']);
+        await ui.visit('groups', { queue: later });
+        await ui.sees('no pop yet');
+        await ui.follow('away');
+        await ui.sees('This group has not popped this queue yet');
+    });
 });

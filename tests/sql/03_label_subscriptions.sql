@@ -43,6 +43,22 @@ select pg_temp.groups_read('n.early') as early \gset
 select queen.log_queue_create_v1(array(select 'n.' || generate_series(1, 50))) \g /dev/null
 select is(pg_temp.groups_read('n.late'), :early::bigint, 'a new queue reads no group of another');
 
+select pg_temp.hurry();
+create function pg_temp.size_beside(p_behind int) returns bigint language plpgsql as $$
+declare
+    c_queue constant text := 'limited.' || p_behind;
+    v_id uuid;
+begin
+    perform pg_temp.configure(c_queue, '{"maxSize": 5, "enforce": ["maxSize"]}'), pg_temp.push_wide(c_queue, p_behind);
+    while pg_temp.pop(c_queue, 'w', 1000, 1000, p_auto => true) like '%:%' loop end loop;
+    perform pg_temp.upkeep(), pg_temp.push(c_queue, 'p', '{a,b}');
+    v_id := (select id from queen.queues where name = c_queue);
+    assert queen.group_is_absent_v1(v_id, 'away');
+    return pg_temp.reads(format('do $do$ begin assert queen.queue_size_v1(%L, 0) = 2; end $do$', v_id), 'log_partitions');
+end $$;
+select queen.label_subscribe_v1('limited', '', 'away', 'all', '') \g /dev/null
+select cmp_ok(pg_temp.size_beside(100), '<=', pg_temp.size_beside(3), 'maxSize does not read the backlog of an absent group');
+
 \set gone 11111111-1111-4111-8111-111111111111
 select set_config('queen.scope', :'gone', true) \g /dev/null
 select ok(queen.label_subscribe_v1('n', '', 'g', 'new', ''), 'another tenant has its own subscription');

@@ -9,11 +9,15 @@ enum { MAX_COLUMNS = 10, SHORT_WIDTH = 60, GAP = 2 };
 
 static const char *columns_marks(struct arena *arena, struct json_value row)
 {
-    static const char *const marks[][2] = {
-        {"paused", "paused"},       {"queuePaused", "queue paused"},
-        {"idle", "idle"},           {"maxConcurrency", "maxConcurrency"},
-        {"rateLimit", "rateLimit"}, {"overdueSince", "overdue"},
-        {"blockedBy", "blocked"},   {"noWorker", "no worker"}};
+    static const char *const marks[][2] = {{"paused", "paused"},
+                                           {"queuePaused", "queue paused"},
+                                           {"idle", "idle"},
+                                           {"maxConcurrency", "maxConcurrency"},
+                                           {"rateLimit", "rateLimit"},
+                                           {"overdueSince", "overdue"},
+                                           {"blockedBy", "blocked"},
+                                           {"noWorker", "no worker"},
+                                           {"awaitsFirstPop", "no pop yet"}};
     const char *text = answer_has(row, "reader")
                            ? answer_format(arena, "reader %s", answer_text(arena, row, "reader"))
                            : "";

@@ -37,8 +37,10 @@ function readerNotice({ reader, queueName }) {
 }
 
 /** @param {Api.GroupProgress} progress */
-function pauseNotices({ queueName, consumerGroup, paused, queuePaused }) {
+function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFirstPop }) {
     return [
+        awaitsFirstPop && notice('info', 'This group has not popped this queue yet. It keeps its place, and retention waits for it. '
+            + 'It counts for maxSize and flows only where a seek has placed it.'),
         paused && notice('warn', 'This group is paused. It keeps its position, and receives no messages.',
             mayWrite() && action('Resume', () => setGroupPaused(queueName, consumerGroup, false))),
         queuePaused && notice('warn', 'The queue is paused, so none of its groups receives messages.'),
@@ -101,7 +103,7 @@ export function groupPage(query) {
     function render(progress) {
         pause.hidden = progress.paused;
         history.add(progress);
-        return el('div', 'stack group-summary', readerNotice(progress), pauseNotices(progress), tiles(progress), history.charts);
+        return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts);
     }
 
     return [

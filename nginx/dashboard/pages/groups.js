@@ -27,7 +27,8 @@ export function groupListing(query, ordered = true) {
         },
         render: (rows) => table(rows, [
             ['Group', (row) => [groupLink(row.queueName, row.name),
-                row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')]]],
+                row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')],
+                row.awaitsFirstPop && [' ', badge('no_pop_yet')]]],
             ['Queue', (row) => [queueLink(row.queueName), noWorkerBadge(row.queueName, row)]],
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],

@@ -70,7 +70,7 @@ export function queueAlarms(queue, tab) {
 /** @param {string} queue @param {Api.Why} why @param {boolean} configurable the user may change the options */
 export function queueNotices(queue, { maintenance, findings, groups, heldBackBy, pending, schedules }, configurable) {
     const slow = groups.filter(({ name, idle, paused, holdsBack }) => holdsBack > 0 && !paused && (idle || name === heldBackBy));
-    const unread = groups.length === 0 && pending > 0 && !findings.some(({ state }) => ['no_consumer', 'no_worker', 'starved'].includes(state));
+    const unread = groups.every(({ awaitsFirstPop }) => awaitsFirstPop) && pending > 0 && !findings.some(({ state }) => ['no_consumer', 'no_worker', 'starved'].includes(state));
     return [
         maintenance.pop && notice('warn', 'Pop maintenance is on. No consumer receives messages.'),
         maintenance.push && notice('warn', 'Push maintenance is on. New messages wait in the spool. A host without one refuses them.'),

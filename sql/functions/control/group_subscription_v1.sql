@@ -26,7 +26,8 @@ begin
         order by held.key for no key update);
     perform 1 from queen.consumer_groups_metadata m where m.consumer_group = p_group and m.queue_id = any (v_queues)
     order by m.queue_id for update;
-    update queen.consumer_groups_metadata m set subscription_timestamp = v_moment, epoch = null, sought_from = null
+    update queen.consumer_groups_metadata m set subscription_timestamp = v_moment, epoch = null, sought_from = null,
+        by_labels = nullif(queen.subscription_awaits_pop_v1(m), false) -- it stays absent
     where m.consumer_group = p_group and m.queue_id = any (v_queues);
     get diagnostics v_rows = row_count;
     return json_build_object('success', true, 'consumerGroup', p_group, 'newTimestamp', p_timestamp,

@@ -36,6 +36,7 @@ as $$
         from (select x.partition_id, max(x.jobs) as jobs
               from (select) as one
               left join queen.log_groups g on g.queue_id = q.id and p_group in ('', g.consumer_group)
+                  and (p_group <> '' or g.sought_at is not null or not queen.group_is_absent_v1(q.id, g.consumer_group))
               cross join lateral queen.jobs_delayed_v1(jsonb_populate_record(g, jsonb_build_object('queue_id', q.id, 'id', coalesce(g.id, 0))),
                                                        statement_timestamp()) as x
               where q.delayed_processing > 0 and queen.spread_in_effect_v1(q.spread, q.lease_scope) < 0

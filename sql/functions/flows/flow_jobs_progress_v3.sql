@@ -9,7 +9,7 @@
 --             replays  as in flow_jobs
 -- Algorithm:  the cursors are read once for each partition. In a queue without a group, a job waits
 --             unless it has a cancelled row of group 0. A job that no group will get has failed.
--- Tables:     flow_jobs, queues, log_jobs, job_attempts, those of log_cursors_v1 and
+-- Tables:     flow_jobs, queues, log_jobs, job_attempts, those of present_cursors_v1 and
 --             flow_job_failed_v1 (read)
 -- Locks:      none
 create or replace function queen.flow_jobs_progress_v3(p_tids tid[], p_now timestamptz)
@@ -63,7 +63,7 @@ as $$
                             array_agg(consumer.consumer_group) as names,
                             array_agg(consumer.committed) as committed,
                             array_agg(consumer.cursor) as cursors
-                     from queen.log_cursors_v1(row(stored.*)) as consumer
+                     from queen.present_cursors_v1(row(stored.*)) as consumer
                  ) as gathered
             where (select true from queen.queues where queues.id = stored.queue_id)
         ) as consumers on true

@@ -8,7 +8,8 @@
 --                 no longer what the caller saw, and nothing was done.
 -- Raises:     as jobs_early_check_v1
 -- Algorithm:  in a queue without a group, a named group is subscribed as by a first pop. Otherwise
---             group 0 gets the rows.
+--             group 0 gets the rows. So do the absent groups, whose cursors are too old to inherit
+--             them.
 -- Tables:     those of the functions called
 -- Locks, in order: those of job_timers_change_v1; or the queue FOR UPDATE if it has no group, those
 --             of log_group_register_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE ascending,
@@ -31,6 +32,7 @@ declare
     c_groups constant text[] := array_fill(p_group, array[cardinality(p_ids)]);
     v_group queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     v_partition record;
+    v_absent queen.log_groups;
 begin
     perform queen.await_standby_v1();
     if p_source = 'timer' then
@@ -40,7 +42,10 @@ begin
         return;
     end if;
     fired := 0;
-    if v_group.id = 0 and p_action = 'cancel' and queen.job_partition_is_v1(p_ids[1]) then
+    if p_action = 'cancel'
+        and queen.job_partition_is_v1(p_ids[1])
+        and (v_group.id = 0 or not exists (select from queen.job_groups_v1(p_queue_id)))
+    then
         perform from queen.queues q where q.id = p_queue_id for update;
         if not found or exists (select from queen.job_groups_v1(p_queue_id)) then
             return;
@@ -76,6 +81,14 @@ begin
                 else queen.job_cancel_v1(
                         v_group, v_partition.id, v_partition.offsets, p_state, p_running)
             end;
+        for v_absent in
+            select (subscriber.member).*
+            from queen.job_subscribers_v1(p_queue_id) as subscriber
+            where v_group.id = 0 and p_action = 'cancel' and subscriber.is_absent
+            order by (subscriber.member).consumer_group
+        loop
+            perform queen.job_cancel_v1(v_absent, v_partition.id, v_partition.offsets, 'ready');
+        end loop;
         perform queen.flow_offsets_settle_v1(
             v_partition.id, v_partition.offsets, v_partition.offsets);
     end loop;

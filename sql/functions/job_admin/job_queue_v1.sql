@@ -1,11 +1,11 @@
 -- job_queue_v1: the queue and the group that a call of the job routes means.
 --
--- Parameters: p_group  '' = the only one
+-- Parameters: p_group  '' = the only one that is present
 -- Returns:    no row for an unknown queue. consumer_group: NULL = the queue has none, or several.
 --             obstacle: spread, ordered (the queue has no jobs), unknown_group,
 --                 several_groups, or NULL
 --             groups: their names as JSON, at most 1,000; named: the first ten, for a message
--- Tables:     queues, those of job_groups_v1 (read)
+-- Tables:     queues, those of job_groups_v1 and job_group_v1 (read)
 -- Locks:      none
 create or replace function queen.job_queue_v1(p_queue text, p_group text)
 returns table (id uuid, consumer_group text, obstacle text, groups text, named text, spread int)
@@ -18,6 +18,7 @@ as $$
                    and queen.job_partition_of_v1(q.id) is null
                    then case when q.spread > 0 then 'spread' else 'ordered' end
                when p_group <> '' and g.names <> '{}' and p_group <> all (g.names)
+                   and (queen.job_group_v1(q.id, p_group)).id = 0
                    then 'unknown_group'
                when p_group = '' and cardinality(g.names) > 1 then 'several_groups'
            end,

@@ -1,7 +1,7 @@
 -- partition_load_v2: what lies in a partition and how far it is consumed, by watermarks and
 -- job_figures_v1.
 --
--- Parameters: p_group  whose cursor counts; NULL = the lowest over all groups
+-- Parameters: p_group  whose cursor counts; NULL = the lowest over all groups that are present
 --             p_has_dead  false: the caller knows that it has no dead letters
 -- Returns:    one row. dead and oldest cost look-ups, and only when they are asked for.
 --             wanted      first offset not consumed
@@ -14,8 +14,8 @@
 --             retrying    with a retry that waits
 --             ready       pending, and neither processing nor only waiting
 --             open        with an open row
--- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1 and
---             job_figures_v1 (read)
+-- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1,
+--             cursor_is_absent_v1 and job_figures_v1 (read)
 -- Locks:      none
 create or replace function queen.partition_load_v2(
     p_partition_id uuid, p_group text default null, p_has_dead boolean default true
@@ -102,7 +102,14 @@ as $$
                array_agg((consumer.cursor).jobs_floor) as floors,
                count((consumer.cursor).jobs_floor) > 0 as has_rows
         from queen.log_cursors_v1(row(part.*)) as consumer
-        where p_group is null or consumer.consumer_group = p_group
+        where case
+                  when p_group is not null then consumer.consumer_group = p_group
+                  else (
+                      select not verdict.is_absent
+                      from queen.cursor_is_absent_v1(
+                          row(part.*), consumer.consumer_group, consumer.cursor) as verdict
+                  )
+              end
     ) as cursors
     -- 3. Count their rows of log_jobs. A job partition without a cursor counts those of group 0.
     left join lateral (

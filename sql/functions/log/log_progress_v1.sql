@@ -9,7 +9,7 @@
 --             group_ids, positions  of all groups, aligned; NULL unless one may have rows in log_jobs.
 --                 A job partition without a cursor has group 0.
 --             queue_mode_id       NULL = there is no such cursor
--- Tables:     log_partitions, those of log_cursors_v1 (read)
+-- Tables:     log_partitions, those of present_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.log_progress_v1(p_partition_id uuid)
 returns table (completed_upto bigint, span_from bigint[], span_to bigint[], lease_expires_at timestamptz,
@@ -26,7 +26,7 @@ as $$
            case when count((c.cursor).jobs_floor) > 0 then array_agg(c.committed) end,
            max(c.group_id) filter (where not t.named)
     from queen.log_partition_v1(p_partition_id) as p
-    cross join lateral queen.log_cursors_v1(row(p.*)) as c
+    cross join lateral queen.present_cursors_v1(row(p.*)) as c
     cross join lateral (
         select c.consumer_group <> '__QUEUE_MODE__' as named,
                queen.lease_is_live_v1(c.cursor, clock_timestamp()) as leased) as t;

@@ -1,5 +1,5 @@
 -- dlq_receivers_v1: the groups that receive a copy which a replay pushes to a queue, as a JSON
--- array; NULL = none.
+-- array; NULL = none. Absent groups are left out.
 --
 -- Parameters: p_except  a group to leave out
 -- Tables:     queues, consumer_groups_metadata (read)
@@ -11,5 +11,7 @@ as $$
     select json_agg(g.consumer_group order by g.consumer_group)::text
     from queen.queues q
     join queen.consumer_groups_metadata g on g.queue_id = q.id
-    where q.name = p_queue and g.consumer_group is distinct from p_except;
+    where q.name = p_queue
+      and g.consumer_group is distinct from p_except
+      and not queen.subscription_awaits_pop_v1(g);
 $$;

@@ -66,7 +66,7 @@ begin
         p_sub_froms => '{""}', p_conflate => '{null}')
     from queen.log_partition_v1(p_partition_id) as part
     where not c_named
-      and not exists (select from queen.log_cursors_v1(part))
+      and not exists (select from queen.present_cursors_v1(part))
       and (queen.job_partition_is_v1(part.id)
            or p_off = (
                select min(segment.base_offset)
@@ -84,7 +84,8 @@ begin
             when c_named then 'the group does not consume this partition'
             when exists (
                     select 1
-                    from queen.log_partition_v1(p_partition_id) as part, queen.log_cursors_v1(part)
+                    from queen.log_partition_v1(p_partition_id) as part,
+                         queen.present_cursors_v1(part)
                 )
                 then 'only named groups consume this partition'
             else c_not_next

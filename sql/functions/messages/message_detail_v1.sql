@@ -55,7 +55,7 @@ as $$
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
                    filter (where (t.error)."offset" = s.off))::text as errors
-        from queen.log_cursors_v1(p) as c
+        from queen.present_cursors_v1(p) as c
         left join lateral queen.job_row_v1(c.group_id, p.id, s.off) as j on true
         cross join lateral (
             select queen.job_state_v1(j, statement_timestamp()) as state,

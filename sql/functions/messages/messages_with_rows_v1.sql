@@ -4,7 +4,7 @@
 -- Parameters: p_status  processing, retrying, pending or cancelled; p_limit  most messages
 -- Algorithm:  cancelled rows stay until retention, so each group's are read backwards, only as far
 --             as needed.
--- Tables:     log_jobs, log_partitions, log_dlq, those of log_cursors_v1 (read)
+-- Tables:     log_jobs, log_partitions, log_dlq, those of present_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.messages_with_rows_v1(
     p_partition_id uuid, p_status text, p_low bigint, p_high bigint, p_limit bigint
@@ -26,7 +26,7 @@ begin
     return array(
         select distinct m."offset"
         from queen.log_partition_v1(p_partition_id) as p
-        left join lateral queen.log_cursors_v1(row(p.*)) as c on true
+        left join lateral queen.present_cursors_v1(row(p.*)) as c on true
         cross join lateral (
             select o."offset"
             from (

@@ -93,6 +93,7 @@ begin
             select excluded.subscription_mode, excluded.subscription_timestamp, excluded.epoch
             where earlier.sought_from is not null and excluded.subscription_mode <> 'new')
     where earlier.conflation is null;
+    perform queen.queue_size_forget_v1(u.id) from unnest(v_alive) as u (id); -- an absent group's lag counts from now on
 
     perform queen.log_consumers_seed_v1(array_agg(u.id), array_agg(u.name))
     from unnest(v_queue_ids, v_groups) as u (id, name)

@@ -5,7 +5,7 @@
 -- Returns:    nothing. The notice QP002 has the client's warning as its message, the queue's stored
 --             name as its detail, and the group as its hint. PostgreSQL always sends the level
 --             INFO, and by default does not log it.
--- Tables:     queues, log_groups (read)
+-- Tables:     queues, log_groups, those of group_is_absent_v1 (read)
 -- Locks:      none
 create or replace function queen.pop_group_warn_v1(p_queue_id uuid, p_group text, p_mode text)
 returns void
@@ -25,6 +25,7 @@ begin
             where g.queue_id = p_queue_id
               and g.consumer_group <> p_group
               and g.cursors_from is not null
+              and not queen.group_is_absent_v1(p_queue_id, g.consumer_group)
         )
     then
         raise info 'this pop added a consumer group, which runs %; to share the work, '

@@ -5,12 +5,12 @@
 -- Algorithm:  a stored count, together with what was pushed since, is an upper bound. Whatever else
 --             adds work, or removes partitions, deletes the count (queue_size_forget_v1), and its
 --             age covers a race with that.
---             What only reading queues have yet to copy does not count, so they refuse no push.
---             A source is counted each time, because the bound would read its readers' backlog.
+--             What only reading queues or absent groups have yet to get does not count. Their
+--             queues are counted each time, because the bound would read that backlog.
 --             With p_locked, a count is stored for a second if it leaves room for further pushes.
 --             A count that has read many open rows of log_jobs is always stored, and for five
 --             minutes. Its bound may also refuse, for about ten times as long as the count takes.
--- Tables:     queue_sizes (insert, delete), those of source_size_v1, queue_pushed_v1 and
+-- Tables:     queue_sizes (insert, delete), those of queue_listed_size_v1, queue_pushed_v1 and
 --             queue_load_v1 (read)
 -- Locks:      to store a count, the queue's lock of queue_limits_lock_v1 (tried); its row of
 --             queue_sizes SKIP LOCKED
@@ -23,13 +23,13 @@ as $$
 declare
     c_many constant int := 1000;
     c_spare constant int := 10;
-    c_of_source constant bigint := queen.source_size_v1(p_queue_id);
+    c_listed constant bigint := queen.queue_listed_size_v1(p_queue_id);
     v_size record;
     v_load record;
     v_now timestamptz;
 begin
-    if c_of_source is not null then
-        return c_of_source;
+    if c_listed is not null then
+        return c_listed;
     end if;
     select s.pending, n.pushed - s.pushed as added, s.counted_at, s.shared_until
     into v_size

@@ -5,7 +5,7 @@
 --                 place the cursors that are not made yet.
 -- Algorithm:  a group loses what leaves its pending messages, leased ones included. Their ack may
 --             still come, but counting at that point would cost every ack and claim.
---             Group 0 stands in if no group has a position in the partition.
+--             Group 0 stands in if no group is present in the partition.
 -- Tables:     queues, log_partitions, log_segments, log_jobs, consumer_groups_metadata, those of
 --             log_cursors_v1 and group_room_v1 (read), those of group_loss_add_v1
 -- Locks:      those of group_loss_add_v1; the caller holds the cursors that are behind p_end
@@ -42,7 +42,12 @@ begin
                    else reader.group_id
                end as rows_id
         from queen.log_cleared_v1(c_queue.id, p_partition_id) as cleared
-        left join queen.log_cursors_v1(c_partition) as reader on true
+        cross join (
+            select * from queen.log_cursors_v1(c_partition)
+            union all
+            select null, null, null, null
+            where not exists (select from queen.present_cursors_v1(c_partition))
+        ) as reader
     loop
         -- A message with a row counts by that row, unless it has ended or is a copy, which stays.
         select greatest(p_end - v_group.committed, 0)

@@ -6,7 +6,7 @@
 -- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed
 --                 since, then by name
 --             more    there are others
--- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of log_cursors_v1 and
+-- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of present_cursors_v1 and
 --             job_due_upto_v1 (read)
 -- Locks:      none
 create or replace function queen.search_groups_v1(
@@ -55,7 +55,7 @@ begin
                end as state
         from (
             select *
-            from queen.log_cursors_v1(v_part) as x
+            from queen.present_cursors_v1(v_part) as x
             order by x.consumer_group
             limit p_limit + 1
         ) as c

@@ -15,7 +15,7 @@ declare
     c_only_subscriber constant boolean := (
         select bool_and(m.by_sqs is true)
         from queen.consumer_groups_metadata m
-        where m.queue_id = p_queue_id
+        where m.queue_id = p_queue_id and not queen.subscription_awaits_pop_v1(m)
     );
 begin
     if c_only_subscriber is not true

@@ -178,7 +178,7 @@ begin
                        ('full',
                         queen.queue_is_limited_v1(queue.max_size, queue.enforce)
                         and load.pending >= queue.max_size
-                        and (queen.source_size_v1(queue.id) < queue.max_size) is not true)
+                        and (queen.queue_listed_size_v1(queue.id) < queue.max_size) is not true)
             ) as verdict (state, applies)
             where verdict.applies
             union all

@@ -140,6 +140,7 @@ begin
             ),
             'hasMore', cardinality(v_page) > p_limit),
         queen.group_losses_json_v1(v_queue.id, p_group));
+    v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_queue.id, p_group));
     return queen.json_extend_v1(v_answer, queen.group_reader_json_v1(v_queue.id, p_group))::text;
 end
 $$;

@@ -96,10 +96,12 @@ begin
                    queen.json_extend_v1(
                        queen.json_extend_v1(
                            queen.json_extend_v1(
-                               case
-                                   when page.pauses = '{}' then entry
-                                   else (entry::jsonb || page.pauses)::json
-                               end,
+                               queen.json_extend_v1(
+                                   case
+                                       when page.pauses = '{}' then entry
+                                       else (entry::jsonb || page.pauses)::json
+                                   end,
+                                   queen.group_absence_json_v1(page.queue_id, page.consumer_group)),
                                queen.group_reader_json_v1(page.queue_id, page.consumer_group)),
                            (
                                select json_build_object('noWorker', true)

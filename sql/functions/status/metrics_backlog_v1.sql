@@ -6,9 +6,9 @@
 -- Returns:    {total, omitted, series: [[queue id, group or null for the whole queue, pending, age
 --             in seconds]]}.
 --             omitted counts the series that have a backlog and were not kept.
--- Algorithm:  Counts are exact. A queue's count is that of the slowest group in each partition, or
---             of partition_load_v2 where a group has rows; without a group, everything retained is
---             pending.
+-- Algorithm:  Counts are exact. A queue's count is that of the slowest present group in each
+--             partition, or of partition_load_v2 where a group has rows; without such a group,
+--             everything retained is pending.
 --             The cursors that lag most are probed. The others take the age of their newest
 --             message, which is a lower bound.
 --             Series are kept in turn by count and by age, so one old message is not crowded out.
@@ -20,10 +20,10 @@ returns jsonb
 language sql stable
 set work_mem = '32MB' set enable_seqscan = off set enable_bitmapscan = off
 as $$
-    -- 1. Count what is pending for each cursor of an active partition. A partition without a
-    --    cursor gets one row without a group.
+    -- 1. Count what is pending for each cursor of an active partition. A partition in which no
+    --    group is present gets one row without a group.
     with cursors as (
-        select partition.queue_id, partition.id, consumer.consumer_group,
+        select partition.queue_id, partition.id, consumer.consumer_group, consumer.is_absent,
                partition.last_created_at, partition.last_offset,
                coalesce(jobs.head, unread.wanted) as wanted,
                greatest(partition.last_offset - unread.wanted + 1, 0)
@@ -33,7 +33,15 @@ as $$
         from queen.queues
         cross join lateral queen.log_active_v1(queues.id) as active
         cross join lateral queen.log_partition_v1(active.id) as partition
-        left join lateral queen.log_cursors_v1(row(partition.*)) as consumer on true
+        cross join lateral (
+            select placed.*, verdict.is_absent
+            from queen.log_cursors_v1(row(partition.*)) as placed,
+                 queen.cursor_is_absent_v1(
+                     row(partition.*), placed.consumer_group, placed.cursor) as verdict
+            union all
+            select null, null, null, null, false
+            where not exists (select from queen.present_cursors_v1(row(partition.*)))
+        ) as consumer
         cross join lateral (
             select greatest(consumer.committed + 1, partition.log_start) as wanted
         ) as unread
@@ -50,6 +58,7 @@ as $$
     -- 2. Date each cursor's oldest pending message, and add the resting partitions.
     dated as materialized (
         select by_lag.queue_id, by_lag.id, by_lag.consumer_group, by_lag.pending, by_lag.has_rows,
+               by_lag.is_absent,
                least(
                    by_lag.oldest,
                    case
@@ -66,6 +75,8 @@ as $$
         ) as by_lag
         union all -- the resting partitions of a queue count as one
         select queues.id, null as id, resting.consumer_group, resting.pending, false as has_rows,
+               resting.consumer_group is not null
+               and queen.group_is_absent_v1(queues.id, resting.consumer_group) as is_absent,
                case when resting.pending > 0 then queen.queue_idle_oldest_v1(queues.id) end
         from queen.queues
         cross join lateral (
@@ -95,6 +106,7 @@ as $$
                        else max(dated.pending)
                    end as pending
             from dated
+            where not dated.is_absent
             group by dated.queue_id, dated.id
         ) as by_partition
         group by by_partition.queue_id

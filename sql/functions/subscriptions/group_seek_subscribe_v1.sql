@@ -36,6 +36,7 @@ begin
         where sought.queue_id = p_queue_id and sought.consumer_group = p_group
         for no key update;
         if found and exists (select from queen.group_metadata_v1(p_queue_id, p_group)) then
+            perform queen.queue_size_forget_v1(p_queue_id); -- an absent group's lag may count now
             return v_group;
         end if;
     end loop;

@@ -4,9 +4,10 @@
 -- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too
 --                 to keep the lock order
 -- Raises:     QT004 for an unknown queue
--- Tables:     those of log_provision_v1; consumer_groups_metadata (insert)
--- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new and KEY
---             SHARE otherwise; new partitions; those of log_cursors_ensure_v1
+-- Tables:     those of log_provision_v1; consumer_groups_metadata (insert, update)
+-- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new or came
+--             with the labels, and KEY SHARE otherwise; new partitions; those of
+--             log_cursors_ensure_v1
 create or replace function queen.positions_prepare_v1(
     p_positions jsonb, p_queues text[], p_partitions text[]
 )
@@ -21,7 +22,7 @@ declare
 begin
     perform queen.log_queue_create_v1(p_queues);
     select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition),
-           bool_or(m.queue_id is null)
+           bool_or(m.queue_id is null or m.by_labels is true)
     into p_queues, p_partitions, v_registers
     from queen.positions_rows_v1(p_positions) as r
     left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
@@ -51,6 +52,17 @@ begin
             using errcode = 'QT004';
     end if;
     perform queen.log_provision_v1(p_queues, p_partitions);
+
+    -- A group that sets positions may never pop, so this ends its absence.
+    if v_registers then
+        update queen.consumer_groups_metadata m
+        set by_labels = null
+        from queen.positions_rows_v1(p_positions) as r
+        where m.queue_id = r.queue_id and m.consumer_group = r.consumer_group and m.by_labels;
+        perform queen.queue_size_forget_v1(r.queue_id)
+        from queen.positions_rows_v1(p_positions) as r
+        where found;
+    end if;
 
     with registered as (
         insert into queen.consumer_groups_metadata (

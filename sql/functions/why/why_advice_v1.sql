@@ -90,6 +90,10 @@ as $$
             'and no consumer of this group has been active in that time.',
             'Start its consumers. If the group is no longer used, remove it. '
             'Check first how many messages a consumer that returns would receive again or miss.'),
+           ('waiting/absent',
+            'A pop by namespace or task, or a seek, has subscribed this group, and it has not '
+            'popped this queue yet. Only retention waits for it.',
+            'Start its consumers. If the group is no longer used, delete it.'),
            ('awaiting_copy',
             'The messages wait for a keeper, which copies the matches into a reading queue.',
             'This needs no consumer. If the reader stays behind, the finding reader_behind says '

@@ -4,7 +4,7 @@
 -- Algorithm:  it reads up to 10,000 released jobs in each queue of the tenant that has a pause, and
 --             ends after ten findings. A job that is running, or that the paused group has ended,
 --             is not stopped.
--- Tables:     queues, flow_jobs, log_jobs, those of job_held_v1 and log_cursors_v1 (read)
+-- Tables:     queues, flow_jobs, log_jobs, those of job_held_v1 and present_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.why_flows_paused_v1(p_queue text)
 returns table (finding json)
@@ -64,7 +64,7 @@ begin
         cross join lateral (
             select c.consumer_group
             from queen.log_partition_v1(j.partition_id) as p
-            left join lateral queen.log_cursors_v1(row(p.*)) as c on true
+            left join lateral queen.present_cursors_v1(row(p.*)) as c on true
             where queen.claim_pause_v1(v_paused, c.consumer_group) is not null
               and coalesce(
                   (

@@ -3,7 +3,7 @@
 --
 -- Algorithm:  the distance from the slowest cursor to the next, corrected for each message that has
 --             a row.
--- Tables:     log_partitions, those of log_cursors_v1 and jobs_counted_v1 (read)
+-- Tables:     log_partitions, those of present_cursors_v1 and jobs_counted_v1 (read)
 -- Locks:      none
 create or replace function queen.why_holds_back_v1(p_partition_id uuid)
 returns table (group_id bigint, messages bigint)
@@ -18,7 +18,7 @@ begin
         select c.group_id,
                least(greatest(c.committed + 1, p.log_start), p.last_offset + 1) as head,
                (c.cursor).jobs_floor
-        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+        from queen.log_partition_v1(p_partition_id) as p, queen.present_cursors_v1(row(p.*)) as c
     ), marks as (
         select j."offset",
                array_agg(c.group_id) as with_row,

@@ -19,7 +19,7 @@
 --             nothing else in that time, here or on a queue that comes first.
 --             The hour starts again when maintenance, a pause or the window of a rate ends.
 --             A reading queue's group has no consumer that could be idle, slow or crashing, and its
---             lag does not fill the queue.
+--             lag does not fill the queue. Nor does that of an absent group.
 -- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
 --             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1 and
 --             queue_load_v1; consumer_groups_metadata, log_catalog, system_state (read)
@@ -50,6 +50,7 @@ declare
     v_delivering_since timestamptz;
     v_maintenance record;
     v_load record;
+    v_absent text[];
 begin
     -- 1. Read the queue, its load and the maintenance switches.
     select * into v_queue from queen.queues where queues.name = p_queue;
@@ -61,6 +62,7 @@ begin
     end if;
     select * into v_maintenance from queen.maintenance_get_v1();
     select * into v_load from queen.queue_load_v1(array[v_queue.id]);
+    v_absent := array(select consumer_group from queen.absent_groups_v1(v_queue.id));
     v_delivering_since := case
         when v_maintenance.pop then v_now
         else (
@@ -71,17 +73,30 @@ begin
     end;
 
     return query
-    -- 2. Read the cursors of the active partitions. Where none has a jobs_floor, the slowest holds
-    --    back its distance to the next.
+    -- 2. Read the cursors of the active partitions. Where none has a jobs_floor, the slowest that
+    --    is present holds back its distance to the next.
     with cursors as materialized (
-        select consumer.*,
+        select consumer.*, presence.is_absent,
                case
                    when row_number() over slowest_first = 1
-                       and count(consumer.jobs_floor) over (partition by consumer.partition_id) = 0
+                       and count(consumer.jobs_floor) over peers = 0
+                       and not presence.is_absent
                        then consumer.pending - lead(consumer.pending) over slowest_first
                end as holds_back
         from queen.why_cursors_v2(v_queue.id, v_now) as consumer
-        window slowest_first as (partition by consumer.partition_id order by consumer.pending desc)
+        cross join lateral (
+            select consumer.consumer_group = any (v_absent)
+            and not exists (
+                select
+                from queen.log_partition_v1(consumer.partition_id) as stored,
+                     queen.present_cursors_v1(row(stored.*)) as present
+                where present.group_id = consumer.group_id
+                offset 0
+            ) as is_absent
+            offset 0
+        ) as presence
+        window peers as (partition by consumer.partition_id, presence.is_absent),
+               slowest_first as (peers order by consumer.pending desc)
     ),
     -- 3. Read the limits and findings of the whole queue.
     summary as materialized (
@@ -129,6 +144,7 @@ begin
         from (
             select cursors.partition_id
             from cursors
+            where not cursors.is_absent
             group by cursors.partition_id
             having count(*) > 1 and count(cursors.jobs_floor) > 0
         ) as with_rows
@@ -154,6 +170,12 @@ begin
                coalesce(sum(counted.holds_back), 0) as holds_back,
                sum(counted.retrying) as retrying,
                min(counted.next_at) as next_at,
+               counted.consumer_group <> all (v_absent)
+               or counted.consumer_group in (
+                   select cursors.consumer_group
+                   from cursors
+                   where cursors.pending > 0 and not cursors.is_absent
+               ) as is_counted,
                min(counted.ready_at) is not null
                and not queen.group_is_reader_v1(counted.consumer_group)
                and c_quiet_since > greatest(
@@ -187,7 +209,7 @@ begin
     -- 7. List their entries.
     behind as (
         select chosen.partition_id, chosen.partition, chosen.consumer_group, item.*,
-               expiring.slow, expiring.crashing
+               chosen.is_absent, expiring.slow, expiring.crashing
         from chosen
         cross join lateral (
             -- 7a. One for the cursor's unread messages.
@@ -255,6 +277,7 @@ begin
                            select by_group.consumer_group from by_group where by_group.idle
                        )
                        then '/idle'
+                   when verdict.state = 'waiting' and behind.is_absent then '/absent'
                    when behind.behind_retry and verdict.state = 'leased' then '/retry'
                    when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
                    when verdict.state <> 'crash_loop' then ''
@@ -353,8 +376,9 @@ begin
                    'heldBackBy', (
                        select by_group.consumer_group
                        from by_group
-                       where by_group.pending > 0
-                       order by summary.is_full
+                       where by_group.pending > 0 and (by_group.is_counted or v_load.pending > 0)
+                       order by not by_group.is_counted,
+                                summary.is_full
                                     and queen.group_is_reader_v1(by_group.consumer_group),
                                 by_group.pending desc, by_group.consumer_group
                        limit 1
@@ -390,6 +414,9 @@ begin
                                                    'waitingRetries', by_group.retrying,
                                                    'nextRetryAt',
                                                        queen.time_text_v1(by_group.next_at)::json)
+                                           when by_group.consumer_group = any (v_absent)
+                                               then queen.group_absence_json_v1(
+                                                   v_queue.id, by_group.consumer_group)
                                            else queen.group_reader_json_v1(
                                                v_queue.id, by_group.consumer_group)
                                        end),

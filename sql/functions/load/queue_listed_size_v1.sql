@@ -1,0 +1,76 @@
+-- queue_listed_size_v1: the messages that count towards maxSize, in a queue where the lag of some
+-- groups does not: that of reading queues, and of absent groups.
+--
+-- Returns:    NULL if the caller must count the whole queue instead
+-- Algorithm:  it reads only the work lists of the other groups, so a group that is far behind costs
+--             nothing. In a source, a group that is being seeded counts where it has cursors.
+--             Elsewhere the lists must have all that is pending, so a present group must follow
+--             every partition, and none may be in its seeding. A job queue gains nothing here: it
+--             has few partitions, and its open rows need the stored count of queue_size_v1.
+-- Tables:     log_catalog, queue_sources, log_groups, those of absent_groups_v1, log_listed_v1,
+--             cursor_lag_v1 and partition_load_v2 (read)
+-- Locks:      none
+create or replace function queen.queue_listed_size_v1(p_queue_id uuid)
+returns bigint
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+    v_is_source boolean;
+    v_absent text[];
+    v_groups bigint[];
+    v_covers boolean;
+    v_partitions uuid[];
+begin
+    select exists (select from queen.queue_sources link where link.source_id = p_queue_id),
+           array(
+               select absent.consumer_group
+               from queen.absent_groups_v1(p_queue_id) as absent
+               where absent.sought_at is null
+           )
+    into v_is_source, v_absent;
+    if not v_is_source then
+        if v_absent = '{}' then
+            return null;
+        elsif queen.job_partition_of_v1(p_queue_id) is not null then
+            return null;
+        end if;
+    end if;
+
+    select array_agg(consumer.id),
+           bool_or(consumer.cursors_from is not null) and not bool_or(consumer.seeding)
+    into v_groups, v_covers
+    from queen.log_groups consumer
+    where consumer.queue_id = p_queue_id
+      and consumer.consumer_group <> all (v_absent)
+      and not exists (select from queen.queue_sources link where link.group_id = consumer.id);
+    if not v_is_source and v_covers is not true then
+        return null;
+    end if;
+    v_partitions := array(
+        select distinct listed.partition_id
+        from unnest(v_groups) as consumer (id),
+             queen.log_listed_v1(p_queue_id, consumer.id) as listed
+    );
+
+    if not v_is_source then
+        return (
+            select coalesce(sum(load.pending), 0)
+            from unnest(v_partitions) as active (id),
+                 queen.partition_load_v2(active.id, null, false) as load
+        );
+    end if;
+    return (
+        select coalesce(sum(slowest.lag), 0)
+        from unnest(v_partitions) as active (id)
+        cross join lateral queen.log_partition_v1(active.id) as stored
+        cross join lateral (
+            select max(consumer.lag) as lag
+            from queen.cursor_lag_v1(active.id) as consumer,
+                 queen.cursor_is_absent_v1(
+                     row(stored.*), consumer.consumer_group, consumer.cursor) as verdict
+            where consumer.group_id = any (v_groups) and not verdict.is_absent
+        ) as slowest
+    );
+end
+$$;
