@@ -10,6 +10,7 @@ import os
 import queue
 import signal
 import sqlite3
+import sys
 import threading
 import time
 
@@ -121,6 +122,13 @@ def query(job):
     see_renewals(job)
     with connection.cursor() as cursor:
         return cursor.execute("select 1").fetchone()[0]
+
+
+def fork(job):
+    forked = os.fork()
+    if not forked:
+        sys.exit(3)
+    return os.waitstatus_to_exitcode(os.waitpid(forked, 0)[1])
 
 
 def fail(job):

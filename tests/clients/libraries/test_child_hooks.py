@@ -49,6 +49,11 @@ class Hooks(HookCase):
         self.start("mixed", "--around=child_hooks_app:renewing_itself")
         self.assertEqual(self.results("see_renewals"), ["renewed"])
 
+    def test_a_fork_that_exits_does_not_return_to_around(self):
+        worker = self.start("mixed", AROUND)
+        self.assertEqual(self.results("fork"), [3])
+        self.assertEqual(len(worker.events("left")), 1)
+
     def test_the_background_task_of_an_async_job_goes_on(self):
         self.start("mixed")
         self.async_result("use_own_database")

@@ -35,16 +35,21 @@ class Loops(Case):
         self.assertEqual(worker.status(), 0)
         self.assertNotIn("Traceback", worker.output())
 
-    def test_plain_and_async_jobs_share_a_child_with_a_background_task(self):
-        worker = self.start("mixed", "--pin-loop")
+    def assert_both_kinds_run(self, worker):
         [child] = self.results("query")
         self.assertEqual(worker.events(*PAUSE), [])
         for text in "x" * 300_000, "y", "z" * 900_000:
             self.assert_measures(text)
             self.assertEqual(self.results("query", "query"), [child, child])
         self.assertEqual(self.results("use_loop"), ["ValueError"])
-        self.assertEqual(len(worker.events(*PAUSE)), 1)
         self.assert_stops(worker)
+
+    def test_plain_and_async_jobs_share_a_child_with_a_background_task(self):
+        for options, pauses in ([], 0), (["--pin-loop"], 1):
+            with self.subTest(options):
+                worker = self.start("mixed", *options)
+                self.assert_both_kinds_run(worker)
+                self.assertEqual(len(worker.events(*PAUSE)), pauses)
 
     def test_a_plain_function_inside_an_async_around(self):
         for tasks in "plain", "mixed":

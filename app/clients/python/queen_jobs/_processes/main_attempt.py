@@ -9,6 +9,7 @@ import traceback
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
+from functools import partial
 from typing import Any, NoReturn
 
 from .._errors import JobCancelled
@@ -33,7 +34,7 @@ class MainAttempt(Attempt):
         return self._main.run_async(self._run_in_task(begun))
 
     def start_plain(self, call: Callable[[], T]) -> Future[T]:
-        return self._main.submit(call)
+        return self._main.submit(partial(_call_and_end_forks, call))
 
     def wait_in_plain(self, future: Future[T]) -> T:
         return self._main.wait_for(future)
@@ -94,6 +95,20 @@ class MainAttempt(Attempt):
         if not self._main.can_wait_for_loop():
             broker.token_loop = None
         super()._report_now(broker, value)
+
+
+def _call_and_end_forks(call: Callable[[], T]) -> T:
+    """A fork lacks the loop's thread, so it would wait for ever to return to an async `around`."""
+    pid = os.getpid()
+    try:
+        result = call()
+    except BaseException as error:
+        if os.getpid() != pid:
+            _end_fork(error)
+        raise
+    if os.getpid() != pid:
+        _end_fork(None)
+    return result
 
 
 def _end_fork(error: BaseException | None) -> NoReturn:
