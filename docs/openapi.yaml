@@ -859,8 +859,8 @@ paths:
 
         Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
 
-        **An ack without a `leaseId`** does not pass the message of its partition's last `failed` or `retry` until that is delivered again, unless the call names it.
-        A `completed` behind that message is not counted: it gets `"redelivers":true` and a warning.
+        After a nack has ended a lease, **an ack without a `leaseId`** passes only those messages of the batch that it names, until they are delivered again.
+        A `completed` behind any other open message of the batch is not counted: it gets `"redelivers":true` and a warning.
 
         **A nack without a `leaseId`** also acts on an open message that nobody holds. So a repeated `failed` uses another retry.
 

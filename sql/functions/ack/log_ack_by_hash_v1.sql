@@ -15,7 +15,7 @@
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
 --             cursor. The lowest failed/retry/dlq clamps the cursor below itself.
 --             If no live lease holds that message, ack_unheld_v1 has the rules.
---             The nack of an earlier call can clamp it too: see ack_skips_nack_v1.
+--             The nack of an earlier call can clamp it too: see ack_first_skipped_v1.
 --             A completed message of a conflated lease stands for the whole batch ("conflated": how many
 --             others); without the lease's id only its newest one does.
 --             A repeat of the call that released the lease is decided against the span and the cursor
@@ -43,6 +43,7 @@ declare
     v_signal text;
     v_off bigint;            -- of the signal
     v_max_ok bigint;
+    v_skipped bigint;
     v_named bigint;
     v_offsets bigint[];
     v_later jsonb;
@@ -103,19 +104,18 @@ begin
         return queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
     end if;
 
-    if p_worker = '' and v_row.released_offset > v_cursor and v_row.released_offset < v_max_ok then
-        if queen.ack_skips_nack_v1(v_row, p_hashes) then
-            v_signal := null; -- it lies behind the earlier nack
-            v_max_ok := (
-                select max(place) from unnest(v_offsets) as place
-                where place < v_row.released_offset);
-            v_lists := v_lists
-                || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_row.released_offset)
-                || jsonb_build_object(
-                    'warning',
-                    'an ack without a leaseId was not counted, because an earlier message of its '
-                    'partition waits for a retry. Both are delivered again');
-        end if;
+    if p_worker = '' and v_row.released_signal is not null and v_max_ok > v_cursor + 1 then
+        v_skipped := queen.ack_first_skipped_v1(v_row, v_cursor + 1, v_max_ok, p_hashes);
+    end if;
+    if v_skipped is not null then
+        v_signal := null; -- it lies behind that message
+        v_max_ok := (select max(place) from unnest(v_offsets) as place where place < v_skipped);
+        v_lists := v_lists
+            || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_skipped)
+            || jsonb_build_object(
+                'warning',
+                'an ack without a leaseId was not counted, because a nack has ended its batch, '
+                'and an earlier message is still open. Both are delivered again');
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);

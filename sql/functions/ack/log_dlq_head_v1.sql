@@ -55,7 +55,7 @@ begin
         perform queen.log_passed_range_add_v1(p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_first, p_off - 1, '');
     end if;
     v_id := queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload);
-    v_row.batch_end := greatest(v_row.batch_end, p_off);
+    v_row.batch_end := greatest(coalesce(v_row.batch_end, v_row.released_end), p_off);
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,

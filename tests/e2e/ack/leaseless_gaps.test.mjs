@@ -66,6 +66,23 @@ for (const [name, settings] of Object.entries({ 'acks without a group': {}, "a g
             assert.deepEqual(await outcome(), { again: 'bcd', dead: 'a' });
         });
 
+        for (const [marks, expected, options] of [
+            [['a retry', 'c retry', 'b completed'], { again: 'abcd', dead: '' }],
+            [['b retry', 'a retry', 'a completed', 'c completed'], { again: 'bcd', dead: '' }],
+            [['b failed', 'a dlq', 'c completed'], { again: 'bcd', dead: 'a' }],
+            [['a dlq', 'c dlq', 'd completed'], { again: 'bcd', dead: 'a' }],
+            [['a failed', 'c failed', 'd completed'], { again: 'bcd', dead: '' }, { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false }],
+            [['b retry', 'a failed', 'c completed'], { again: 'abcd', dead: '' }, { retryMode: 'later' }],
+        ]) {
+            it(`${marks.join(', ')} loses none of the nacked messages`, async () => {
+                const { ack, outcome } = await delivered({ ...settings, options });
+                let last;
+                for (const mark of marks) last = await ack(mark);
+                assert.deepEqual(await outcome(), expected);
+                assert.match(last.warning ?? '', /was not counted/);
+            });
+        }
+
         it('a call counts up to the nacked message', async () => {
             const { ack, outcome } = await delivered(settings);
             await ack('b failed');
@@ -112,17 +129,19 @@ describe('an ack without a lease id still commits an offset', { concurrency: 4 }
         }
     }
 
-    it('completed over messages that nobody holds, and that have not failed', async () => {
-        const { ack, outcome } = await delivered();
-        await ack('a dlq');
-        assert.equal((await ack('d completed')).warning, undefined);
-        assert.deepEqual(await outcome(), { again: '', dead: 'a' });
+    it('completed over messages that have not been delivered', async () => {
+        const { queue, partitionId, ack, outcome } = await delivered();
+        await ack('d dlq');
+        await c.queen.push(queue, ['e', 'f', 'g']);
+        const answer = await c.queen.ack({ transactionId: 'f', partitionId, status: 'completed' });
+        assert.equal(answer.headers['queen-warning'], undefined);
+        assert.deepEqual(await outcome(), { again: 'g', dead: 'd' });
     });
 
-    it('completed before a nacked message', async () => {
+    it('completed for each message before a nacked one', async () => {
         const { ack, outcome } = await delivered();
         await ack('c failed');
-        assert.equal((await ack('b completed')).warning, undefined);
+        for (const mark of ['a completed', 'b completed']) assert.equal((await ack(mark)).warning, undefined);
         assert.deepEqual(await outcome(), { again: 'cd', dead: '' });
     });
 

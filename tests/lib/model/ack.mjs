@@ -17,7 +17,7 @@ export function ack(cursor, lease, marks) {
         openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
     requireRemembered(view, marks, liveLease !== null);
     if (!liveLease && next < log.emptiedAt) throw new Unspecified('a cursor that an empty pop may have moved past deleted messages');
-    const plan = lease ? resolve(view, marks) : stopAtNacked(cursor, resolve(view, marks));
+    const plan = lease ? resolve(view, marks) : stopAtSkipped(cursor, resolve(view, marks));
     recordCoverage(cursor, lease, plan);
 
     const nackActs = plan.nack !== undefined && (liveLease !== null || holdForNack(cursor, plan));
@@ -25,7 +25,7 @@ export function ack(cursor, lease, marks) {
     const isNoAttempt = batch && plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
     if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
     const dlq = nackActs && cursor.nack(plan.nack.offset, plan.nack.status);
-    if (dlq) cursor.released = { ...cursor.released, end: Math.max(batch?.end ?? 0, cursor.next) };
+    if (dlq) cursor.released = { ...cursor.released, end: Math.max(view.deliveredEnd, cursor.next) };
     if (liveLease) {
         const dropped = !dlq && cursor.next > plan.next;
         addPassed(cursor, batch, next, dropped ? plan.nack.offset : plan.next, marks);
@@ -36,13 +36,15 @@ export function ack(cursor, lease, marks) {
     return results(plan, leaseReleased, dlq, cursor.next);
 }
 
-/* An ack without a lease id does not pass a message that waits for its retry, unless it names it. */
-function stopAtNacked({ queue, log, next, head, batch, released }, plan) {
-    const nacked = released?.nacked, { marks } = plan;
-    const skips = nacked >= head && nacked < plan.next && !(nacked < batch?.end) && !marks.some(({ id }) => id === log.messages[nacked].id);
-    if (!skips) return plan;
+/* In a batch that a nack has ended, an ack without a lease id passes only the messages that it names. */
+function stopAtSkipped({ queue, log, next, head, batch, released }, plan) {
+    if (!released?.isByNack || head < released.next) return plan;
+    const { marks } = plan;
+    const returned = log.messages.slice(Math.max(head, batch?.end ?? 0), Math.min(plan.next, released.end));
+    const skipped = returned.find((message) => !marks.some(({ id }) => id === message.id));
+    if (!skipped) return plan;
     queue.saw('ack: without a lease id behind a nacked message');
-    return { marks, next: Math.max(next, ...marks.filter(({ offset }) => offset < nacked).map(({ offset }) => offset + 1)) };
+    return { marks, next: Math.max(next, ...marks.filter(({ offset }) => offset < skipped.offset).map(({ offset }) => offset + 1)) };
 }
 
 /* A nack that no live lease holds acts as if an expired one did. Returns false if another message's failure stands for it,

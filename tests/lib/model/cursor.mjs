@@ -15,7 +15,7 @@ export class Cursor {
     next = 0; // the first offset that is not settled
     batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired
     lastBatch = null; // the latest delivery, until it is completed
-    released = null; // the last release: {end, next, nacked}, and what ack.mjs needs to answer a repeat
+    released = null; // the last release: {end, next, isByNack}, and what ack.mjs needs to answer a repeat
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
     expired = []; // the batches whose leases have expired
@@ -127,9 +127,8 @@ export class Cursor {
         this.moveTo(this.log.start);
     }
 
-    /* nacked: the offset of a message that must come again. */
-    #release(nacked) {
-        this.released = { end: Math.max(this.batch?.end ?? 0, this.next), next: this.next, nacked };
+    #release(isByNack = false) {
+        this.released = { end: Math.max(this.batch?.end ?? 0, this.next), next: this.next, isByNack };
         this.batch = null;
         this.changedAt = this.queue.nextEvent();
     }
@@ -160,7 +159,7 @@ export class Cursor {
             this.lastPauseEnd = this.failures.pausedUntil;
             this.forgetDeletedFailure();
         }
-        this.#release(offset);
+        this.#release(true);
         return false;
     }
 
@@ -175,7 +174,7 @@ export class Cursor {
     #giveUp(offset, asDeadLetter) {
         if (asDeadLetter) this.queue.deadLetters.add(this, offset);
         this.next = offset + 1;
-        this.#release();
+        this.#release(true);
         this.#finish(offset + 1);
         return asDeadLetter;
     }
