@@ -16,7 +16,7 @@ export const ROLLING_RELEASE = RELEASES.at(-1);
 export const BUILT_RELEASES = process.env.QUEEN_TEST_SHORT && !SOAK ? [...new Set([RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)])] : RELEASES;
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
-export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker)\.test\.mjs$|\/upgrade_data\//;
+export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker|differential)\.test\.mjs$|\/(upgrade_data|differential)\//;
 
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 

@@ -1,6 +1,7 @@
 // Lets hours pass by moving the stored times back, and runs the keeper's purges. Sets the clock back by moving them forward.
+import { literal } from './sql.mjs';
 
-const PURGES = [
+export const PURGES = [
     'log_txns_purge_v1(100, 10000)',
     'log_retention_expired_v1(100, 1000)',
     'log_retention_completed_v1(1000, 1000)',
@@ -20,24 +21,27 @@ const STEP_SECONDS = 20;
 // These follow the clock by design. A lease that an admin has ended would be live again, and ticks would get other ids.
 const NOT_STEPPED = '^schedules\\.|\\.lease_expires_at$';
 
-/* A block that makes the stored times older, except in the columns whose `table.column` matches `except`. */
-const age = (interval, except = '^$') => `
+/* A query for the statements that make the stored times older, except in the columns whose `table.column` matches `except`. amount: an SQL expression. */
+export const agingStatements = (amount, except = '^$') => `
+    select format('update %s set %s', c.oid::regclass,
+                  string_agg(format(case when a.atttypid = 'jsonb'::regtype
+                                         then '%1$I = (select jsonb_object_agg(key, value::timestamptz - %2$s) from jsonb_each_text(%1$I))'
+                                         when a.attndims = 0 then '%1$I = %1$I - %2$s'
+                                         else '%1$I = array(select t - %2$s from unnest(%1$I) as t)' end,
+                                    a.attname, ${literal(amount)}), ', '))
+    from pg_class c join pg_attribute a on a.attrelid = c.oid
+    where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r' and c.relname !~ '${STATISTICS_TABLES}'
+      and (a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) or c.relname || '.' || a.attname = '${TIMES_IN_JSON}')
+      and a.attgenerated = ''
+      and c.relname || '.' || a.attname !~ '${except}'
+    group by c.oid`;
+
+/* A block that runs them. */
+const age = (interval, except) => `
         declare
             v_shift text;
         begin
-            for v_shift in
-                select format('update %s set %s', c.oid::regclass,
-                              string_agg(format(case when a.atttypid = 'jsonb'::regtype
-                                                     then '%1$I = (select jsonb_object_agg(key, value::timestamptz - %2$s) from jsonb_each_text(%1$I))'
-                                                     when a.attndims = 0 then '%1$I = %1$I - %2$s'
-                                                     else '%1$I = array(select t - %2$s from unnest(%1$I) as t)' end,
-                                                a.attname, 'interval ''${interval}'''), ', '))
-                from pg_class c join pg_attribute a on a.attrelid = c.oid
-                where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r' and c.relname !~ '${STATISTICS_TABLES}'
-                  and (a.atttypid in ('timestamptz'::regtype, 'timestamptz[]'::regtype) or c.relname || '.' || a.attname = '${TIMES_IN_JSON}')
-                  and a.attgenerated = ''
-                  and c.relname || '.' || a.attname !~ '${except}'
-                group by c.oid
+            for v_shift in ${agingStatements(`interval '${interval}'`, except)}
             loop
                 execute v_shift;
             end loop;
