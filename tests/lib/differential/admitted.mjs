@@ -56,7 +56,7 @@ export const ADMITTED = [
         release: 'ab1ad7e3',
         name: 'completed without a lease id, behind a failed message',
         reason: 'It passed the failed message, which was then neither delivered again nor dead.',
-        patches: [['log_ack_by_hash_v1', /queen\.ack_skips_nack_v1\(.*\)/, 'false']],
+        patches: [['log_ack_by_hash_v1', /queen\.ack_first_skipped_v1\(.*\)/, 'null']],
         example: [...FIRST_OF_TWO_FAILS, ackWithoutLease('m2', 'completed'), { do: 'pop', queue }],
     },
     {
