@@ -59,6 +59,13 @@ end $$;
 select queen.label_subscribe_v1('limited', '', 'away', 'all', '') \g /dev/null
 select cmp_ok(pg_temp.size_beside(100), '<=', pg_temp.size_beside(3), 'maxSize does not read the backlog of an absent group');
 
+savepoint lag;
+delete from queen.queues where name <> 'limited.3';
+select queen.queue_metrics_rollup_v1(0) \g /dev/null
+select is(array[queen.overview_v1()::jsonb -> 'lag' -> 'offset', queen.scope_lag_v1() -> 'offset'],
+          array_fill('{"avg": 2, "median": 2, "min": 2, "max": 2}'::jsonb, '{2}'), 'the lag of the overview leaves it out');
+rollback to lag;
+
 \set gone 11111111-1111-4111-8111-111111111111
 select set_config('queen.scope', :'gone', true) \g /dev/null
 select ok(queen.label_subscribe_v1('n', '', 'g', 'new', ''), 'another tenant has its own subscription');

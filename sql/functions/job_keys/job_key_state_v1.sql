@@ -8,6 +8,7 @@
 --             passed   it can stand for no push
 -- Algorithm:  an age limit counts from the job's entry into the log. The job must leave a push nine
 --             tenths of that limit.
+--             Absent groups count too: the job may be older than their start.
 -- Tables:     queues, log_timers, cancelled_timers, log_segments, those of job_key_offset_v1 and
 --             job_status_v1 (read)
 -- Locks:      none
@@ -62,6 +63,7 @@ begin
         from queen.log_head_v1(v_jobs, v_offset) as h;
     end if;
     return (
+        with subscribers as materialized (select * from queen.job_subscribers_v1(v_queue_id))
         select case
             when not bool_and((s.state in ('ready', 'scheduled') and s.attempts = 0) is true)
                 or c_now > v_at + v_slack
@@ -69,10 +71,13 @@ begin
             when p_due_at > v_at + v_slack then 'apart'
             else 'waiting'
         end
-        from (select) as one
-        left join queen.job_groups_v1(v_queue_id) as g on true
-        cross join lateral queen.job_status_v1(
-            queen.job_group_v1(v_queue_id, g.consumer_group), 'log', v_jobs, v_offset, c_now) as s
+        from (
+            select subscribers.member from subscribers
+            union all
+            select queen.job_group_v1(v_queue_id, null)
+            where not exists (select from subscribers where not subscribers.is_absent)
+        ) as g
+        cross join lateral queen.job_status_v1(g.member, 'log', v_jobs, v_offset, c_now) as s
     );
 end
 $$;

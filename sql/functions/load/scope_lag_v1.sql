@@ -1,7 +1,7 @@
 -- scope_lag_v1: the overview's lag figures for the caller's queues. The stored figures span all
 -- tenants.
 --
--- Tables:     queues, those of log_active_v1 and cursor_lag_v1 (read)
+-- Tables:     queues, those of log_active_v1 and present_lag_v1 (read)
 create or replace function queen.scope_lag_v1()
 returns jsonb
 language sql stable
@@ -17,11 +17,10 @@ as $$
                    'max', max(m.value)) as summary
         from queen.scope_queue_ids_v1() as q (id)
         cross join lateral queen.log_active_v1(q.id) as a
-        cross join lateral queen.cursor_lag_v1(a.id) as c
+        cross join lateral queen.present_lag_v1(a.id) as c
         cross join lateral (
             values ('time', queen.seconds_since_v1(c.oldest)), ('offset', c.lag)
         ) as m (measure, value)
-        where c.lag > 0
         group by m.measure
     ) as t;
 $$;

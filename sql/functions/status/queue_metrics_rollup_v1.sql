@@ -53,8 +53,8 @@ begin
         select l.queue_id, c.lag, greatest(1000 * extract(epoch from v_now - c.oldest), 0)::bigint as age_ms
         from load l
         cross join lateral (select x.id from queen.log_active_v1(l.queue_id) as x where 100 * random() < v_cursors_percent) as a
-        cross join lateral queen.cursor_lag_v1(a.id) as c
-        where l.pending > 0 and c.lag > 0
+        cross join lateral queen.present_lag_v1(a.id) as c
+        where l.pending > 0
     ), summed as (
         select jsonb_build_object(
             'time', jsonb_build_object('avg', coalesce(round(avg(l.age_ms) / 1000), 0),

@@ -7,7 +7,7 @@
 -- Tables:     those of log_provision_v1; consumer_groups_metadata (insert, update)
 -- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new or came
 --             with the labels, and KEY SHARE otherwise; new partitions; those of
---             log_cursors_ensure_v1
+--             positions_place_v1 and log_cursors_ensure_v1
 create or replace function queen.positions_prepare_v1(
     p_positions jsonb, p_queues text[], p_partitions text[]
 )
@@ -16,14 +16,15 @@ language plpgsql
 as $$
 declare
     v_registers boolean;
+    v_has_sought boolean;
     v_unknown record;
     v_ids uuid[];
     v_groups text[];
 begin
     perform queen.log_queue_create_v1(p_queues);
     select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition),
-           bool_or(m.queue_id is null or m.by_labels is true)
-    into p_queues, p_partitions, v_registers
+           bool_or(m.queue_id is null or m.by_labels is true), bool_or(m.sought_from is not null)
+    into p_queues, p_partitions, v_registers, v_has_sought
     from queen.positions_rows_v1(p_positions) as r
     left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
     if v_registers then
@@ -85,6 +86,9 @@ begin
     end if;
     perform queen.log_consumers_seed_v1(v_ids, v_groups) where v_ids is not null;
 
+    if v_has_sought then
+        perform queen.positions_place_v1(p_positions);
+    end if;
     perform queen.log_cursors_ensure_v1(
         array_agg(r.partition_id), array_agg(r.consumer_group), true)
     from queen.positions_rows_v1(p_positions) as r;

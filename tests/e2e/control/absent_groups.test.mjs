@@ -156,6 +156,13 @@ describe('an absent group', () => {
         }
     });
 
+    it('counts after a position in a partition that is newer than its seek', async () => {
+        const { queue, group } = await joinedBySeek(LIMITED);
+        await c.queen.push(queue, ['a', 'b']);
+        await post('transaction', { operations: [], positions: [{ queue, partition: 'Default', consumerGroup: group, offset: 1 }] });
+        assert.deepEqual([await pendingOf(queue), await isFull(queue)], [1, false]);
+    });
+
     it('does not hide the messages that are older than its start', async () => {
         const { group, labels } = await join(), queue = unique();
         await c.queen.push(queue, ['a', 'b']);
