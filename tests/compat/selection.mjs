@@ -4,7 +4,10 @@ import path from 'node:path';
 import { filesAt, unchangedSince } from '../lib/history.mjs';
 import { RELEASES, USES_HISTORY } from '../lib/release.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
+import { leftOutOfShortForm } from '../pool/short.mjs';
 import { isModel } from './verdict.mjs';
+
+/** @typedef {{checkout: string, release: string, tree: string}} Source `tree` is the extracted release */
 
 /** From these the released tests start the server, learn how it stores its data, and build the job packages. */
 export const CURRENT_PATHS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals', 'app/clients', 'app/base/version.h'];
@@ -48,19 +51,33 @@ function inputsOf(tree, test, files) {
 }
 
 /**
+ * @param {string[]} files of the release
+ * @param {Source} source
+ * @returns {Set<string>} those that have not changed, or only by what their patches change
+ */
+function sameAsToday(files, { checkout, release, tree }) {
+    const unchanged = unchangedSince(checkout, release);
+    /** @type {(folder: string, file: string) => string | false} */
+    const read = (folder, file) => fs.existsSync(path.join(folder, file)) && fs.readFileSync(path.join(folder, file), 'latin1');
+    return new Set(files.filter((file) => unchanged.has(file) || read(tree, file) === read(checkout, file)));
+}
+
+/**
  * @param {string[]} tests of the release
- * @param {{checkout: string, release: string, tree: string}} source `tree` is the extracted release
+ * @param {Source} source
  * @param {object} options
  * @param {boolean} [options.all] adds the tests that are the same today
- * @param {boolean} [options.short] leaves out the guards on loads, and the crash tests except for the models
+ * @param {boolean} [options.short] leaves out the long files, the guards on loads, and the crash tests except for the models
  * @param {string} [options.next] the next release of this run, which takes over the tests that are the same there
  * @returns {string[]}
  */
 export function selectTests(tests, { checkout, release, tree }, { all, short, next }) {
     const files = new Set(filesAt(checkout, release).filter((file) => !CURRENT_PATHS.some((name) => `${file}/`.startsWith(`${name}/`))));
-    const sameToday = all ? new Set() : unchangedSince(checkout, release);
+    const sameToday = all ? new Set() : sameAsToday([...files], { checkout, release, tree });
+    const leftOut = short ? leftOutOfShortForm(checkout) : new Set();
     const sameInNext = next ? unchangedSince(checkout, release, next) : new Set();
     return tests.filter((test) => {
+        if (leftOut.has(test)) return false;
         if (short && ((isCrashTest(test) && !isModel(test)) || GUARDS_A_LOAD.test(test))) return false;
         const inputs = inputsOf(tree, test, files);
         return ![sameToday, sameInNext].some((same) => inputs.every((file) => same.has(file)));

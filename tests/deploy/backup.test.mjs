@@ -10,7 +10,7 @@ import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs'
 import { Queen, until } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 import { caughtUp, copies, placeOf } from '../lib/readers.mjs';
-import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
+import { buildRelease, RELEASES, skipUnlessBuilt, skipWithout } from '../lib/release.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
 const dir = scratchDirectory(), archive = `${dir}/queen.dump`;
@@ -212,7 +212,7 @@ describe('a restore that fails its verification', () => {
 });
 
 describe('an old backup', () => {
-    it("migrates the first release's dump of a whole database", { skip: skipWithout(RELEASES[0], 'the restore of an old backup') }, async () => {
+    it("migrates the first release's dump of a whole database", { skip: skipUnlessBuilt(RELEASES[0], 'the restore of an old backup') }, async () => {
         const old = databaseUrl([server]), migrations = 'select count(*) from queen.schema_migrations';
         await run(`${await buildRelease(RELEASES[0])}/build/bin/queenctl`, ['migrate'], { env: { QUEEN_DATABASE_URL: old } });
         await server.psql("insert into queen.queues (name) values ('old'); create table public.orders as select 1 as id");

@@ -66,7 +66,7 @@ describe('checks', () => {
         });
     }
 
-    it('a short lint checks every C file, and analyzes those that differ from the release, or whose checks do', async () => {
+    it('a short lint checks the files whose inputs differ from the release, and analyzes them unless only a header does', async () => {
         const cwd = fs.mkdtempSync(path.join(directory, 'short-'));
         const script = `import { lintJobs } from '${checkout}/tests/lint/jobs.mjs';
             const jobs = lintJobs(['a.c', 'b.c']).filter(({ name }) => name.startsWith('clang-tidy'));
@@ -74,9 +74,9 @@ describe('checks', () => {
         const analyzedAfter = async (change, QUEEN_TEST_SHORT = '1') => JSON.parse(await run('sh', ['-ec', `${change}; node --input-type=module -e "$0"`, script],
             { cwd, env: { PATH: process.env.PATH, QUEEN_TEST_SHORT, QUEEN_TEST_SKIPPED: '/dev/null' } }));
         assert.deepEqual(await analyzedAfter(`mkdir -p tests/lint/Queen; touch tests/lint/exempt.txt .clang-tidy a.h b.c; echo '#include "a.h"' >a.c; git init -q`), [true, true]);
-        assert.deepEqual(await analyzedAfter(`git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; git tag ${RELEASES.at(-1)}`), [false, false]);
+        assert.deepEqual(await analyzedAfter(`git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; git tag ${RELEASES.at(-1)}`), []);
         assert.deepEqual(await analyzedAfter(':', ''), [true, true]);
-        for (const [file, analyzed] of [['a.h', [false, false]], ['b.c', [false, true]], ['.clang-tidy', [true, true]]]) {
+        for (const [file, analyzed] of [['a.h', [false]], ['b.c', [true]], ['.clang-tidy', [true, true]]]) {
             assert.deepEqual(await analyzedAfter(`git checkout -q .; echo >>${file}`), analyzed, file);
         }
     });

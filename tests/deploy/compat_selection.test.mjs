@@ -30,6 +30,7 @@ for (const [what, change, expected, options = {}] of [
     ['no change', ':', []],
     ['a changed test', 'echo >>tests/e2e/push.test.mjs', ['push']],
     ['a renamed test', `git mv tests/e2e/push.test.mjs tests/e2e/send.test.mjs; ${COMMIT}`, ['push']],
+    ['a change that a patch makes too', 'echo | tee -a tests/lib/wait.mjs ../tree/tests/lib/wait.mjs', []],
     ["a helper's helper", 'echo >>tests/lib/wait.mjs', ['push', 'system/standby']],
     ['data beside a test', 'echo >>tests/e2e/ctl/words.txt', ['ctl/work']],
     ['source that a test reads', 'echo >>app/routes.c', ['ctl/work']],

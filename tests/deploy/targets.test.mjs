@@ -1,6 +1,6 @@
 // What the test targets and .ci/run select, report and leave behind.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -11,6 +11,8 @@ import { quiet } from '../lib/quiet.mjs';
 import { RELEASES, RUNNING_RELEASES } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
 import { QUICK_FILES } from '../pool/quick.mjs';
+import { isCrashTest } from '../pool/second_run.mjs';
+import { leftOutOfShortForm, LONG_FILES } from '../pool/short.mjs';
 import { SUITES } from '../pool/suites.mjs';
 
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));
@@ -49,20 +51,40 @@ describe('the selection of tests', () => {
         assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
     });
 
-    it('leaves only the slowest tests with third-party clients and frameworks out of the short test-extended', (t) => {
+    it('leaves only files of long.txt out of the short test-extended', (t) => {
         process.env.QUEEN_TEST_SHORT = '1';
         t.after(() => delete process.env.QUEEN_TEST_SHORT);
         const short = SUITES['test-extended']('').map(({ name }) => name);
-        assert.deepEqual(missing(extended, short).map((name) => name.replace(/^tests\/clients\/|\.test\.mjs$/g, '')).sort(),
-            ['applications', 'generated', 'library_monitoring', 'node_frameworks', 'openapi', 'python', 'python_package', 'rust', 'sqs_frameworks']);
+        assert.deepEqual(missing(extended, [...short, ...lint]).sort(), [...leftOutOfShortForm(checkout)].sort());
+        assert.deepEqual(missing(LONG_FILES, extended), []);
     });
 
-    it('builds every release, but in the short form only the oldest, the oldest that may keep running and the latest', () => {
-        const script = "console.log((await import('./tests/lib/release.mjs')).BUILT_RELEASES.join(' '))";
-        const built = (env) => spawnSync(process.execPath, ['--input-type=module', '-e', script], { env, encoding: 'utf8' }).stdout.trim().split(' ');
-        assert.deepEqual(built({}), RELEASES);
-        assert.deepEqual(built({ QUEEN_TEST_SHORT: '1', QUEEN_TEST_SOAK: '1' }), RELEASES);
-        assert.deepEqual(built({ QUEEN_TEST_SHORT: '1' }), [...new Set([RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)])]);
+    it('keeps in the short form the main routes, the readers, the models, the kills and the packages', () => {
+        const kept = /\/(push|pop|ack|transaction|jobs|readers|chaos|failover|libraries|sql|unit)\/|_model|\/library_(?!monitoring)/;
+        assert.deepEqual(LONG_FILES.filter((file) => kept.test(file) || isCrashTest(file)), []);
+    });
+
+    describe('in the short form, after a release', () => {
+        const [long] = LONG_FILES, migration = 'sql/migrations/0001_first.sql';
+        const tree = makeTree(['tests/pool', 'tests/lib'], { [long]: '', [migration]: '', 'sql/migrations/README.md': '' });
+        const script = `const { BUILT_RELEASES } = await import('./tests/lib/release.mjs'), { leftOutOfShortForm } = await import('./tests/pool/short.mjs');
+            console.log(JSON.stringify({ built: BUILT_RELEASES, leftOut: [...leftOutOfShortForm('.')] }));`;
+        execFileSync('sh', ['-ec', `git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; git tag ${RELEASES.at(-1)}`], tree);
+
+        function afterChange(change, env = { QUEEN_TEST_SHORT: '1' }) {
+            const commands = `git checkout -q .; git clean -qf; ${change}; node --input-type=module -e "$0"`;
+            return JSON.parse(execFileSync('sh', ['-ec', commands, script], { ...tree, env: { ...tree.env, ...env } }));
+        }
+
+        it('leaves out a long file until it changes', () => {
+            assert.deepEqual([':', `echo >>${long}`].map((change) => afterChange(change).leftOut), [[long], []]);
+        });
+
+        it('builds older releases only for a new migration', () => {
+            assert.deepEqual(afterChange('echo >>sql/migrations/README.md').built, [RELEASES.at(-1)]);
+            assert.deepEqual(afterChange('touch sql/migrations/0002_second.sql').built, [RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)]);
+            for (const env of [{}, { QUEEN_TEST_SHORT: '1', QUEEN_TEST_SOAK: '1' }]) assert.deepEqual(afterChange(':', env).built, RELEASES);
+        });
     });
 
     it('has no test that builds a release of its own choice without skipUnlessBuilt()', () => {
@@ -105,6 +127,23 @@ describe('.ci/run', () => {
     it('asks for second runs, and ends with the files that needed one', () => {
         const make = '#!/bin/sh\n[ "$1 $QUEEN_TEST_SECOND_RUN" != "test 1" ] || echo "passed only in a second run: a"\n';
         assert.match(spawnSync('.ci/run', makeTree(['.ci'], { 'bin/make': make })).stdout, /\npassed only in a second run: a\nall steps passed\n$/);
+    });
+
+    it('prints the use of each part beside its budget, and passes over a budget', () => {
+        const make = `#!/bin/sh
+            [ $1 != test-extended ] || echo 'passed by suite (CPU seconds): lint 7/7 (12), test-sql 3/4 (31)'
+            [ $1 != test ] || node -e 'while (process.cpuUsage().user < 1e6);'`;
+        const budgets = '# a comment\n900 test\n900 test-extended\n20 test-extended/lint\n30 test-extended/test-sql\n';
+        const { status, stdout } = spawnSync('.ci/run', makeTree(['.ci'], { 'bin/make': make, '.ci/budgets.txt': budgets }));
+        assert.equal(status, 0);
+        assert.match(stdout.replace(/ +/g, ' '),
+            /\n test [1-9]\d* of 900\n test-extended \d+ of 900\n lint 12 of 20\n test-sql 31 of 30 over its budget\n all [1-9]\d* of 1800\nall steps passed\n$/);
+    });
+
+    it('has a budget for each step, and for each suite of test-extended', () => {
+        const suites = [...new Set(SUITES['test-extended']('').flatMap((job) => [job.suite, job.needs?.suite ?? job.suite]))];
+        const parts = [...steps(runFailing('none')), ...suites.map((suite) => `test-extended/${suite}`)];
+        assert.deepEqual(fs.readFileSync('.ci/budgets.txt', 'utf8').match(/(?<=^ *\d+ )\S+/gm).sort(), parts.sort());
     });
 
     it('runs each step whole for make test-release, and adds the guards on loads, a soak and the other platforms', () => {

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { unchangedSince } from './history.mjs';
 import { checkout, run } from './instance.mjs';
 import { SOAK } from './soak.mjs';
 
@@ -12,8 +13,18 @@ export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d'
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('0d308695'));
 /* Its upgrade is tested under load. */
 export const ROLLING_RELEASE = RELEASES.at(-1);
-/* Those that tests may build. SHORT=1 leaves out the others, which take minutes to build. */
-export const BUILT_RELEASES = process.env.QUEEN_TEST_SHORT && !SOAK ? [...new Set([RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)])] : RELEASES;
+
+function hasNewMigration() {
+    const released = unchangedSince(checkout, RELEASES.at(-1));
+    return fs.readdirSync(path.join(checkout, 'sql/migrations')).some((name) => name.endsWith('.sql') && !released.has(`sql/migrations/${name}`));
+}
+
+function releasesOfShortForm() {
+    return [...new Set([...(hasNewMigration() ? [RELEASES[0], RUNNING_RELEASES[0]] : []), RELEASES.at(-1)])];
+}
+
+/* Those that tests may build. */
+export const BUILT_RELEASES = process.env.QUEEN_TEST_SHORT && !SOAK ? releasesOfShortForm() : RELEASES;
 
 /* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
 export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker|differential)\.test\.mjs$|\/(upgrade_data|differential)\//;

@@ -1,4 +1,5 @@
 // The linters as jobs of the pool, for the files that have no current stamp. lint.mk supplies the C flags.
+// With SHORT=1, the latest release counts as a stamp for the files that it has, with the same inputs.
 // A missing linter is a failure, except phpcs on Debian 13, which has no package of it.
 import fs from 'node:fs';
 import path from 'node:path';
@@ -43,15 +44,15 @@ const isShellScript = (file) => /\.(ba)?sh$/.test(file) || /^#!.*\b(ba)?sh\b/.te
 
 /**
  * @param {Set<string>} exempt
+ * @param {Set<string>} released the files that count as checked
  * @returns {Linter[]}
  */
-function linters(exempt) {
+function linters(exempt, released) {
     /** @type {(file: string) => string} */
     const headerFilter = (file) => withHeaders(file, INCLUDE_FOLDERS)
         .filter((name) => name.endsWith('.h') && !exempt.has(name) && FOLDERS.includes(name.split('/')[0])).join('|') || '^';
     /** @type {(file: string) => string[]} */
     const tidyInputs = (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')];
-    const released = process.env.QUEEN_TEST_SHORT ? unchangedSince('.', String(RELEASES.at(-1))) : new Set();
     /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
     const tidyChecks = (file) => (tidyInputs(file).every((input) => input.endsWith('.h') || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
@@ -159,14 +160,16 @@ function withoutProgram(program) {
  * A job that fails stamps none of its files.
  * @param {Linter} linter
  * @param {string[]} files
+ * @param {Set<string>} released
  * @returns {import('../pool/pool.mjs').Job[]}
  */
-function jobsOf({ program, name = program, env, checks, options, inputs, singly }, files) {
-    if (!files.some(checks)) return [];
+function jobsOf({ program, name = program, env, checks, options, inputs, singly }, files, released) {
+    const changed = files.filter((file) => checks(file) && !inputs(file).every((input) => released.has(input)));
+    if (changed.length === 0) return [];
     const executable = findProgram(program);
     if (!executable) return withoutProgram(program);
     const { size, mtimeMs } = fs.statSync(executable);
-    const due = files.filter(checks).map((file) => ({ file, stamp: new Stamp(`${name} ${file}`, [size, mtimeMs, options([file])], inputs(file)) }))
+    const due = changed.map((file) => ({ file, stamp: new Stamp(`${name} ${file}`, [size, mtimeMs, options([file])], inputs(file)) }))
         .filter(({ stamp }) => !stamp.isCurrent());
     return (singly ? due.map((each) => [each]) : [due]).filter((batch) => batch.length > 0).map((batch) => ({
         name: singly ? `${name} ${batch[0].file}` : name,
@@ -186,8 +189,9 @@ export function lintJobs(files) {
     const exempt = new Set(fs.readFileSync(EXEMPT, 'utf8').split('\n').filter((line) => /^[^#]/.test(line)));
     const gone = files ? [] : [...exempt].filter((file) => !fs.existsSync(file));
     const chosen = files ?? FOLDERS.flatMap(filesBelow).filter((file) => !exempt.has(file));
+    const released = process.env.QUEEN_TEST_SHORT ? unchangedSince('.', String(RELEASES.at(-1))) : new Set();
     return [
         ...(gone.length > 0 ? [failing(EXEMPT, `it lists files that do not exist: ${gone.join(' ')}`)] : []),
-        ...linters(exempt).flatMap((linter) => jobsOf(linter, chosen)),
+        ...linters(exempt, released).flatMap((linter) => jobsOf(linter, chosen, released)),
     ];
 }

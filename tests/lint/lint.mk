@@ -16,6 +16,6 @@ test-main-routes test-deploy test-e2e test-instances test-chaos bench-smoke: tes
 test-deploy: $(NODE_LINTERS)
 
 lint test-slow test-all test-extended: export QUEEN_TEST_LINT_CPPFLAGS = $(CPPFLAGS)
-# FILES='a b' checks only these. SHORT=1 spares unchanged C files the static analyzer.
+# FILES='a b' checks only these. SHORT=1 checks only what has changed since the latest release.
 lint: test-tools $(NODE_LINTERS) $(PYTHON_LINTERS)
 	@QUEEN_TEST_LINT_FILES='$(FILES)' $(POOL) lint

@@ -5,15 +5,13 @@ import path from 'node:path';
 import { lintJobs } from '../lint/jobs.mjs';
 import { CORES } from './capacity.mjs';
 import { isQuick } from './quick.mjs';
+import { leftOutOfShortForm } from './short.mjs';
 import { testFileJob } from './test_files.mjs';
 
 /** @typedef {import('./pool.mjs').Job} Job */
 
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
-/** SHORT=1 leaves these out, to keep CI under an hour. */
-const SLOWEST_CLIENTS = ['applications', 'generated', 'library_monitoring', 'node_frameworks', 'openapi', 'python', 'python_package', 'rust', 'sqs_frameworks']
-    .map((name) => `tests/clients/${name}.test.mjs`);
 /** What compiles depends on the version of PostgreSQL, as plans do. */
 const COMPILES_BODIES = 'tests/sql/00_bodies.sql';
 const SQL_RUNNER = 'tests/sql/run.sh';
@@ -85,9 +83,15 @@ export function fileJobs(file) {
 }
 
 /** @type {() => Job[]} */
-function clientJobs() {
-    const files = testsIn('tests/clients').filter((file) => !process.env.QUEEN_TEST_SHORT || !SLOWEST_CLIENTS.includes(file));
-    return nodeJobs(files, 'test-clients');
+const clientJobs = () => nodeJobs(testsIn('tests/clients'), 'test-clients');
+
+/**
+ * @param {Job[]} jobs
+ * @returns {Job[]} with SHORT=1, those of the short form
+ */
+function inChosenForm(jobs) {
+    const leftOut = process.env.QUEEN_TEST_SHORT ? leftOutOfShortForm('.') : new Set();
+    return jobs.filter((job) => !leftOut.has(job.source ?? job.name));
 }
 
 /** @type {(job: Job) => boolean} */
@@ -102,12 +106,12 @@ export const SUITES = {
     'test': () => allTests().filter(isQuick),
     'test-slow': () => SUITES['test-all']('').filter((job) => !isQuick(job)),
     'test-all': () => [...SUITES.lint('lint'), ...allTests(), ...clientJobs().filter(testsOurPackages)],
-    'test-extended': () => [
+    'test-extended': () => inChosenForm([
         PACKAGE,
         ...SUITES['test-slow'](''),
         ...clientJobs().filter((job) => !testsOurPackages(job)),
         ...nodeJobs(testsIn('tests/failover'), 'test-failover'),
-    ],
+    ]),
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),
