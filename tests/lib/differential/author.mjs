@@ -134,7 +134,7 @@ export class Author {
         return this.#pops.at(-1);
     }
 
-    /** @param {{queue: string, id: string, consumerGroup?: string}[]} messages of one group @returns {Step} */
+    /** @param {{queue: string, id: string, consumerGroup?: string, leaseId?: string}[]} messages of one group @returns {Step} */
     #ack(messages) {
         const { consumerGroup } = messages[0];
         const withoutLease = this.uses('acksWithoutLease', 0.7) || undefined;
@@ -144,7 +144,9 @@ export class Author {
         if (this.uses('transactions', 0.5)) {
             return { do: 'transaction', consumerGroup, acks, items: times(this.below(3), () => this.item()), ...this.some({ requireLeases: true }) };
         }
-        const next = this.uses('ackAndPop', 0.5) ? [{ queue: this.queue(), batch: 1 + this.below(2) }] : undefined;
+        // The pop may overtake the acks, and would then lease a message that an ack without a lease names.
+        const popsToo = this.uses('ackAndPop', 0.5) && !withoutLease && messages.every(({ leaseId }) => leaseId);
+        const next = popsToo ? [{ queue: this.queue(), batch: 1 + this.below(2) }] : undefined;
         return { do: 'ack', consumerGroup, acks, next, ...this.some({ asBatch: true }) };
     }
 

@@ -47,6 +47,23 @@ export class Search {
         return first;
     }
 
+    /** @param {Step[]} program @param {string} kind @returns {Promise<Finding | undefined>} */
+    async #shortest(program, kind) {
+        const failsOnce = async (candidate) => (await this.#repeat(candidate, kind, false))?.steps;
+        const short = await this.#confirm(await shrink(program, failsOnce), kind);
+        if (short) return short;
+
+        // That has led to a program that fails by chance, so confirm each cut.
+        let best = await this.#confirm(program, kind);
+        if (!best) return undefined;
+        await shrink(program, async (candidate) => {
+            const finding = await failsOnce(candidate) && await this.#confirm(candidate, kind);
+            best = finding || best;
+            return finding?.steps;
+        });
+        return best;
+    }
+
     /** @param {string} ending */
     #count(ending) {
         this.counts[ending] = (this.counts[ending] ?? 0) + 1;
@@ -61,11 +78,7 @@ export class Search {
         if (!difference) return undefined;
 
         const kind = kindOf(difference);
-        let finding;
-        if (await this.#repeat(steps, kind, true)) {
-            const short = await shrink(steps, async (candidate) => (await this.#repeat(candidate, kind, false))?.steps);
-            finding = await this.#confirm(short, kind) ?? await this.#confirm(steps, kind);
-        }
+        const finding = await this.#repeat(steps, kind, true) && await this.#shortest(steps, kind);
         if (!finding) this.#count(`did not recur (${kind})`);
         return finding;
     }
