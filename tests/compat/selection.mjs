@@ -11,7 +11,7 @@ import { isModel } from './verdict.mjs';
 
 /** From these the released tests start the server, learn how it stores its data, and build the job packages. */
 export const CURRENT_PATHS = ['build', 'deploy', 'tests/node_modules', 'tests/lib/internals', 'app/clients', 'app/base/version.h'];
-const PACKAGE_TEST = /^tests\/(libraries\/|clients\/(library_|node_|python_package|once_ledger))/;
+const PACKAGE_TEST = /^tests\/(libraries\/|clients\/(library_|node_|python_package|once_ledger|guide))/;
 /** Earlier tests of the packages import internals that have since changed. */
 const WITH_PACKAGE_TESTS = RELEASES.slice(RELEASES.indexOf('ab1ad7e3'));
 /** A background timer can add to the counts of these released files. */
@@ -67,7 +67,7 @@ function sameAsToday(files, { checkout, release, tree }) {
  * @param {Source} source
  * @param {object} options
  * @param {boolean} [options.all] adds the tests that are the same today
- * @param {boolean} [options.short] leaves out the long files, the guards on loads, and the crash tests except for the models
+ * @param {boolean} [options.short] leaves out the guards on loads, and the crash tests except for the models
  * @param {string} [options.next] the next release of this run, which takes over the tests that are the same there
  * @returns {string[]}
  */
@@ -77,9 +77,9 @@ export function selectTests(tests, { checkout, release, tree }, { all, short, ne
     const leftOut = short ? leftOutOfShortForm(checkout) : new Set();
     const sameInNext = next ? unchangedSince(checkout, release, next) : new Set();
     return tests.filter((test) => {
-        if (leftOut.has(test)) return false;
         if (short && ((isCrashTest(test) && !isModel(test)) || GUARDS_A_LOAD.test(test))) return false;
-        const inputs = inputsOf(tree, test, files);
+        // The manual changes too often to make a long file run.
+        const inputs = inputsOf(tree, test, files).filter((file) => !(leftOut.has(test) && file.startsWith('docs/')));
         return ![sameToday, sameInNext].some((same) => inputs.every((file) => same.has(file)));
     });
 }

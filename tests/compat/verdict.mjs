@@ -10,7 +10,7 @@ export const shortName = (file) => file.replace(/^.*\/(?=tests\/)/, '').replace(
 export const isModel = (file) => shortName(file).endsWith('_model');
 
 /** The wildcards, and the words that are common to failures of every kind. */
-const SAYS_NOTHING = /did not happen within \d+ ms|AssertionError|ERR_ASSERTION|\b(actual|expected)\b|[^\p{L}\p{N}]/gu;
+const SAYS_NOTHING = /did not happen within \d+ ms|\w*Error|ERR_ASSERTION|Command failed|\b(actual|expected)\b|[^\p{L}\p{N}]/gu;
 
 /**
  * @param {Exception} exception
@@ -18,6 +18,8 @@ const SAYS_NOTHING = /did not happen within \d+ ms|AssertionError|ERR_ASSERTION|
  */
 export function whyTooWide({ file, error, line }) {
     if (isModel(file)) return 'a walk ends at its first difference, which may show at any later step; correct the model with a patch';
+    if (file.startsWith('tests/clients/')) return "one test there stands for many of another language's; correct the case with a patch";
+    if (error === '[…]') return 'its error fits any failure';
     if (line === undefined && error.replace(SAYS_NOTHING, '') === '') return 'its error fits any failure; give the values, or the line of the assertion';
     return undefined;
 }

@@ -39,17 +39,18 @@ describe('an exception for a released test', () => {
 });
 
 describe('an exception is too wide', () => {
-    it('for a model, whatever its error', () => {
-        for (const file of ['queue_model', 'system/job_model']) {
+    it("for a model or a test that runs another language's tests, whatever its error", () => {
+        for (const file of ['queue_model', 'system/job_model', 'tests/clients/library_python']) {
             assert.match(whyTooWide({ file, error: 'seed […] the model expects […]', line: 85 }), /with a patch/);
         }
     });
 
     it('if its error names nothing, unless it gives the assertion', () => {
-        for (const error of ['[…]', '{ […]- […] }', '… !== …', 'did not happen within 30000 ms: […]', '[…] + actual - expected […]']) {
+        for (const error of ['[…]TypeError[…]', 'Command failed[…]', '{ […]- […] }', '… !== …', 'did not happen within 30000 ms: […]', '[…] + actual - expected […]']) {
             assert.match(whyTooWide({ ...LISTED, error }), /fits any failure/, error);
             assert.equal(whyTooWide({ ...LISTED, error, line: 1 }), undefined);
         }
+        assert.match(whyTooWide({ ...LISTED, error: '[…]', line: 1 }), /fits any failure/);
         assert.equal(whyTooWide(LISTED), undefined);
     });
 

@@ -179,7 +179,7 @@ select is(pg_temp.file('ll1', '', 3), 'invalid or expired lease', 'twice: nothin
 select is(pg_temp.cursor('ll1'), 'committed 3', 'past it');
 
 -- Lease-less without a lease
-select is(pg_temp.ack('ll1', '', 'e:completed f:completed'), 'done acked=2', 'nothing leased: unbounded above the cursor');
+select is(pg_temp.ack('ll1', '', 'e:completed f:completed'), 'done acked=2', 'nothing leased: it completes the messages that it names');
 select is(pg_temp.ack('ll1', '', 'h:failed'), 'done released', 'a signal acts where nothing is leased');
 select is(pg_temp.cursor('ll1'), 'committed 5 retries 1', 'and is charged');
 select is(pg_temp.ack('ll1', '', 'g:completed h:dlq i:completed'), 'done dlq@7 acked=1 dlqHashes=h', 'dlq clamps, and hands the poison over');
