@@ -1,5 +1,5 @@
 -- dlq_receivers_v1: the groups that receive a copy which a replay pushes to a queue, as a JSON
--- array; NULL = none. Absent groups are left out.
+-- array; NULL = none. Those that only labels have brought are left out.
 --
 -- Parameters: p_except  a group to leave out
 -- Tables:     queues, consumer_groups_metadata (read)
@@ -13,5 +13,5 @@ as $$
     join queen.consumer_groups_metadata g on g.queue_id = q.id
     where q.name = p_queue
       and g.consumer_group is distinct from p_except
-      and not queen.subscription_awaits_pop_v1(g);
+      and g.by_labels is not true;
 $$;

@@ -189,6 +189,13 @@ describe('an absent group', () => {
         assert.deepEqual([status, mode.busGroupsCount, consumerGroups.map(({ name }) => name)], ['completed', 1, ['workers']]);
     });
 
+    it("counts in a listing's mode once a seek has placed it", async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        await c.queen.post(`/api/v1/consumer-groups/placed/queues/${queue}/seek`, { toEnd: true });
+        assert.deepEqual((await get('messages', { queue })).mode, { hasQueueMode: false, busGroupsCount: 1, type: 'bus' });
+    });
+
     it('raises no alarm about workers, and silences none', async () => {
         const [served, unserved, unread] = [await join(JOBS), await join(JOBS), await join()].map(({ queue }) => queue);
         await pushAndWork(served, ['a']);
