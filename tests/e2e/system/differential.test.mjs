@@ -40,12 +40,13 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
     }
 
     it('gives the same answers', async (t) => {
-        const search = new Search(sides, older, admitted);
+        const search = new Search(sides, older);
         const finding = await (QUEEN_TEST_PROGRAM
             ? search.check(JSON.parse(QUEEN_TEST_PROGRAM))
             : search.checkSeeds(Number(QUEEN_TEST_SEED ?? sized(1, 1001)), Number(QUEEN_TEST_WALKS ?? sized(25, 220)), Number(QUEEN_TEST_STEPS ?? 40)));
         t.diagnostic(Object.entries(search.counts).map(([ending, count]) => `${ending}: ${count}`).join('; '));
         if (finding) assert.fail(report(finding, releases));
+        if (!isChosenRun) assert.ok(search.counts['agreed at every step'] > search.counts.programs / 2, 'most programs must be compared to their end');
     });
 
     describe('an admitted difference', { skip: isChosenRun && 'the run was chosen by a variable' }, () => {
@@ -55,9 +56,9 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
                 const others = admitted.filter((other) => other !== entry);
                 const lacking = entry.env ? await withSettings(t, settingsOf(others)) : sides;
                 await patchFor(others);
-                const without = await runProgram(lacking, entry.example, { admitted: others, calmly: true }).finally(() => patchFor(admitted));
+                const without = await runProgram(lacking, entry.example, { calmly: true }).finally(() => patchFor(admitted));
                 assert.deepEqual([without.steps, Boolean(without.difference)], [entry.example, true], "the example's last step must need the entry");
-                const { difference } = await runProgram(sides, entry.example, { admitted, calmly: true });
+                const { difference } = await runProgram(sides, entry.example, { calmly: true });
                 assert.deepEqual(difference?.mismatches, undefined);
             });
         }
@@ -78,7 +79,7 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
 
         it('catches a changed broker, and prints a short program that repeats the difference', async (t) => {
             const changed = await withSettings(t, { ...settingsOf(admitted), DEFAULT_SUBSCRIPTION_MODE: 'new' });
-            const finding = await new Search(changed, older, admitted).checkSeeds(1, 20, 8);
+            const finding = await new Search(changed, older).checkSeeds(1, 20, 8);
             const printed = JSON.parse(/QUEEN_TEST_PROGRAM='([^']*)'/.exec(report(finding, releases))[1]);
             assert.ok(printed.length <= 3, JSON.stringify(printed));
             assert.ok((await runProgram(changed, printed)).difference);
@@ -102,7 +103,7 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
         it('reports no difference that fails to recur', async (t) => {
             let changes = 2;
             changeMessages(t, (message) => changes-- > 0 && message.deliveryAttempt++);
-            const search = new Search(sides, older, admitted);
+            const search = new Search(sides, older);
             assert.equal(await search.check(program), undefined);
             assert.deepEqual(search.counts, { programs: 1, 'did not recur (pop: body.messages.deliveryAttempt)': 1 });
         });

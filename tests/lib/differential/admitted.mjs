@@ -8,13 +8,11 @@
  * @property {import('./client.mjs').Step[]} example a program that differs in this way at its last step
  * @property {Record<string, string>} [env] settings with which the current build answers as the release did
  * @property {import('./side.mjs').Patch[]} [patches] take this one correction out of the current build's SQL
- * @property {(difference: import('./lockstep.mjs').Difference) => boolean} [admits] for a difference that neither can remove
  */
 
 const queue = 'shop.mail';
 /** @type {(id: string, status: string) => import('./client.mjs').Step} */
 const ackWithoutLease = (id, status) => ({ do: 'ack', acks: [{ queue, id, status, withoutLease: true }] });
-const AWAITS_POP = /queen\.subscription_awaits_pop_v1\(\w+\)/;
 const FIRST_OF_TWO_FAILS = [{ do: 'push', items: [{ queue, id: 'm1' }, { queue, id: 'm2' }] }, { do: 'pop', queue }, ackWithoutLease('m1', 'failed')];
 
 /** @type {Entry[]} */
@@ -54,8 +52,8 @@ export const ADMITTED = [
     },
     {
         release: 'ab1ad7e3',
-        name: 'completed without a lease id, behind a failed message',
-        reason: 'It passed the failed message, which was then neither delivered again nor dead.',
+        name: 'completed without a lease id, in a batch that a nack has ended',
+        reason: 'It passed open messages that it did not name, which were then neither delivered again nor dead.',
         patches: [['log_ack_by_hash_v1', /queen\.ack_first_skipped_v1\(.*\)/, 'null']],
         example: [...FIRST_OF_TWO_FAILS, ackWithoutLease('m2', 'completed'), { do: 'pop', queue }],
     },
@@ -63,7 +61,10 @@ export const ADMITTED = [
         release: 'ab1ad7e3',
         name: 'a group before its first pop of a queue',
         reason: 'A group that labels or a seek had subscribed filled maxSize, stopped flows and made the job routes ask for a group.',
-        patches: ['absent_groups_v1', 'dlq_receivers_v1', 'messages_mode_v1'].map((name) => [name, AWAITS_POP, 'false']),
+        patches: [
+            ['absent_groups_v1', /queen\.subscription_awaits_pop_v1\(\w+\)/, 'false'],
+            ...['dlq_receivers_v1', 'messages_mode_v1'].map((name) => [name, /\w+\.by_labels is not true/, 'true']),
+        ],
         example: [
             { do: 'pop', namespace: 'shop', consumerGroup: 'g' },
             { do: 'configure', queue, options: { profile: 'jobs' } },

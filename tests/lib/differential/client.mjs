@@ -61,7 +61,7 @@ const withTimes = (step) => JSON.parse(JSON.stringify(step), (key, value) => (
 const pushItem = ({ id, ...item }) => ({ ...item, transactionId: id, payload: { id } });
 
 /** @type {(step: Step) => boolean} */
-export const isReading = (step) => step.do === 'fetch' || Boolean(ROUTES[step.do]?.startsWith('GET'));
+const isReading = (step) => step.do === 'fetch' || Boolean(ROUTES[step.do]?.startsWith('GET'));
 
 /** The answer of a pop, also if an ack has made it. @type {(step: Step, answer: Answer) => any} */
 const batchOf = (step, { body }) => ({ pop: body, ack: body?.next })[step.do];

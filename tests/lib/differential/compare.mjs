@@ -6,8 +6,9 @@ const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const TIME = /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)/g;
 /** A program's durations are half hours, so a wrong time is further off than this. */
 const TOLERANCE_SECONDS = 600;
-/** Prose for people, and values that depend on ids or on the storage. */
-const IGNORED = /^(warnings?|message|note|nextAfter|cutoff|txnHash|version|\w*Bytes)$/;
+const WARNING = /^warnings?$/;
+/** Prose for people, and values that depend on ids or on the storage. Only their types must agree. */
+const FREE = /^(message|note|nextAfter|cutoff|txnHash|version|\w*Bytes)$/;
 /** Measured durations, with the seconds in their unit. @type {[RegExp, number][]} */
 const MEASURED = [[/^(duration|expiresIn|dueIn)Ms$/, 0.001], [/(age|lag|left)Seconds$/i, 1]];
 
@@ -37,9 +38,10 @@ function valuesAgree(key, released, current) {
  */
 export function mismatches(released, current, keys = []) {
     const here = [{ path: keys.join('.'), released, current }];
+    if (FREE.test(keys.at(-1) ?? '')) return typeof released === typeof current ? [] : here;
     if (!isObject(released) || !isObject(current)) return valuesAgree(keys.at(-1) ?? '', released, current) ? [] : here;
     if (Array.isArray(released) !== Array.isArray(current) || Array.isArray(released) && released.length !== current.length) return here;
-    return Object.keys(released).filter((key) => !IGNORED.test(key)).flatMap((key) => mismatches(released[key], current[key], [...keys, key]));
+    return Object.keys(released).filter((key) => !WARNING.test(key)).flatMap((key) => mismatches(released[key], current[key], [...keys, key]));
 }
 
 /**

@@ -1,7 +1,7 @@
 // Runs one program against both brokers, a step at a time, up to the first difference.
 import { randomUUID } from 'node:crypto';
 import { quiet } from '../quiet.mjs';
-import { Client, isReading } from './client.mjs';
+import { Client } from './client.mjs';
 import { choseOtherPartitions, mismatches } from './compare.mjs';
 import { finish } from './ending.mjs';
 
@@ -10,10 +10,10 @@ import { finish } from './ending.mjs';
  * @typedef {import('./side.mjs').Answer} Answer
  * @typedef {{released: import('./side.mjs').Side, current: import('./side.mjs').Side}} Sides
  * @typedef {{step: Step, released: Answer, current: Answer, received: import('./client.mjs').Delivery[]}} Exchange
- * @typedef {Exchange & {before: Exchange[], mismatches: import('./compare.mjs').Mismatch[]}} Difference
+ * @typedef {Exchange & {mismatches: import('./compare.mjs').Mismatch[]}} Difference
  * @typedef {Step[] | ((client: Client) => Iterable<Step>)} Program a function may look at what the release has delivered so far
- * @typedef {{steps: Step[], difference?: Difference, endedByChoice?: boolean, admittedBy: string[]}} Outcome
- * @typedef {{admitted?: import('./admitted.mjs').Entry[], calmly?: boolean}} Options
+ * @typedef {{steps: Step[], difference?: Difference, endedByChoice?: boolean}} Outcome
+ * @typedef {{calmly?: boolean}} Options
  *     calmly: each step waits until both brokers are idle, so that it does not matter which is faster
  */
 
@@ -25,14 +25,11 @@ const all = (promises) => Promise.allSettled(promises).then(() => Promise.all(pr
 class Run {
     /** @type {Exchange[]} */
     history = [];
-    /** @type {string[]} */
-    admittedBy = [];
 
     /** @param {Sides} sides @param {Options} options */
-    constructor({ released, current }, { admitted = [], calmly = false }) {
+    constructor({ released, current }, { calmly = false }) {
         this.tenant = randomUUID();
         this.clients = [released, current].map((side) => new Client(side, this.tenant));
-        this.admitted = admitted;
         this.calmly = calmly;
     }
 
@@ -42,20 +39,12 @@ class Run {
 
     /** @param {Step} step @returns {Promise<Difference | undefined>} */
     async take(step) {
-        const before = [...this.history];
         const [released, current] = await all(this.clients.map((client) => (step.do === FINISH.do ? finish(client, this.steps) : client.perform(step))));
         if (this.calmly) await quiet(...new Set(this.clients.flatMap(({ side }) => [side.instance, side.database])));
         const exchange = { step, released, current, received: this.clients[0].received };
         this.history.push(exchange);
         const found = mismatches(released, current);
-        return found.length > 0 ? { ...exchange, before, mismatches: found } : undefined;
-    }
-
-    /** @param {Difference} difference */
-    isAdmitted(difference) {
-        const entry = this.admitted.find(({ admits }) => admits?.(difference));
-        if (entry) this.admittedBy.push(entry.name);
-        return Boolean(entry);
+        return found.length > 0 ? { ...exchange, mismatches: found } : undefined;
     }
 
     /** @param {Iterable<Step>} steps @returns {Promise<Partial<Outcome>>} */
@@ -63,10 +52,6 @@ class Run {
         for (const step of steps) {
             const difference = await this.take(step);
             if (!difference) continue;
-            if (this.isAdmitted(difference)) {
-                if (isReading(step)) continue;
-                return {}; // the two no longer store the same
-            }
             if (!choseOtherPartitions(...this.clients.map(({ received }) => received))) return { difference };
             // The next steps would mean different things to the two, but the totals must still agree.
             return { ...await this.takeAll([FINISH]), endedByChoice: true };
@@ -84,7 +69,7 @@ export async function runProgram(sides, program, options = {}) {
     const run = new Run(sides, options);
     try {
         const outcome = await run.takeAll(Array.isArray(program) ? program : program(run.clients[0]));
-        return { ...outcome, steps: run.steps, admittedBy: run.admittedBy };
+        return { ...outcome, steps: run.steps };
     } finally {
         await all(run.clients.map(({ side }) => side.forget(run.tenant)));
     }

@@ -24,16 +24,15 @@ export class Search {
     /** @type {Record<string, number>} how many programs ended in each way */
     counts = {};
 
-    /** @param {import('./lockstep.mjs').Sides} sides @param {string} release the older broker @param {import('./admitted.mjs').Entry[]} admitted */
-    constructor(sides, release, admitted) {
+    /** @param {import('./lockstep.mjs').Sides} sides @param {string} release the older broker */
+    constructor(sides, release) {
         this.sides = sides;
         this.release = release;
-        this.admitted = admitted;
     }
 
     /** @param {Step[]} program @param {string} kind @param {boolean} calmly @returns {Promise<Finding | undefined>} */
     async #repeat(program, kind, calmly) {
-        const { steps, difference } = await runProgram(this.sides, program, { admitted: this.admitted, calmly });
+        const { steps, difference } = await runProgram(this.sides, program, { calmly });
         return difference && kindOf(difference) === kind ? { steps, difference } : undefined;
     }
 
@@ -71,10 +70,10 @@ export class Search {
 
     /** @param {import('./lockstep.mjs').Program} program @returns {Promise<Finding | undefined>} */
     async check(program) {
-        const { steps, difference, endedByChoice, admittedBy } = await runProgram(this.sides, program, { admitted: this.admitted });
+        const { steps, difference, endedByChoice } = await runProgram(this.sides, program);
         this.#count('programs');
         if (endedByChoice) this.#count('cut short by a free choice');
-        for (const name of new Set(admittedBy)) this.#count(`admitted as "${name}"`);
+        else if (!difference) this.#count('agreed at every step');
         if (!difference) return undefined;
 
         const kind = kindOf(difference);
