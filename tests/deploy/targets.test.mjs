@@ -60,7 +60,7 @@ describe('the selection of tests', () => {
     });
 
     it('keeps in the short form the main routes, the readers, the models, the kills and the packages', () => {
-        const kept = /\/(push|pop|ack|transaction|jobs|readers|chaos|failover|libraries|sql|unit)\/|_model|\/library_(?!monitoring)/;
+        const kept = /\/(push|pop|ack|transaction|readers|chaos|failover|libraries|sql|unit)\/|_model|\/library_(?!monitoring)/;
         assert.deepEqual(LONG_FILES.filter((file) => kept.test(file) || isCrashTest(file)), []);
     });
 
@@ -96,9 +96,9 @@ describe('the selection of tests', () => {
         }), []);
     });
 
-    it('gives the other versions of PostgreSQL only SQL tests of bodies, plans and row counts', () => {
+    it('gives the other versions of PostgreSQL only SQL tests of bodies, and of the main routes' plans and row counts', () => {
         assert.deepEqual(missing(plans, filesIn('tests/sql', '.sql')), []);
-        assert.deepEqual(missing(['00_bodies', '01_push', '10_plans', '72_flat', '92_waiting_timers'].map((name) => `tests/sql/${name}.sql`), plans),
+        assert.deepEqual(missing(['00_bodies', '01_push', '10_plans', '72_flat', '90_message_cost'].map((name) => `tests/sql/${name}.sql`), plans),
             ['tests/sql/01_push.sql']);
     });
 

@@ -19,7 +19,6 @@ import { useScratch } from './scratch.mjs';
  * @property {Job} [needs] a job that must have passed; the pool adds it
  * @property {'shared' | 'sqs' | 'own'} [instance] which kind of instance it uses; 'sqs' is a shared one with that endpoint
  * @property {boolean} [startsPostgres] whether it may start servers without an instance
- * @property {boolean} [readsPlans] whether it is an SQL test of plans or row counts
  * @property {boolean} [isSql] whether it starts from the cluster of the SQL tests
  * @property {string} [source] the file by which quick.txt selects it, if that is not its name
  * @property {boolean} [installs] it downloads or builds what it tests

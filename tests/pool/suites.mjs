@@ -11,9 +11,9 @@ import { testFileJob } from './test_files.mjs';
 /** @typedef {import('./pool.mjs').Job} Job */
 
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
-const READS_PLANS = /explain|pg_stat_(get_)?xact_/;
-/** What compiles depends on the version of PostgreSQL, as plans do. */
-const COMPILES_BODIES = 'tests/sql/00_bodies.sql';
+/** What depends most on the version of PostgreSQL: that the functions compile, and the plans and row counts of push, pop and ack. */
+const MAIN_PLANS = ['00_bodies', '10_plans', '10_push_planning', '11_plan_age', '72_flat', '82_pop_one', '86_ack_by_offset', '88_pop_deliver', '90_caught_up',
+    '90_message_cost'].map((name) => `tests/sql/${name}.sql`);
 const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
@@ -61,7 +61,7 @@ function unitJobs(suite, directory, ...variables) {
 }
 
 /** @type {(name: string, suite: string) => Job} */
-const sqlJob = (name, suite) => ({ name, suite, command: [SQL_RUNNER, path.basename(name)], isSql: true, readsPlans: mentions(name, READS_PLANS) });
+const sqlJob = (name, suite) => ({ name, suite, command: [SQL_RUNNER, path.basename(name)], isSql: true });
 
 /**
  * A database that the caller names can be filled only once, so there the files are one job.
@@ -124,7 +124,7 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || job.readsPlans || job.name === COMPILES_BODIES),
+    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || MAIN_PLANS.includes(job.name)),
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.

@@ -1,4 +1,4 @@
-# What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of bodies, plans and row counts.
+# What differs between the major versions of PostgreSQL. SHORT=1 runs only the SQL tests of bodies, and of the main routes' plans.
 .PHONY: test-postgres-versions
 test-postgres-versions: deps
 	@$(if $(SHORT),,deploy/install-dependencies.sh clients)
