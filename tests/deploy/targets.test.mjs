@@ -96,7 +96,7 @@ describe('the selection of tests', () => {
         }), []);
     });
 
-    it('gives the other versions of PostgreSQL only SQL tests of bodies, and of the main routes' plans and row counts', () => {
+    it('gives the other versions of PostgreSQL only SQL tests of bodies, and of the plans of push, pop and ack', () => {
         assert.deepEqual(missing(plans, filesIn('tests/sql', '.sql')), []);
         assert.deepEqual(missing(['00_bodies', '01_push', '10_plans', '72_flat', '90_message_cost'].map((name) => `tests/sql/${name}.sql`), plans),
             ['tests/sql/01_push.sql']);

@@ -54,7 +54,7 @@ function linters(exempt, released) {
     /** @type {(file: string) => string[]} */
     const tidyInputs = (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')];
     /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
-    const tidyChecks = (file) => (tidyInputs(file).every((input) => input.endsWith('.h') || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
+    const tidyChecks = (file) => (tidyInputs(file).every((input) => /\.(h|def)$/.test(input) || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
         program: 'clang-format',
         checks: named(/\.[ch]$/),
