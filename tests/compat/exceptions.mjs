@@ -114,8 +114,8 @@ const WRONG_RESULTS = [
         ].map(([test, error]) => ({ releases: THIRD, file: 'transaction/link', test, error })),
     ].map((exception) => ({ ...exception, corrects: 'The error of a rollback did not start with QTXN or QDUP, by which clients recognise it.' })),
     ...[[THIRD, '0.3.0'], [FOURTH, '0.4.0'], [FIFTH, '0.5.0'], [['b02cbabf'], '0.6.0'], [['0d308695'], '0.7.0'], [['6036d3ea'], '0.8.0'], [['0395f1c3'], '0.9.0'], [['9f7c862c'], '1.0.0'], [['ab1ad7e3'], '1.1.0']].map(([releases, version]) => ({
-        releases, file: 'status/version', test: 'is the newest in the changelog', error: `+ '${version}' - '…'[…]`,
-        corrects: "The test reads its release's changelog.",
+        releases, file: 'status/version', test: 'is reported by /health and by each program', error: `+ '…' - '${version}'[…]`,
+        corrects: 'The test expects the version of its own release.',
     })),
     {
         releases: THIRD, file: 'push/max_size', test: 'a blocked queue admits nothing unchecked, and keeps only a few requests waiting',

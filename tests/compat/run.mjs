@@ -13,7 +13,7 @@ import { testFileJob } from '../pool/test_files.mjs';
 import { EXCEPTIONS } from './exceptions.mjs';
 import { readPatches } from './patches.mjs';
 import { RACES } from './races.mjs';
-import { releasedTests, selectTests } from './selection.mjs';
+import { isPackageTest, releasedTests, selectTests } from './selection.mjs';
 import { SETTINGS } from './settings.mjs';
 import { prepareTree } from './tree.mjs';
 import { judge, shortName, whyTooWide } from './verdict.mjs';
@@ -54,14 +54,16 @@ async function judgeFiles(release, tree, files) {
 /* Two lines, because a build server shows only the end of the output. */
 const summarise = (label, problem) => console.log(`${label}: ${problem.split('\n').slice(0, 2).map((line) => line.slice(0, SUMMARY_WIDTH)).join('\n    ')}`);
 
-async function runRelease(release, tests, next) {
+async function runRelease(release, forPackages, next) {
+    const tests = filesOf[release].filter((file) => isPackageTest(file) === forPackages);
+    if (interrupted || tests.length === 0) return;
     const tree = fs.mkdtempSync(path.join(os.tmpdir(), `queen-${release}-`));
     try {
-        await prepareTree(release, tree);
+        await prepareTree(release, tree, forPackages);
         const selected = wanted.length > 0
             ? tests.filter((test) => wanted.includes(shortName(test)))
             : selectTests(tests, { checkout, release, tree }, { ...SELECTION, next });
-        console.log(`== ${release}: ${selected.length} of its ${tests.length} files run`);
+        console.log(`== ${release}: ${selected.length} of its ${tests.length} ${forPackages ? 'tests of the packages' : 'HTTP tests'} run`);
         await judgeFiles(release, tree, selected.map((test) => path.join(tree, test)));
     } finally {
         fs.rmSync(tree, { recursive: true, force: true });
@@ -91,7 +93,7 @@ const unknown = [
 if (unknown.length > 0) throw new Error(`no such release or released test file: ${unknown.join(', ')}`);
 
 for (const [i, release] of releases.entries()) {
-    if (!interrupted) await runRelease(release, filesOf[release], releases[i + 1]);
+    for (const forPackages of [false, true]) await runRelease(release, forPackages, releases[i + 1]);
 }
 for (const problem of transient) summarise('passed only in a second run', problem);
 for (const problem of problems) summarise('FAILED', problem);

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { checkout } from '../lib/instance.mjs';
 import { extractRelease } from '../lib/release.mjs';
 import { applyPatches, readPatches } from './patches.mjs';
-import { CURRENT_PATHS } from './selection.mjs';
+import { CURRENT_FOLDERS, CURRENT_PACKAGES } from './selection.mjs';
 
 /**
  * The released test of the OpenAPI file refuses any field that the file does not name, but an answer may gain fields.
@@ -32,13 +32,14 @@ function allowNewAckFields(tree) {
 /**
  * @param {string} release
  * @param {string} tree an empty directory
+ * @param {boolean} forPackages whether the tests of the packages run there
  */
-export async function prepareTree(release, tree) {
+export async function prepareTree(release, tree, forPackages) {
     await extractRelease(release, tree);
     applyPatches(readPatches(), release, tree);
     await allowNewFields(tree);
     allowNewAckFields(tree);
-    for (const name of CURRENT_PATHS) {
+    for (const name of [...CURRENT_FOLDERS, ...(forPackages ? CURRENT_PACKAGES : [])]) {
         fs.rmSync(path.join(tree, name), { recursive: true, force: true });
         fs.mkdirSync(path.dirname(path.join(tree, name)), { recursive: true });
         fs.symlinkSync(path.join(checkout, name), path.join(tree, name));

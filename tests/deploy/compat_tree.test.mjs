@@ -35,9 +35,9 @@ describe('a patch', () => {
     it('must say what it corrects', () => assert.throws(() => patched('Releases: a\n', 'a', 'wrong\n'), /must begin with/));
 });
 
-it('the tree of the latest release has the current programs and packages', { skip: skipWithout(RELEASES.at(-1), 'the tree of a release') }, async () => {
+it("the latest release's tests of the packages get the current programs and packages", { skip: skipWithout(RELEASES.at(-1), 'the tree of a release') }, async () => {
     const tree = newFolder();
-    await prepareTree(RELEASES.at(-1), tree);
+    await prepareTree(RELEASES.at(-1), tree, true);
     for (const file of ['build/bin/queen-worker', 'app/clients/node/index.mjs', 'app/clients/python/pyproject.toml']) {
         assert.equal(fs.realpathSync(path.join(tree, file)), fs.realpathSync(path.join(checkout, file)));
     }

@@ -37,6 +37,7 @@ const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((fla
 
 /** @type {(pattern: RegExp) => (file: string) => boolean} */
 const named = (pattern) => (file) => pattern.test(file);
+const isHeader = named(/\.(h|def)$/);
 /** @type {(file: string) => boolean} */
 const isInPythonPackage = (file) => file.startsWith(`${PYTHON_PACKAGE}/`) && file.endsWith('.py');
 /** @type {(file: string) => boolean} */
@@ -54,7 +55,7 @@ function linters(exempt, released) {
     /** @type {(file: string) => string[]} */
     const tidyInputs = (file) => [...withHeaders(file, INCLUDE_FOLDERS), ...configurationsAbove(file, '.clang-tidy')];
     /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
-    const tidyChecks = (file) => (tidyInputs(file).every((input) => /\.(h|def)$/.test(input) || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
+    const tidyChecks = (file) => (tidyInputs(file).every((input) => isHeader(input) || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
         program: 'clang-format',
         checks: named(/\.[ch]$/),
@@ -189,7 +190,9 @@ export function lintJobs(files) {
     const exempt = new Set(fs.readFileSync(EXEMPT, 'utf8').split('\n').filter((line) => /^[^#]/.test(line)));
     const gone = files ? [] : [...exempt].filter((file) => !fs.existsSync(file));
     const chosen = files ?? FOLDERS.flatMap(filesBelow).filter((file) => !exempt.has(file));
-    const released = process.env.QUEEN_TEST_SHORT ? unchangedSince('.', String(RELEASES.at(-1))) : new Set();
+    // An exempt header gets no findings, so its change alone is no reason to check the many files that include it.
+    const exemptHeaders = [...exempt].filter(isHeader);
+    const released = new Set(process.env.QUEEN_TEST_SHORT ? [...unchangedSince('.', String(RELEASES.at(-1))), ...exemptHeaders] : []);
     return [
         ...(gone.length > 0 ? [failing(EXEMPT, `it lists files that do not exist: ${gone.join(' ')}`)] : []),
         ...linters(exempt, released).flatMap((linter) => jobsOf(linter, chosen, released)),
