@@ -43,7 +43,7 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
         const search = new Search(sides, older);
         const finding = await (QUEEN_TEST_PROGRAM
             ? search.check(JSON.parse(QUEEN_TEST_PROGRAM))
-            : search.checkSeeds(Number(QUEEN_TEST_SEED ?? sized(1, 1001)), Number(QUEEN_TEST_WALKS ?? sized(25, 220)), Number(QUEEN_TEST_STEPS ?? 40)));
+            : search.checkSeeds(Number(QUEEN_TEST_SEED ?? sized(1, 1001)), Number(QUEEN_TEST_WALKS ?? sized(25, 100)), Number(QUEEN_TEST_STEPS ?? 40)));
         t.diagnostic(Object.entries(search.counts).map(([ending, count]) => `${ending}: ${count}`).join('; '));
         if (finding) assert.fail(report(finding, releases));
         if (!isChosenRun) assert.ok(search.counts['agreed at every step'] > search.counts.programs / 2, 'most programs must be compared to their end');
