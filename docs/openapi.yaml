@@ -13,7 +13,7 @@ info:
 
     In a request, null counts as absent, except in payloads, values, expect and where stated. Answers may gain fields.
     In a request, maxLength counts bytes of UTF-8.
-    Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted.
+    Every answer has an X-Request-Id header and Cache-Control no-store. Queen-Warning reports input that was ignored or adjusted, or after "note:" a consequence of the request.
     Queen-Drained on the answer to a long poll hints that nothing else is ready.
 
     concepts.md defines the main terms. Here, a *nack* is an ack with a status other than `completed`, and a *segment* is a stored batch of messages.
@@ -1016,7 +1016,7 @@ paths:
 
         - `from` has an `offset`, and either `partitionId` or `queue` and `partition`. Both partitions default to `Default`. `consumerGroup` is allowed, but offsets are the same for every group.
         - The link's `headers` replace those of the same name. An encrypted message stays encrypted.
-        - If the target already has that `transactionId`, the result has `duplicate: true`. Unlike with a push, the transaction still commits.
+        - If the target already has that `transactionId`, the result has `duplicate: true`, and the answer a warning. Unlike with a push, the transaction still commits.
         - The transaction is rolled back with `source_gone` if there is no such message that the caller may see, and with `source_mismatch` if it has another `transactionId`.
 
         ## Positions

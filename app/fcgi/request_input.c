@@ -76,7 +76,9 @@ void request_input_report(struct request *r, int status)
     for (size_t i = 0; i < r->input.warning_count; i++) {
         struct slice warning = slice_of(r->input.warnings[i]);
         request_add_header(r, "Queen-Warning", warning);
-        LOGGER_EVENT(LOGGER_WARN, "input", "input ignored or adjusted", {"warning", warning},
-                     {"path", path_for_log(r)}, {"request_id", r->head.id});
+        bool is_note = strncmp(warning.p, INPUT_NOTE, strlen(INPUT_NOTE)) == 0;
+        const char *message = is_note ? "note on a request" : "input ignored or adjusted";
+        LOGGER_EVENT(LOGGER_WARN, "input", message, {"warning", warning}, {"path", path_for_log(r)},
+                     {"request_id", r->head.id});
     }
 }

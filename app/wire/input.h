@@ -14,6 +14,9 @@
 
 enum { INPUT_MAX_WARNINGS = 8, INPUT_MAX_PARAMETERS = 64 };
 
+/* Begins a warning that tells of a consequence of a request, all of which was obeyed. */
+#define INPUT_NOTE "note: "
+
 /* Decides about a field that the route does not read. False, with err: it must not be ignored. */
 struct input_screen {
     bool (*may_ignore)(const struct input_screen *screen, struct slice name, struct slice value,

@@ -8,6 +8,7 @@
 #include "ctl/remote/proxy.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/url.h"
+#include "wire/input.h"
 #include "wire/uri.h"
 
 #include <stdarg.h>
@@ -51,6 +52,7 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
     const struct slice drained = SLICE_LITERAL("Queen-Drained:");
+    const struct slice note = SLICE_LITERAL(INPUT_NOTE);
     const struct slice protection = SLICE_LITERAL("is protected and was not changed");
     struct client *client = context;
     size_t length = size * count;
@@ -58,8 +60,9 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
         const char *expected = client->expected_warning;
+        bool is_note = text.n > note.n && memcmp(text.p, note.p, note.n) == 0;
         if (expected == NULL || memmem(text.p, text.n, expected, strlen(expected)) == NULL)
-            client_say_once(client, "warning: %.*s", (int)text.n, text.p);
+            client_say_once(client, "%s%.*s", is_note ? "" : "warning: ", (int)text.n, text.p);
         client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }
     return length;

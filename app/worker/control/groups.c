@@ -176,6 +176,15 @@ static void seek_warn_deleted_offset(const struct admin_call *call, int64_t next
                      (long long)call->number[OFFSET], (long long)next_offset);
 }
 
+static void seek_warn_reader(const struct admin_call *call, int64_t redelivered)
+{
+    if (redelivered > 0 && name_is_reader_group(call->text[GROUP]))
+        request_warn(call->r,
+                     INPUT_NOTE "a seek back makes the reader copy old messages behind newer "
+                                "ones, out of order; a match that has a copy gets another, unless "
+                                "that copy is still in the reader's dedup window");
+}
+
 static int seek_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
@@ -187,6 +196,7 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     audit_done(call->audit, cursors);
     if (!pg_get_bool(r, 0, SEEK_GROUP_WAS_KNOWN))
         seek_warn_new_group(call, "created");
+    seek_warn_reader(call, pg_get_int8(r, 0, SEEK_REDELIVERED));
     wake_send(call->w, table_hash(call->text[QUEUE], none),
               partition.n > 0 ? table_hash(partition, none) : 0,
               table_hash(call->text[GROUP], none));
@@ -219,12 +229,24 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
+static int64_t preview_redelivered(struct slice answer)
+{
+    struct json_value plan, redelivered;
+    const struct json_field fields[] = {{"redelivered", &redelivered}};
+    struct err err;
+    int64_t count;
+    bool found = json_validate(answer, &plan, &err) && json_pick(plan, JSON_FIELDS(fields), &err) &&
+                 json_int64(redelivered, &count);
+    return found ? count : 0;
+}
+
 static int preview_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     if (pg_is_null(r, 0, PREVIEW_ANSWER))
         return seek_render_missing(call, body);
     if (!pg_get_bool(r, 0, PREVIEW_GROUP_IS_KNOWN))
         seek_warn_new_group(call, "would create");
+    seek_warn_reader(call, preview_redelivered(pg_get_bytes(r, 0, PREVIEW_ANSWER)));
     if (call->number[OFFSET] != NO_OFFSET)
         seek_warn_deleted_offset(call, pg_get_int8(r, 0, PREVIEW_NEXT_OFFSET));
     buf_put_slice(body, pg_get_bytes(r, 0, PREVIEW_ANSWER));

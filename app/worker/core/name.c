@@ -24,10 +24,16 @@ int name_check(const char *field, struct slice name, struct err *err)
     return 0;
 }
 
+static const char reader[] = "__QUEEN_READER__:"; /* as in reader_group_v1 */
+
+bool name_is_reader_group(struct slice group)
+{
+    return group.n >= sizeof reader - 1 && memcmp(group.p, reader, sizeof reader - 1) == 0;
+}
+
 int name_check_consumer(const char *field, struct slice group, struct err *err)
 {
-    static const char reader[] = "__QUEEN_READER__:"; /* as in reader_group_v1 */
-    if (group.n < sizeof reader - 1 || memcmp(group.p, reader, sizeof reader - 1) != 0)
+    if (!name_is_reader_group(group))
         return name_check(field, group, err);
     (void)err_set(err, "%s must not begin with %s, which is reserved for reading queues", field,
                   reader);

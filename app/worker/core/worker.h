@@ -117,6 +117,9 @@ MUST_CHECK int name_check(const char *field, struct slice name, struct err *err)
 /* The same for a group that a client consumes as, which must not be a reading queue's place. */
 MUST_CHECK int name_check_consumer(const char *field, struct slice group, struct err *err);
 
+/* Whether a group is a reading queue's place. */
+bool name_is_reader_group(struct slice group);
+
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
 MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,
                                      struct err *err);

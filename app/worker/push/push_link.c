@@ -178,3 +178,20 @@ void push_links_read(struct push_links *links, struct worker *w, struct request 
     links->pg.reads = true;
     pg_call_run(&links->pg, &read_statement, read_build, read_done);
 }
+
+void push_links_warn_dropped(const struct push_links *links, const char *noun)
+{
+    size_t dropped = 0, first = SIZE_MAX;
+    for (const struct push_link *link = links->first; link != NULL; link = link->next) {
+        if (link->item->leader == NULL && link->item->status != PUSH_DUPLICATE)
+            continue;
+        dropped++;
+        first = link->index < first ? link->index : first;
+    }
+    if (dropped > 0)
+        request_warn(links->r,
+                     "links dropped as duplicates: %zu, first %s %zu; the target partition "
+                     "already has that transactionId, so if the messages differ, link them into "
+                     "separate partitions or push them with ids of their own",
+                     dropped, noun, first);
+}

@@ -61,4 +61,7 @@ void push_links_read(struct push_links *links, struct worker *w, struct request 
                      void (*done)(struct push_links *links, enum push_links_result result,
                                   const struct pg_outcome *outcome));
 
+/* After the commit: warns if links were dropped as duplicates. noun: what their index counts. */
+void push_links_warn_dropped(const struct push_links *links, const char *noun);
+
 #endif

@@ -259,6 +259,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
     WORKER_COUNT(t->w, push_messages, t->timers.pushed);
 
     buf_reserve(&body, t->entry_count * 192 + 128);
+    push_links_warn_dropped(&t->links, "operation");
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
     json_write_uuid(&body, &t->id);
     BUF_PUT_LITERAL(&body, ",\"success\":true");
