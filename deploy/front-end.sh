@@ -135,9 +135,9 @@ render() {
         "$templates/nginx.conf.template" >"$1/nginx.conf"
     # The include files work as they are in any nginx, so their defaults stand in for placeholders.
     for file in "${includes[@]}"; do
-        sed -e "s|67108864|$body|; s|keepalive 64;|keepalive $kept;|; s|read_timeout 330s|read_timeout ${timeout}s|" \
+        sed -e "s|67108864|$body|; s|the client_max_body_size of nginx|$body bytes|; s|keepalive 64;|keepalive $kept;|" \
             -e "s|/usr/share/queen/nginx|$templates|; s|/run/queen/worker.sock|${QUEEN_SOCKET:-$run/worker.sock}|" \
-            -e "s|HTTP_QUEEN_LINE \"\"|HTTP_QUEEN_LINE \$queen_line|" "$templates/$file" >"$1/nginx/$file"
+            "$templates/$file" >"$1/nginx/${file##*/}"
     done
     "$nginx" -t -q -e stderr -p "$run" -c "$1/nginx.conf" || die "nginx refuses $1/nginx.conf"
 }
@@ -151,9 +151,9 @@ directives() {
 # The note of a change is a file, so that the next reload finishes one that was killed.
 # It holds the warning, which depends on the configuration of the processes that retire.
 reload() {
-    local file changed=$staging/changed warning=' (it closes idle keep-alive connections, so a few requests may fail)'
+    local file names=("${includes[@]##*/}") changed=$staging/changed warning=' (it closes idle keep-alive connections, so a few requests may fail)'
     if grep -qs '^ *keepalive_min_timeout ' "$run/nginx.conf"; then warning=''; fi
-    for file in nginx.conf "${includes[@]/#/nginx/}"; do
+    for file in nginx.conf "${names[@]/#/nginx/}"; do
         [ "$(directives "$staging/$file")" = "$(directives "$run/$file" 2>/dev/null)" ] || [ -e "$changed" ] || echo "$warning" >"$changed"
         mv "$staging/$file" "$run/$file"
     done
@@ -164,8 +164,8 @@ reload() {
     rm -f "$changed"
 }
 
-includes=(queen-{http,server,dashboard}.conf)
-if is_on "${QUEEN_SQS:-}"; then includes+=(queen-sqs.conf); fi
+includes=(queen-http.conf location/{api,dashboard}.conf)
+if is_on "${QUEEN_SQS:-}"; then includes+=(location/sqs.conf); fi
 
 case ${1:-} in
 write)

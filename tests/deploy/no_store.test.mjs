@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { signal, startInstance } from '../lib/instance.mjs';
+import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { startOwnNginx } from './lib/own_nginx.mjs';
 import { curl } from './lib/setup.mjs';
 
@@ -34,7 +34,8 @@ describe('Cache-Control: no-store', () => {
 
     /* Starts an operator's nginx that includes Queen's files after these directives. Resolves to its URL. */
     async function startSite(t, directives, edit = (text) => text) {
-        const rendered = (name) => edit(fs.readFileSync(`${instance.runDir}/nginx/${name}`, 'utf8'));
+        const rendered = (name) => edit(fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8')
+            .replace('/run/queen', instance.runDir).replace('67108864;', '1024;'));
         const nginx = await startOwnNginx((address) => `
             limit_req_zone $arg_limited zone=slow:1m rate=1r/m;
             ${rendered('queen-http.conf')}
