@@ -1,5 +1,6 @@
 /* queenctl push: decides which values of the input are messages, and in which order.
- * It stops at the first bad one, after pushing all before it. */
+ * It stops at the first bad one, after pushing all before it. But a list or an array in which an
+ * item has a condition is one request, and is pushed whole or not at all. */
 #include "ctl/remote/commands.h"
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/push_input.h"
@@ -19,12 +20,28 @@ struct push {
     bool started;             /* an item at or after `from` was found */
     /* What the current array or series of values holds. Its first value decides. */
     enum { HOLDS_UNKNOWN, HOLDS_ITEMS, HOLDS_PAYLOADS } holds;
+    bool in_whole_array;      /* the open array is such a request, and its items are gathered */
+    struct place array_start; /* of its first item; zero before that */
     struct json_object *ages; /* partitionId -> listed_age() of its previous dead letter or hit */
 };
 
-static bool push_before_read(void *batch)
+static const char CUT_REQUEST[] = "--from-line or --from-item points into a request with "
+                                  "expectedOffset, which is pushed whole or not at all";
+
+/* Lines from a slow pipe do not wait for a full batch. */
+static bool push_before_read(void *context)
 {
-    return push_batch_flush(batch); /* lines from a slow pipe do not wait for a full batch */
+    struct push *push = context;
+    return push_batch_flush(&push->batch);
+}
+
+/* A failure stops the batch, and so the next item or read. */
+static void push_after_array(void *context)
+{
+    struct push *push = context;
+    push->array_start = (struct place){0};
+    if (push->in_whole_array && push_batch_end_whole(&push->batch))
+        push->in_whole_array = false;
 }
 
 /* Moves on to an item that begins on `line`. False if it is before --from-line and --from-item. */
@@ -136,6 +153,32 @@ static bool push_entry(struct push *push, struct json_value value)
     return push_item_add(&push->batch, push->options, &shape, push->place);
 }
 
+/* Refuses to resume within a request, and names its beginning. */
+static bool push_stop_cut(struct push *push, struct place first)
+{
+    return push_batch_stop_at(&push->batch, first, CUT_REQUEST);
+}
+
+static bool push_entries(struct push *push, const struct entry *entries, size_t count,
+                         long long line)
+{
+    bool whole = false, cut = false;
+    for (size_t i = 0; i < count && !push->in_whole_array; i++)
+        whole |= shape_has_condition(entries[i].value);
+    if (whole && !push_batch_begin_whole(&push->batch))
+        return false;
+    struct place first = {0};
+    for (size_t i = 0; i < count; i++) {
+        bool skips = !push_advance(push, line);
+        first = i == 0 ? push->place : first;
+        cut |= skips;
+        if (!skips &&
+            !(whole && cut ? push_stop_cut(push, first) : push_entry(push, entries[i].value)))
+            return false;
+    }
+    return !whole || push_batch_end_whole(&push->batch);
+}
+
 /* A listing has the newest message first, so it is sorted. Push items keep their order. */
 static bool push_list(struct push *push, const struct shape *shape, long long line)
 {
@@ -163,9 +206,7 @@ static bool push_list(struct push *push, const struct shape *shape, long long li
     if (line >= push->from.line && answer_has(shape->value, "nextAfter"))
         client_say_once(push->batch.client, "warning: the listing is one page; for the other jobs, "
                                             "use jobs --limit and --after");
-    bool ok = true;
-    for (size_t i = 0; ok && i < count; i++)
-        ok = !push_advance(push, line) || push_entry(push, entries[i].value);
+    bool ok = push_entries(push, entries, count, line);
     buf_free(&sorted);
     return ok;
 }
@@ -187,6 +228,24 @@ static const char *push_check_mix(struct push *push, const struct input_value *v
     return NULL;
 }
 
+/* Starts to gather the items of an array that has a condition, at the first one that is pushed. */
+static bool push_join_array(struct push *push, const struct input_value *value)
+{
+    if (value->element == 0 || push->in_whole_array || push->holds == HOLDS_PAYLOADS)
+        return true;
+    if (!value->conditional) {
+        if (shape_has_condition(value->json))
+            client_say_once(push->batch.client,
+                            "warning: an expectedOffset comes too late in a long or slow array, "
+                            "which may be pushed in parts; {\"items\":[...]} is never split");
+        return true;
+    }
+    if (push->array_start.line != push->place.line || push->array_start.item != push->place.item)
+        return push_stop_cut(push, push->array_start);
+    push->in_whole_array = true;
+    return push_batch_begin_whole(&push->batch);
+}
+
 static bool push_value(struct push *push, const struct input_value *value)
 {
     struct shape shape;
@@ -202,10 +261,15 @@ static bool push_value(struct push *push, const struct input_value *value)
         return push_list(push, &shape, value->line);
     const char *fault =
         readable ? push_check_mix(push, value, shape.kind == SHAPE_PLAIN) : err.text;
-    if (!push_advance(push, value->line))
+    bool skips = !push_advance(push, value->line);
+    if (value->element == 1 || (value->element > 1 && push->array_start.line == 0))
+        push->array_start = push->place;
+    if (skips)
         return true;
     if (fault != NULL)
         return push_stop(push, fault);
+    if (!push_join_array(push, value))
+        return false;
     if (shape.kind == SHAPE_LETTER ||
         (shape.kind == SHAPE_MESSAGE && answer_has(shape.value, "partitionId")))
         push_check_order(push, &shape);
@@ -284,7 +348,8 @@ static bool push_file(struct client *client, const struct options *options, stru
     push.input = (struct push_input){.fd = fd,
                                      .from_line = push.from.line,
                                      .before_read = push_before_read,
-                                     .context = &push.batch};
+                                     .after_array = push_after_array,
+                                     .context = &push};
     interrupt_defer();
     bool done = push_all(&push);
     push_input_free(&push.input);

@@ -1,12 +1,16 @@
-/* A request that is refused with 4xx has stored nothing, so it can be split or sent again. One
- * that loses its kept connection is repeated too, while the queue deduplicates its items' ids. */
+/* A request that is refused with 4xx has stored nothing, so it can be sent again, or split
+ * unless it is a whole request of the input. One that loses its kept connection is repeated too,
+ * while the queue deduplicates its items' ids. */
 #include "ctl/remote/push_batch.h"
 
 #include "base/exit_code.h"
 #include "ctl/remote/duration.h"
 #include "ctl/remote/interrupt.h"
+#include "ctl/remote/push_input.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
+
+#include <stdlib.h>
 
 enum { DEFAULT_MAX_WAIT_S = 30 };
 enum { REPEAT_TAKES_S = 30 }; /* a broker with its default timeout stores a push no later */
@@ -169,10 +173,11 @@ static bool batch_send_all(struct push_batch *batch)
         long status = batch_send(batch, items, count) ? 0 : batch->client->status;
         if (batch->client->channel.dropped && !repeats) {
             batch->repeat_until_ms = batch_ask_dedup_end(batch, now);
-        } else if ((status == 400 || status == 409 || status == 413) && count > 1) {
+        } else if ((status == 400 || status == 409 || status == 413) && count > 1 &&
+                   !batch->whole) {
             step = most = count / 2;
         } else if (status == 429 && batch_wait(batch, items->place, &waited_s)) {
-            step = (count + 1) / 2;
+            step = batch->whole ? count : (count + 1) / 2;
         } else if (batch_settle(batch, items, count)) {
             first += count;
             step = 2 * step < most ? 2 * step : most;
@@ -184,7 +189,7 @@ static bool batch_send_all(struct push_batch *batch)
     return true;
 }
 
-bool push_batch_flush(struct push_batch *batch)
+static bool batch_empty(struct push_batch *batch)
 {
     batch->stopped = batch->stopped || !batch_send_all(batch);
     batch->count = batch->in_doubt = 0;
@@ -192,9 +197,34 @@ bool push_batch_flush(struct push_batch *batch)
     return !batch->stopped;
 }
 
+bool push_batch_flush(struct push_batch *batch)
+{
+    return batch->whole ? !batch->stopped : batch_empty(batch);
+}
+
+bool push_batch_begin_whole(struct push_batch *batch)
+{
+    bool sent = push_batch_flush(batch);
+    batch->whole = true;
+    return sent;
+}
+
+bool push_batch_end_whole(struct push_batch *batch)
+{
+    bool sent = batch_empty(batch);
+    batch->whole = false;
+    return sent;
+}
+
 bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy,
                     bool has_flow)
 {
+    if (batch->whole && batch->text.n + item.n > VALUE_MAX_BYTES)
+        return push_batch_stop_at(batch, place, "the request is longer than 192 MiB");
+    if (batch->count == batch->room) {
+        batch->room = 2 * batch->room + BATCH_ITEMS;
+        batch->items = mem_realloc(batch->items, batch->room * sizeof *batch->items);
+    }
     batch->items[batch->count++] =
         (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy, has_flow};
     buf_put_slice(&batch->text, item);
@@ -204,6 +234,11 @@ bool push_batch_add(struct push_batch *batch, struct slice item, struct place pl
 
 bool push_batch_stop_at(struct push_batch *batch, struct place place, const char *reason)
 {
+    if (batch->whole && batch->count > 0 && !batch->stopped) {
+        terminal_error("line %s: %s", place_text(&batch->client->arena, place), reason);
+        place = batch->items[0].place;
+        reason = "a request with expectedOffset is pushed whole or not at all";
+    }
     if (push_batch_flush(batch))
         batch_report_stop(batch, place, reason);
     batch->stopped = true;
@@ -213,4 +248,5 @@ bool push_batch_stop_at(struct push_batch *batch, struct place place, const char
 void push_batch_free(struct push_batch *batch)
 {
     buf_free(&batch->text);
+    free(batch->items);
 }

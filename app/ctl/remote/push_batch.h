@@ -28,20 +28,28 @@ struct push_batch {
         size_t start, end;
         struct place place;
         bool copy, has_flow;
-    } items[BATCH_ITEMS];
-    size_t count;
+    } * items;
+    size_t count, room;
     size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
     uint64_t repeat_until_ms; /* so long the queue takes them for duplicates */
     bool has_waited;
+    bool whole; /* the items are, or will be, one request of the input that has a condition */
 };
 
 /* Adds an item's JSON, and sends the batch if it is full. `copy`: see duplicate_copies. */
 MUST_CHECK bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
                                bool copy, bool has_flow);
 
+/* Sends the items, unless they belong to a whole request that has not ended. */
 MUST_CHECK bool push_batch_flush(struct push_batch *batch);
 
-/* Sends the items before a bad one, then says why and where the run stopped. Returns false. */
+/* The items that are added between these two are sent in one request of their own, or not at all.
+ */
+MUST_CHECK bool push_batch_begin_whole(struct push_batch *batch);
+MUST_CHECK bool push_batch_end_whole(struct push_batch *batch);
+
+/* Sends the items before a bad one, except those of its whole request, then
+ * says why and where the run stopped. Returns false. */
 bool push_batch_stop_at(struct push_batch *batch, struct place place, const char *reason);
 
 void push_batch_free(struct push_batch *batch);

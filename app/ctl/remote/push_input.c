@@ -1,17 +1,21 @@
 /* Finds where each value ends, by its brackets and quotes. wire/json.h then validates it. */
 #include "ctl/remote/push_input.h"
 
+#include "base/clock.h"
 #include "ctl/remote/interrupt.h"
+#include "ctl/remote/push_shape.h"
 #include "wire/json_field.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 enum {
     READ_BYTES = 1 << 20,
-    VALUE_MAX_BYTES = 192 << 20, /* the highest body limit that a broker can have */
+    SEARCH_BYTES = 16 << 20,
+    SEARCH_MS = 1000,
 };
 
 static void input_read(struct push_input *in)
@@ -187,6 +191,50 @@ enum input_status push_input_line(struct push_input *in, struct input_value *out
     return input_end(in, out, err);
 }
 
+/* input_peek(), but EOF if the byte has not arrived by then. */
+static int input_peek_until(struct push_input *in, size_t ahead, uint64_t until_ms)
+{
+    while (in->at + ahead >= in->text.n && !in->ended) {
+        if (!in->before_read(in->context))
+            return EOF;
+        uint64_t now_ms = clock_mono_ms();
+        struct pollfd source = {.fd = in->fd, .events = POLLIN};
+        if (poll(&source, 1, now_ms < until_ms ? (int)(until_ms - now_ms) : 0) <= 0)
+            return EOF;
+        input_read(in);
+    }
+    return input_peek(in, ahead);
+}
+
+/* Searches the keys of the elements of the array that begins here. It consumes nothing. */
+static bool input_array_has_condition(struct push_input *in)
+{
+    uint64_t until_ms = clock_mono_ms() + SEARCH_MS;
+    size_t depth = 1, string_at = 0; /* 0 = outside of a string */
+    bool escaped = false, named = false;
+    int previous = '[';
+    for (size_t at = 1; depth > 0 && at < SEARCH_BYTES; at++) {
+        int byte = input_peek_until(in, at, until_ms);
+        if (byte == EOF)
+            break;
+        if (string_at != 0 && byte == '"' && !escaped) {
+            struct slice key = {in->text.p + in->at + string_at, at + 1 - string_at};
+            named = depth == 2 && shape_key_is_condition(key);
+            string_at = 0;
+        } else if (string_at != 0) {
+            escaped = byte == '\\' && !escaped;
+        } else if (byte > ' ') {
+            if (named && previous == ':' && byte != 'n') /* not null */
+                return true;
+            string_at = byte == '"' ? at : 0;
+            depth += byte == '{' || byte == '[';
+            depth -= byte == '}' || byte == ']';
+            previous = byte;
+        }
+    }
+    return false;
+}
+
 /* Passes white space and the punctuation of the outermost array. Returns the next byte, which is
  * a comma or a bracket only if it is out of place. Outside of an array, commas are optional. */
 static int input_skip_to_value(struct push_input *in)
@@ -198,9 +246,11 @@ static int input_skip_to_value(struct push_input *in)
         if (byte == '[' && !inside) {
             in->array_line = in->line + 1;
             in->elements = 0;
+            in->conditional = input_array_has_condition(in);
             in->after = AFTER_BRACKET;
         } else if (byte == ']' && inside && in->after != AFTER_COMMA) {
             in->array_line = 0;
+            in->after_array(in->context);
         } else if (byte == ',' && (!inside || in->after == AFTER_VALUE)) {
             in->after = AFTER_COMMA;
         } else {
@@ -226,6 +276,7 @@ enum input_status push_input_value(struct push_input *in, struct input_value *ou
         size_t length = input_measure_value(in);
         if (input_take(in, length > 0 ? length : 1, out, err)) {
             out->element = in->array_line != 0 ? ++in->elements : 0;
+            out->conditional = in->array_line != 0 && in->conditional;
             in->after = AFTER_VALUE;
             return INPUT_VALUE;
         }

@@ -6,11 +6,14 @@
 #include "wire/json.h"
 #include "wire/text_decoder.h"
 
+enum { VALUE_MAX_BYTES = 192 << 20 }; /* the highest body limit that a broker can have */
+
 struct push_input {
     int fd;
     long long from_line; /* earlier lines may be malformed */
     /* Called before each read, which may block. False ends the input with INPUT_FAILED. */
     bool (*before_read)(void *context);
+    void (*after_array)(void *context); /* called when the outermost array has ended */
     void *context;
 
     /* Private; zero at first. */
@@ -20,6 +23,7 @@ struct push_input {
     long long line, column; /* of that byte, from 0 */
     long long array_line;   /* where the open array began, from 1; 0 = none is open */
     long long elements;     /* of that array so far */
+    bool conditional;       /* as in struct input_value */
     enum { AFTER_BRACKET, AFTER_VALUE, AFTER_COMMA } after; /* what came last in that array */
     bool ended, failed;
     struct err failure;
@@ -29,6 +33,9 @@ struct input_value {
     struct json_value json; /* valid until the next call */
     long long line, last_line;
     long long element; /* its place in an array, from 1; 0 outside of one */
+    /* Some element of that array has an expectedOffset. The search for one covers the first 16 MiB,
+     * and waits at most a second for them. */
+    bool conditional;
 };
 
 enum input_status {

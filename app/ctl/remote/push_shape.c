@@ -4,6 +4,8 @@
 #include "ctl/remote/answer.h"
 #include "wire/json_field.h"
 
+#include <ctype.h>
+
 static const char *const item_members[] = {
     "queue", "partition", "transactionId", "payload", "headers", "traceId", NULL};
 
@@ -25,6 +27,29 @@ static bool key_among(struct json_value key, const char *const *names)
 static bool shape_has(const struct shape *shape, const char *member)
 {
     return answer_get(shape->value, member).type != JSON_ABSENT;
+}
+
+bool shape_key_is_condition(struct slice key)
+{
+    const char *wanted = "\"expectedoffset\"";
+    for (size_t i = 0; i < key.n; i++) {
+        if (key.p[i] == '_' || key.p[i] == '-')
+            continue;
+        if (*wanted == '\0' || tolower((unsigned char)key.p[i]) != *wanted++)
+            return false;
+    }
+    return *wanted == '\0';
+}
+
+bool shape_has_condition(struct json_value value)
+{
+    if (value.type != JSON_OBJECT)
+        return false;
+    struct json_value key, member;
+    for (struct json_iter it = json_iterate(value); json_next_member(&it, &key, &member);)
+        if (member.type != JSON_NULL && shape_key_is_condition(key.raw))
+            return true;
+    return false;
 }
 
 bool shape_is_job(struct json_value value)
