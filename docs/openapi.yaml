@@ -984,7 +984,7 @@ paths:
         | 200 | Committed, or rolled back because of the stored state (`success: false` with a `reason`) |
         | 400, 413 | The request is malformed or too large. |
         | 403 | It uses something that is not allowed or is switched off. |
-        | 409 `offset_conflict` | Rolled back, because a push or link is not at its `expectedOffset`. |
+        | 409 `offset_conflict` | Rolled back, because a push or link is not at its `expectedOffset`, or because only some of the partitions with one are repeats. |
         | 503 `timeout` | PostgreSQL is unreachable, and nothing was done. |
         | 503 `outcome_unknown` | It may have committed. |
 

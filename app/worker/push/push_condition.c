@@ -40,6 +40,30 @@ static bool group_derive(const struct push_group *group)
     return any;
 }
 
+/* Returns the first duplicate that has a condition, or NULL. */
+static const struct push_item *group_repeat(const struct push_group *group)
+{
+    for (size_t i = 0; i < group->count; i++)
+        if (group->items[i]->status == PUSH_DUPLICATE && group->items[i]->condition.applies)
+            return group->items[i];
+    return NULL;
+}
+
+/* If one conditional partition is a repeat, the others must turn out to be repeats too. */
+static void groups_bar(const struct push_group *groups, size_t count)
+{
+    const struct push_item *repeat = NULL;
+    for (size_t g = 0; g < count && repeat == NULL; g++)
+        repeat = group_repeat(&groups[g]);
+    for (size_t g = 0; g < count && repeat != NULL; g++) {
+        if (group_repeat(&groups[g]) != NULL)
+            continue;
+        for (size_t i = 0; i < groups[g].count; i++)
+            if (groups[g].items[i]->condition.applies)
+                groups[g].items[i]->condition.barred_by = repeat;
+    }
+}
+
 bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t count)
 {
     bool stated = false, any = false;
@@ -55,7 +79,27 @@ bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t
         push_items_group_with_duplicates(arena, items, count, &group_count);
     for (size_t i = 0; i < group_count; i++)
         any |= group_derive(&groups[i]);
+    groups_bar(groups, group_count);
     return any;
+}
+
+bool push_conditions_bar(struct arena *arena, struct push_item *items, size_t count)
+{
+    if (!push_conditions_derive(arena, items, count))
+        return false;
+    for (const struct push_item *item = items; item < items + count; item++)
+        if (item->status == PUSH_PENDING && item->leader == NULL &&
+            item->condition.barred_by != NULL)
+            return true;
+    return false;
+}
+
+const struct push_item *push_group_barred_by(const struct push_group *group)
+{
+    for (size_t i = 0; i < group->count; i++)
+        if (group->items[i]->condition.barred_by != NULL)
+            return group->items[i]->condition.barred_by;
+    return NULL;
 }
 
 /* Sets the offset at which the group must begin, which is negative if there is none that meets all
@@ -68,7 +112,7 @@ static bool group_base(const struct push_group *group, int64_t *base)
         if (!condition->applies)
             continue;
         int64_t own = condition->offset - (int64_t)i;
-        *base = !found || own == *base ? own : -1;
+        *base = (!found || own == *base) && condition->barred_by == NULL ? own : -1;
         found = true;
     }
     return found;
@@ -104,12 +148,20 @@ static size_t conflict_place(const struct push_conflict *conflict)
 
 const struct push_item *push_conflict_item(const struct push_conflict *conflict)
 {
+    if (conflict->repeat != NULL)
+        return conflict->repeat;
     size_t place = conflict_place(conflict);
     return place < conflict->group->count ? conflict->group->items[place] : NULL;
 }
 
 void push_conflict_text(const struct push_conflict *conflict, struct err *text)
 {
+    if (conflict->repeat != NULL) {
+        (void)err_set(text, "this item is a duplicate, but those with an expectedOffset for "
+                            "another partition are new, so this is no repeat of a request; "
+                            "nothing was stored");
+        return;
+    }
     (void)err_set(text,
                   "expectedOffset is %" PRId64 ", but the item would get %" PRId64
                   "; nothing was stored",

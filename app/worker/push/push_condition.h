@@ -13,6 +13,12 @@ const struct push_item *push_conditions_misplaced(const struct push_item *items,
  * finding duplicates. Returns whether a pending item has a condition. */
 bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t count);
 
+/* Derives them, and returns whether a duplicate bars a pending item of another partition. */
+bool push_conditions_bar(struct arena *arena, struct push_item *items, size_t count);
+
+/* The duplicate for which the group's pending items cannot be stored, or NULL. */
+const struct push_item *push_group_barred_by(const struct push_group *group);
+
 /* Writes a mark for each group with a condition, so that rivals share no statement. Returns how
  * many it wrote. */
 size_t push_conditions_mark(const struct push_group *groups, size_t count, uint64_t *marks);
@@ -25,9 +31,12 @@ struct push_conflict {
     const struct push_group *group;
     struct uuid partition_id;
     int64_t next; /* the partition's next offset */
+    /* Set by push_conflict_check.h if the group's own conditions hold: the duplicate that bars it.
+     * `next` is then that of the duplicate's partition. */
+    const struct push_item *repeat;
 };
 
-/* The first item whose condition fails there, or NULL. */
+/* That duplicate, or else the first item whose condition fails there, or NULL. */
 const struct push_item *push_conflict_item(const struct push_conflict *conflict);
 
 /* Says why that item is refused, without naming its place in the request. */

@@ -11,6 +11,9 @@ PG_STATEMENT(expected_statement, "push_expected",
              PG_UUID, PG_INT8, PG_INT8);
 enum { EXPECTED_BASE, EXPECTED_BLOB };
 
+PG_STATEMENT(next_statement, "push_next_offset", "select queen.log_next_offset_v1($1, $2)", PG_TEXT,
+             PG_TEXT);
+
 /* Where the group's first item is, if the group repeats a winner. It may be negative. */
 static int64_t expected_base(const struct push_group *group)
 {
@@ -81,13 +84,39 @@ static void expected_done(struct pg_job *job, const struct pg_outcome *outcome)
         check_next(check);
 }
 
+static void next_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct push_conflict_check *check = TABLE_OWNER(job, struct push_conflict_check, pg.job);
+    const struct push_item *repeat = check->conflicts[check->at].repeat;
+    pg_param_text(params, repeat->queue);
+    pg_param_text(params, repeat->partition);
+}
+
+static void next_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct push_conflict_check *check = TABLE_OWNER(job, struct push_conflict_check, pg.job);
+    if (outcome->status != PG_DONE) {
+        logger_warn("push", "cannot read the next offset of a partition: %s", outcome->text);
+        check->done(check, CONFLICT_UNDECIDED);
+        return;
+    }
+    check->conflicts[check->at].next = pg_get_int8(outcome->result, 0, 0);
+    check->done(check, CONFLICT_STANDS);
+}
+
+/* A group that is only barred is new. Its request has lost in the duplicate's partition, so the
+ * refusal names that one. */
 static void check_next(struct push_conflict_check *check)
 {
-    const struct push_conflict *conflict = &check->conflicts[check->at];
-    if (expected_base(conflict->group) >= conflict->next)
+    struct push_conflict *conflict = &check->conflicts[check->at];
+    if (push_conflict_item(conflict) == NULL) {
+        conflict->repeat = push_group_barred_by(conflict->group);
+        pg_call_run(&check->pg, &next_statement, next_build, next_done);
+    } else if (expected_base(conflict->group) >= conflict->next) {
         check->done(check, CONFLICT_STANDS);
-    else
+    } else {
         pg_call_run(&check->pg, &expected_statement, expected_build, expected_done);
+    }
 }
 
 void push_conflict_check_start(struct push_conflict_check *check, uint64_t deadline_ms)

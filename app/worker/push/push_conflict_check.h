@@ -14,7 +14,7 @@ enum push_conflict_verdict {
 /* Embedded in its request. */
 struct push_conflict_check {
     struct worker *w;
-    const struct push_conflict *conflicts; /* at least one */
+    struct push_conflict *conflicts; /* at least one */
     size_t count, at;
     void (*done)(struct push_conflict_check *check, enum push_conflict_verdict verdict);
     struct pg_call pg; /* private */

@@ -121,12 +121,13 @@ static void push_answer_misplaced(const struct push_call *push)
 
 void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
 {
+    const struct push_item *item = push_conflict_item(conflict);
     BUF_PUT_LITERAL(out, ",\"queue\":");
-    json_write_string(out, scope_plain_name(conflict->group->queue));
+    json_write_string(out, scope_plain_name(item->queue));
     BUF_PUT_LITERAL(out, ",\"partition\":");
-    json_write_string(out, conflict->group->partition);
+    json_write_string(out, item->partition);
     BUF_PUT_LITERAL(out, ",\"expectedOffset\":");
-    buf_put_int(out, push_conflict_item(conflict)->condition.offset);
+    buf_put_int(out, item->condition.offset);
     BUF_PUT_LITERAL(out, ",\"nextOffset\":");
     buf_put_int(out, conflict->next);
 }

@@ -33,6 +33,9 @@ struct push_key {
 struct push_condition {
     bool applies;
     int64_t offset;
+    /* If not NULL, no offset will do: this item of another conditional partition is a duplicate,
+     * and nothing in this partition is known to be one. */
+    const struct push_item *barred_by;
 };
 
 /* One item of a request. In the request's arena; slices point into its body. */

@@ -259,7 +259,7 @@ static void member_find_conflicts(struct whole_member *m, const PGresult *r, con
         struct push_conflict conflict = {.group = &demand->groups[g],
                                          .partition_id = pg_get_uuid(r, *rows, STORE_PARTITION_ID),
                                          .next = pg_get_int8(r, *rows, STORE_BASE)};
-        if (push_conflict_item(&conflict) != NULL)
+        if (push_conflict_item(&conflict) != NULL || push_group_barred_by(conflict.group) != NULL)
             conflicts[m->check.count++] = conflict;
     }
 }

@@ -255,6 +255,15 @@ static void run_with_keyed_pushes(struct transaction *t)
     run_without_duplicates(t);
 }
 
+/* A pushed duplicate refuses the transaction. But while a partition is barred, the transaction
+ * cannot commit, and another run tells whether it is a repeat or has lost. */
+static void duplicates_marked(struct transaction *t)
+{
+    if (push_conditions_bar(request_arena(t->r), t->pushes, t->push_count) ||
+        !transaction_refuse_repeat(t))
+        run_without_duplicates(t);
+}
+
 static void conflict_checked(struct push_conflict_check *check, enum push_conflict_verdict verdict)
 {
     struct transaction *t = TABLE_OWNER(check, struct transaction, conflict_check);
@@ -262,8 +271,8 @@ static void conflict_checked(struct push_conflict_check *check, enum push_confli
         transaction_refuse_conflict(t, check->conflicts);
     else if (verdict == CONFLICT_UNDECIDED)
         transaction_answer_timeout(t);
-    else if (!transaction_refuse_repeat(t))
-        run_without_duplicates(t);
+    else
+        duplicates_marked(t);
 }
 
 static void check_conflict(struct transaction *t, struct slice detail)
@@ -304,8 +313,8 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         run_with_keyed_pushes(t);
     else if (slice_is(state, "QT009"))
         check_conflict(t, detail);
-    else if (slice_is(state, "QT001") && transaction_skip_duplicate_links(t, detail))
-        run_without_duplicates(t);
+    else if (slice_is(state, "QT001") && transaction_mark_duplicates(t, detail))
+        duplicates_marked(t);
     else
         transaction_refused(t, state, pg_get_bytes(r, 0, TXN_ERROR), detail);
 }

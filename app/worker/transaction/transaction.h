@@ -146,12 +146,12 @@ void transaction_renew_id(struct transaction *t);
 void transaction_member_init(struct transaction *t);
 void transaction_batch_run(struct batch *batch);
 
-/* For a refusal of duplicates, with its detail: if all are links, marks them and returns true. */
-MUST_CHECK bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail);
+/* For a refusal of duplicates, with its detail: marks them. True: the refusal is not final,
+ * because all are links, or because they bar a partition (push_conditions_bar()). */
+MUST_CHECK bool transaction_mark_duplicates(struct transaction *t, struct slice detail);
 
 /* Reads the detail of a refusal for an expectedOffset. In the request's arena. */
-const struct push_conflict *transaction_read_conflict(const struct transaction *t,
-                                                      struct slice detail);
+struct push_conflict *transaction_read_conflict(const struct transaction *t, struct slice detail);
 void transaction_refuse_conflict(struct transaction *t, const struct push_conflict *conflict);
 /* True: an item has a condition that it cannot have, and the request was answered. */
 MUST_CHECK bool transaction_refuse_misplaced(struct transaction *t);

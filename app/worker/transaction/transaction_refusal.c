@@ -166,14 +166,15 @@ static const struct push_item *duplicate_push(const struct transaction *t, struc
     return item;
 }
 
-bool transaction_skip_duplicate_links(struct transaction *t, struct slice detail)
+bool transaction_mark_duplicates(struct transaction *t, struct slice detail)
 {
     struct json_iter it = duplicates_of(detail);
-    if (!json_more(&it) || duplicate_push(t, detail) != NULL)
+    if (!json_more(&it))
         return false;
     for (struct push_item *item; (item = duplicate_next(t, &it)) != NULL;)
         item->status = PUSH_DUPLICATE;
-    return true;
+    return duplicate_push(t, detail) == NULL ||
+           push_conditions_bar(request_arena(t->r), t->pushes, t->push_count);
 }
 
 static void duplicate_text(const struct transaction *t, const struct push_item *item,
@@ -216,11 +217,10 @@ bool transaction_refuse_misplaced(struct transaction *t)
     return true;
 }
 
-const struct push_conflict *transaction_read_conflict(const struct transaction *t,
-                                                      struct slice detail)
+struct push_conflict *transaction_read_conflict(const struct transaction *t, struct slice detail)
 {
     struct arena *arena = request_arena(t->r);
-    struct push_conflict *conflict = arena_alloc(arena, sizeof *conflict);
+    struct push_conflict *conflict = arena_zarray(arena, 1, sizeof *conflict);
     struct json_value whole, push, id, next;
     const struct json_field fields[] = {{"push", &push}, {"id", &id}, {"next", &next}};
     struct slice text;
