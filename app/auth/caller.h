@@ -11,6 +11,7 @@ enum role {
     ROLE_READ_WRITE = 4,
     ROLE_ADMIN = 8,
     ROLE_OPERATOR = 16, /* an admin who is bound to no tenant */
+    ROLES_ALL = 31,
 };
 
 /* The access level of a route is the set of roles that may call it. */
@@ -25,7 +26,8 @@ enum access {
 };
 
 /* With authentication off, every caller is an operator without claims. With it on, a request to a
- * public route that has no valid token has no roles. All text is UTF-8 without NUL. */
+ * public route that has no valid token has no roles. A role from nginx limits either.
+ * All text is UTF-8 without NUL. */
 struct caller {
     bool authenticated;        /* a token was verified */
     unsigned roles;            /* enum role */

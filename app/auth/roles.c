@@ -59,6 +59,27 @@ unsigned roles_of_claims(const struct settings *settings, json_object *claims)
     return roles & ROLE_OPERATOR ? roles | ROLE_ADMIN : roles;
 }
 
+unsigned roles_named(struct slice name)
+{
+    static const struct settings unused;
+    struct role_table table = roles_table(&unused);
+    for (size_t i = 0; i < ROLE_COUNT; i++)
+        if (slice_is(name, table.rows[i].name))
+            return table.rows[i].role;
+    return 0;
+}
+
+unsigned roles_included(unsigned roles)
+{
+    if (roles & ROLE_OPERATOR)
+        roles |= ROLE_ADMIN;
+    if (roles & ROLE_ADMIN)
+        roles |= ROLE_READ_WRITE;
+    if (roles & ROLE_READ_WRITE)
+        roles |= ROLE_READ_ONLY | ROLE_WRITE_ONLY;
+    return roles;
+}
+
 const char *roles_setting(const struct settings *settings, const char *name)
 {
     struct role_table table = roles_table(settings);

@@ -11,6 +11,12 @@
 /* The set of enum role that the claims grant. A claim that cannot be read grants nothing. */
 unsigned roles_of_claims(const struct settings *settings, json_object *claims);
 
+/* The role that is called "admin", "read-only" and so on, whatever the settings; or 0. */
+unsigned roles_named(struct slice name);
+
+/* The set with every weaker role added. Two such sets intersect in the rights that both have. */
+unsigned roles_included(unsigned roles);
+
 /* The JWT_ROLE_* setting of "admin", "read-only" and so on. NULL for any other name. */
 const char *roles_setting(const struct settings *settings, const char *name);
 

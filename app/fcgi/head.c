@@ -32,7 +32,9 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_INCLUDES", &includes) ||
-            HEAD_TAKE(*params, "HTTP_QUEEN_BALANCER", &balancer))
+            HEAD_TAKE(*params, "HTTP_QUEEN_BALANCER", &balancer) ||
+            HEAD_TAKE(*params, "QUEEN_USER", &head->user) ||
+            HEAD_TAKE(*params, "QUEEN_ROLE", &head->role))
             continue;
     head->includes_version = includes.p != NULL ? strtol(includes.p, NULL, 10) : 0;
     head->from_balancer = balancer.n > 0;

@@ -17,6 +17,7 @@ struct request_head {
     struct slice task;          /* value of the header Queen-Task, or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     struct slice address;       /* of the client, as nginx reports it; may be empty */
+    struct slice user, role;    /* QUEEN_USER and QUEEN_ROLE; p is NULL unless nginx passes them */
     long includes_version;      /* of nginx's include files; 0 if they send none */
     bool from_balancer;         /* its sender can try another host */
     uint64_t content_length;

@@ -8,6 +8,7 @@
 #include "worker/access/cors.h"
 #include "worker/access/delete_guard.h"
 #include "worker/access/gate.h"
+#include "worker/access/sign_on.h"
 #include "worker/access/tenancy.h"
 #include "worker/ack/ack_route.h"
 #include "worker/ack/renew_route.h"
@@ -506,8 +507,11 @@ void routes_screen(struct worker *w, struct request *r)
     const struct route *route = match->route;
     if (route != NULL && route->path != NULL)
         request_set_route(r, (struct request_route){route->method, route->path, &route->labels});
+    enum access access = route != NULL ? route->access : ACCESS_READ_WRITE;
+    if (sign_on_is_present(request_head(r)) && !sign_on_screen(&w->settings, r, access))
+        return;
     if (w->gate != NULL)
-        gate_screen(w->gate, r, route != NULL ? route->access : ACCESS_READ_WRITE);
+        gate_screen(w->gate, r, access);
     else
         routes_admit(r);
 }

@@ -78,7 +78,7 @@ async function start() {
         const refused = error instanceof ApiError && (error.status === 401 || error.status === 403);
         fill(byId('pages'));
         fill(byId('account'), themeButton());
-        replacePage(() => (refused ? signInPage(error.message, start)
+        replacePage(() => (refused ? signInPage(error, start)
             : [heading('Unavailable', ''), notice('bad', errorText(error), button('Try again', start))]));
         document.querySelector('input')?.focus();
     }

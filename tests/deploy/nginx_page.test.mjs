@@ -1,5 +1,5 @@
 // Runs the blocks of docs/nginx.md, on an installation under another PREFIX and with Debian's nginx.conf.
-// nginx_locations.test.mjs runs the example of access rules.
+// nginx_locations.test.mjs runs the example of access rules, and sign_on.test.mjs those of sign-on.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -116,6 +116,6 @@ describe('the page on nginx', { skip: !isRoot }, () => {
     });
 
     it('has no other block', () => {
-        assert.deepEqual([...unused].filter(({ text }) => !text.includes('auth_request')), []);
+        assert.deepEqual([...unused].filter(({ text }) => !text.includes('QUEEN_ROLE')), []);
     });
 });

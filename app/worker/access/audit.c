@@ -2,6 +2,7 @@
 #include "worker/access/audit.h"
 
 #include "worker/access/gate.h"
+#include "worker/access/sign_on.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,7 +42,8 @@ static void audit_write(const struct audit *audit, const char *outcome, int stat
         {"address", request_head(r)->address},
         /* Not "request_id": a search for that field finds the line that explains a failure. */
         {"request", request_head(r)->id},
-        {"subject", scope_caller(r)->subject},
+        {"subject", sign_on_subject(r)},
+        {"token_subject", request_head(r)->user.n > 0 ? scope_caller(r)->subject : none},
     };
     enum { COMMON = sizeof common / sizeof *common };
     struct logger_field fields[COMMON + AUDIT_MAX_FIELDS];

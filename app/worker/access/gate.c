@@ -6,6 +6,7 @@
 #include "auth/token_cache.h"
 #include "base/clock.h"
 #include "wire/uri.h"
+#include "worker/access/sign_on.h"
 
 #include <strings.h>
 
@@ -17,6 +18,8 @@ enum { GATE_FIRST_DOWNLOAD_MS = 1000 };
 
 /* Existing consumers retry a 5xx only if its text contains "timeout". */
 #define GATE_NO_KEYS "timeout: the token keys have not been loaded from JWT_JWKS_URL yet"
+
+#define GATE_SIGN_ON_IS_OFF "a user from nginx needs a token too, unless JWT_ACCEPT_SIGN_ON is true"
 
 struct gate_waiter {
     struct request *r;
@@ -33,11 +36,19 @@ struct gate {
     size_t waiting_count;
 };
 
-/* The scheme is optional, because some clients send the bare token. */
+static bool gate_has_scheme(struct slice header, struct slice scheme)
+{
+    return header.n >= scheme.n && strncasecmp(header.p, scheme.p, scheme.n) == 0;
+}
+
+/* The scheme is optional, because some clients send the bare token. Behind auth_basic, the header
+ * holds the password that nginx has checked. */
 static struct slice gate_token_text(const struct request *r)
 {
     struct slice header = request_head(r)->authorization, scheme = SLICE_LITERAL("Bearer ");
-    if (header.n < scheme.n || strncasecmp(header.p, scheme.p, scheme.n) != 0)
+    if (sign_on_is_present(request_head(r)) && gate_has_scheme(header, SLICE_LITERAL("Basic ")))
+        return (struct slice){0};
+    if (!gate_has_scheme(header, scheme))
         return header;
     size_t start = scheme.n;
     while (start < header.n && header.p[start] == ' ')
@@ -45,14 +56,11 @@ static struct slice gate_token_text(const struct request *r)
     return (struct slice){header.p + start, header.n - start};
 }
 
-/* Sets the request's caller, who has no roles unless the token is valid. */
-static enum token_verdict gate_identify(struct gate *gate, struct request *r)
+/* Fills caller only if the token is valid. */
+static enum token_verdict gate_verify(struct gate *gate, struct slice text, struct arena *arena,
+                                      struct caller *caller)
 {
-    struct slice text = gate_token_text(r);
-    struct arena *arena = request_arena(r);
-    struct caller *caller = arena_zarray(arena, 1, sizeof *caller);
     double now = (double)clock_wall_us() / 1e6;
-    request_set_identity(r, caller);
     if (token_cache_get(&gate->cache, text, now, arena, caller))
         return TOKEN_VALID;
     struct token token;
@@ -62,6 +70,21 @@ static enum token_verdict gate_identify(struct gate *gate, struct request *r)
         token_cache_put(&gate->cache, text, &token);
         *caller = token.caller;
     }
+    return verdict;
+}
+
+/* Sets the request's caller, who has no roles unless the verdict is TOKEN_VALID. */
+static enum token_verdict gate_identify(struct gate *gate, struct request *r)
+{
+    struct slice text = gate_token_text(r);
+    struct caller *caller = arena_zarray(request_arena(r), 1, sizeof *caller);
+    enum token_verdict verdict = TOKEN_VALID;
+    if (text.n == 0 && gate->settings->jwt_accept_sign_on && sign_on_is_complete(r))
+        caller->roles = ROLES_ALL;
+    else
+        verdict = gate_verify(gate, text, request_arena(r), caller);
+    caller->roles = sign_on_limit(r, caller->roles);
+    request_set_identity(r, caller);
     return verdict;
 }
 
@@ -80,7 +103,8 @@ static bool gate_skips(const struct gate *gate, const struct request *r)
 
 bool gate_allows(const struct gate *gate, const struct request *r, enum access access)
 {
-    return gate == NULL || caller_may(scope_caller(r), access) || gate_skips(gate, r);
+    return caller_may(scope_caller(r), access) ||
+           (gate != NULL && gate_skips(gate, r) && sign_on_allows(r, access));
 }
 
 /* A newer key set could change the verdict. */
@@ -103,7 +127,9 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
         const char *challenge =
             verdict == TOKEN_MISSING ? "Bearer" : "Bearer error=\"invalid_token\"";
         request_add_header(r, "WWW-Authenticate", slice_of(challenge));
-        request_refuse(r, 401, token_verdict_text(verdict));
+        bool signed_on = verdict == TOKEN_MISSING && sign_on_is_complete(r);
+        request_refuse_in_detail(r, 401, token_verdict_text(verdict),
+                                 signed_on ? GATE_SIGN_ON_IS_OFF : NULL);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "auth/roles.h"
 #include "wire/json_tree.h"
+#include "worker/access/sign_on.h"
 
 static bool tenancy_refuse(const struct route_call *c, int status, const char *text)
 {
@@ -30,6 +31,8 @@ static bool tenancy_read_header(const struct route_call *c, struct slice header,
 static const char *tenancy_operator_needed(const struct route_call *c)
 {
     const struct settings *settings = &c->w->settings;
+    if (!sign_on_allows(c->r, ACCESS_OPERATOR))
+        return "needs the role operator in QUEEN_ROLE from nginx";
     if (!settings->jwt_enabled || *settings->jwt_role_operator == '\0')
         return "needs an admin";
     return roles_needed(settings, ACCESS_OPERATOR, request_arena(c->r));
@@ -38,7 +41,8 @@ static const char *tenancy_operator_needed(const struct route_call *c)
 static void tenancy_refuse_claim(const struct route_call *c)
 {
     const struct settings *settings = &c->w->settings;
-    bool operator_would_do = c->caller->tenant.n == 0 && *settings->jwt_role_operator != '\0';
+    bool has_operator_role = *settings->jwt_role_operator != '\0' || request_head(c->r)->role.n > 0;
+    bool operator_would_do = c->caller->tenant.n == 0 && has_operator_role;
     request_answer_error(c->r, 403, "a token whose %s claim is %s is required%s%s",
                          settings->jwt_tenant_claim,
                          settings->jwt_tenant_from_name ? "set" : "a UUID",
@@ -121,14 +125,15 @@ static const char *tenancy_role_name(const struct caller *caller)
 void tenancy_handle_whoami(const struct route_call *c)
 {
     const struct caller *caller = c->caller;
-    struct slice subject = caller->subject;
+    struct slice subject = sign_on_subject(c->r);
     bool on = tenancy_is_on(c), claimed = caller->tenant.n > 0;
     struct uuid tenant = tenancy_tenant(c);
     char tenant_text[UUID_TEXT_SIZE + 1] = {0};
     uuid_format(&tenant, tenant_text);
 
     struct json_object *answer = json_tree_new();
-    json_tree_add_bool(answer, "authenticated", caller->authenticated);
+    json_tree_add_bool(answer, "authenticated",
+                       caller->authenticated || subject.n > 0 || request_head(c->r)->role.n > 0);
     json_tree_add(answer, "subject",
                   subject.n > 0 ? json_object_new_string_len(subject.p, (int)subject.n) : NULL);
     json_tree_add_text(answer, "role", tenancy_role_name(caller));

@@ -4,6 +4,8 @@ import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { button, facts, field, formValues, notice } from '../ui/parts.js';
 
+/** @import {ApiError} from '../core/api.js' */
+
 const UUID_PATTERN = '[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}';
 
 /** @param {string} value */
@@ -12,14 +14,30 @@ function useToken(value) {
     chosenTenant.set('');
 }
 
-/** @param {string} refusal why the stored token was refused @param {() => void} restart */
+/** For a user without a token whose role from the web server may not read.
+ * @param {ApiError} refusal */
+const noAccessPage = (refusal) => el('div', 'card stack sign-in',
+    el('h1', '', 'No access'),
+    notice('bad', refusal.message),
+    el('p', 'muted', 'Ask whoever runs this server for access.'));
+
+/** Only loading the page again leads to the web server's sign-on. A token would replace the password of auth_basic. */
+function signOnAgain() {
+    useToken('');
+    location.reload();
+}
+
+/** @param {ApiError} refusal of the stored token, or of a request without one @param {() => void} restart */
 export function signInPage(refusal, restart) {
+    const byWebServer = refusal.answer.code === 'unauthorized' || refusal.answer.code === 'forbidden';
+    if (refusal.status === 403 && !token.get() && refusal.answer.detail) return noAccessPage(refusal);
     const form = el('form', 'card stack sign-in',
         el('h1', '', 'Sign in'),
         el('p', 'muted', 'Paste a token from your identity provider, or create one with ', el('code', '', 'queenctl token --role read-only'),
             '. It is kept until you close this tab.'),
         field('Token', 'token', { type: 'password', required: true, pattern: '[ -~]+' }),
-        token.get() && notice('bad', `The token was refused: ${refusal}`),
+        token.get() && notice('bad', `The token was refused: ${refusal.message}`, button('Forget it', signOnAgain)),
+        !token.get() && byWebServer && notice('bad', `The web server refused the request: ${refusal.message}`, button('Sign on again', signOnAgain)),
         el('button', 'primary', 'Sign in'));
     form.onsubmit = (event) => {
         event.preventDefault();
