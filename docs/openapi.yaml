@@ -1187,6 +1187,7 @@ paths:
 
         With `from`, the queue also receives copies of other queues' messages. A call that sends `from` and chooses no retention keeps the queue's own,
         or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `partitionBy` and `start` are ignored with a warning.
+        The call also warns if a reader can merge ids and `dedupBy` was never set, if it removes a source that has a lag, and if `start` cannot apply to a source that is listed already.
 
         | Status and `code` | Cause |
         |---|---|
@@ -1245,7 +1246,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy and start. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -1454,6 +1455,7 @@ paths:
                   retainedBytes: {type: integer}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
                   route: {$ref: '#/components/schemas/QueueRoute'}
+                  routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
                   cleanup:
                     description: Present while the keeper finishes a clear or the deletion of a group.
                     type: object
@@ -1665,7 +1667,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -1680,9 +1682,9 @@ paths:
                         count: {type: integer, description: 'The group''s expiredUnread, the schedules that this group blocks, the stuck workers, the held jobs up to 10,000, or the blocked flow keys up to 100.'}
                         flowKey: {type: string, description: In flow_blocked and flow_paused. One of the keys.}
                         reader: {type: string, description: 'The reading queue that the finding concerns. With source, groups has its group, and count the messages.'}
-                        source: {type: string, description: 'In the states that begin with reader_, and in a reader''s expired_unread. Both queues have these findings, except reader_empty.'}
+                        source: {type: string, description: 'In the states that begin with reader_, and in a reader''s expired_unread. Both queues have these findings, except reader_empty and reader_no_match.'}
                         obstacle: {$ref: '#/components/schemas/ReaderObstacle'}
-                        where: {type: [string, 'null'], description: In reader_empty. The condition for that source.}
+                        where: {type: [string, 'null'], description: In reader_empty and reader_no_match. The condition for that source.}
                         seek:
                           type: object
                           description: With the obstacle unreadable, the seek of the reader's group that gets past the damage.
@@ -5391,6 +5393,7 @@ paths:
                 properties:
                   partitionCount: {type: integer}
                   route: {$ref: '#/components/schemas/QueueRoute'}
+                  routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
                   queue:
                     type: object
                     properties:
@@ -6658,6 +6661,7 @@ components:
         where: {$ref: '#/components/schemas/Conditions'} # For the sources that have none of their own.
         partitionBy: {type: string, maxLength: 1024, pattern: '^(same|data(\.[^.\x00]+){1,16}|headers\.[A-Za-z0-9._-]{1,64})$'}
         start: {type: string, enum: [now, all]}
+        dedupBy: {type: string, enum: [transactionId, message], description: 'With message, the transactionId of a reader''s copy is ID~MESSAGEID, so that messages with the same id all arrive.'}
         sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
@@ -7352,6 +7356,19 @@ components:
         from: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its sources, if it has any.'}
         partitionBy: {type: string}
         readers: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its readers, if it has any that the token may see.'}
+    QueueRouteCounts:
+      type: object
+      description: Present with route, and has an entry for each of its entries. The counts restart when that condition changes.
+      properties:
+        from: {type: array, items: {$ref: '#/components/schemas/QueueRouteCount'}}
+        readers: {type: array, items: {$ref: '#/components/schemas/QueueRouteCount'}}
+    QueueRouteCount:
+      type: object
+      required: [queue, judged, matched]
+      properties:
+        queue: {type: string, description: The source or the reader.}
+        judged: {type: integer, description: 'The messages that the reader has read. After a seek back, a message counts again.'}
+        matched: {type: integer, description: 'Those that met the condition, with or without a copy.'}
     QueueRouteLink:
       type: object
       required: [queue, where, oldestUnconsumedAt, lag, duplicates, leftOut, obstacle, obstacleDetail]

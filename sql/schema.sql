@@ -65,6 +65,7 @@ create table queen.queues (
     reads_where text,                                 -- the conditions of the sources that have none of their own
     reads_partition_by text,                          -- same, data.PATH or headers.NAME
     reads_start text,                                 -- now or all
+    reads_dedup_by text,                              -- transactionId or message; NULL = nobody has chosen. It outlasts reads_from.
     primary key (id),
     unique (name)
 );
@@ -266,6 +267,10 @@ create table queen.queue_sources (
     obstacle text,                         -- why a keeper last failed to copy (reader_obstacle_v1)
     obstacle_detail text,
     obstacle_at timestamptz,
+    judged bigint not null default 0,      -- messages, since the condition last changed
+    matched bigint not null default 0,     -- those of them that met it
+    condition_version int not null default 0,  -- rises with each change of the condition
+    merged_at timestamptz,                 -- when a match was last dropped for its transaction id alone
     primary key (group_id),
     unique (reader_id, source_id),
     foreign key (reader_id) references queues(id) on delete cascade,

@@ -3,6 +3,7 @@
 #include "keeper/reader_batch.h"
 
 #include "base/name_limits.h"
+#include "keeper/copy_id.h"
 #include "log/payload_parts.h"
 #include "log/spread.h"
 #include "pg/result.h"
@@ -31,6 +32,8 @@ enum {
     CLAIM_ROOM,
     CLAIM_HAS_MORE,
     CLAIM_REACHED,
+    CLAIM_DEDUPS_BY_MESSAGE,
+    CLAIM_CONDITION_VERSION,
 };
 
 #define OBSTACLE_FULL       "full"
@@ -43,7 +46,7 @@ struct judge {
     struct slice reader; /* its stored name */
     struct where where;
     struct field partition_by;
-    bool has_partition_by, keeps_partition, dedups, encrypts, needs_key;
+    bool has_partition_by, keeps_partition, dedups, dedups_by_message, encrypts, needs_key;
     int32_t spread;
     size_t room;                  /* for copies */
     struct where_message message; /* the one that is being judged */
@@ -69,6 +72,7 @@ static bool judge_read_rules(struct judge *judge, const PGresult *r, int row, st
     judge->room = (size_t)pg_get_int4(r, row, CLAIM_ROOM);
     judge->keeps_partition = pg_get_bool(r, row, CLAIM_KEEPS_PARTITION);
     judge->dedups = pg_get_bool(r, row, CLAIM_DEDUPS);
+    judge->dedups_by_message = pg_get_bool(r, row, CLAIM_DEDUPS_BY_MESSAGE);
     judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS) && judge->cipher != NULL;
     judge->needs_key = pg_get_bool(r, row, CLAIM_NEEDS_KEY);
     judge->has_partition_by = !pg_is_null(r, row, CLAIM_PARTITION_BY);
@@ -152,13 +156,16 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
             batch->obstacle = OBSTACLE_FULL;
         return false;
     }
-    struct txn_hash hash = txn_hash_of(frame->transaction_id);
+    struct slice id = frame->transaction_id;
+    if (judge->dedups_by_message)
+        id = copy_id_make(&judge->scratch, id, &frame->message_id);
+    struct txn_hash hash = txn_hash_of(id);
     struct spool_record copy = {
         .message_id = frame->message_id,
         .queue = judge->reader,
         .partition =
             spread_partition(&judge->scratch, partition_label(partition), judge->spread, &hash),
-        .transaction_id = frame->transaction_id,
+        .transaction_id = id,
         .payload = judge_pack(judge, &payload)};
     if (!judge->dedups)
         spool_batch_append(&batch->copies, &copy);
@@ -217,6 +224,7 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
     batch->is_full = pg_get_int4(claim, segments, CLAIM_ROOM) == 0;
     batch->has_more = pg_get_bool(claim, segments, CLAIM_HAS_MORE);
     batch->reached = pg_get_int8(claim, segments, CLAIM_REACHED);
+    batch->condition_version = pg_get_int4(claim, segments, CLAIM_CONDITION_VERSION);
     batch->acks = arena_zarray(&batch->copies.arena, (size_t)segments + 1, sizeof *batch->acks);
     struct judge judge = {.batch = batch, .cipher = cipher};
     bool has_rules = judge_read_rules(&judge, claim, segments, &batch->detail);

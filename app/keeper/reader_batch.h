@@ -9,7 +9,7 @@
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
     " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, room,"        \
-    " has_more, reached"
+    " has_more, reached, dedups_by_message, condition_version"
 
 /* A leased partition of the source. */
 struct reader_ack {
@@ -25,6 +25,7 @@ struct reader_batch {
     size_t ack_count;
     size_t acked_count; /* the first of them, in which messages were judged */
     int32_t judged;     /* messages */
+    int32_t condition_version; /* of the condition that judged them */
     int64_t duplicates, left_out;
     bool is_full;    /* the reader has no room for another copy */
     bool has_more;   /* another claim may get more at once */

@@ -56,15 +56,16 @@ enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE };
 
 PG_STATEMENT(claim_statement, "reader_claim",
              "select " READER_CLAIM_COLUMNS
-             " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7)",
+             " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7, p_knows_dedup_by => true)",
              PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_INT8);
 
 PG_STATEMENT(commit_statement, "reader_commit",
              "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
              ", p_group_id => $18, p_lease => $19, p_partition_ids => $20, p_ends => $21,"
-             " p_judged => $22, p_duplicates => $23, p_left_out => $24)",
+             " p_judged => $22, p_duplicates => $23, p_left_out => $24,"
+             " p_condition_version => $25)",
              STORE_TYPES, PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT8,
-             PG_INT8);
+             PG_INT8, PG_INT4);
 
 PG_STATEMENT(return_statement, "reader_return",
              "select from queen.reader_return_v1($1, $2, $3, nullif($4, ''), nullif($5, ''))",
@@ -130,6 +131,7 @@ static void commit_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_INT4, batch->acked_count, batch->acks[i].judged);
     pg_param_int8(params, batch->duplicates);
     pg_param_int8(params, batch->left_out);
+    pg_param_int4(params, batch->condition_version);
 }
 
 /* Returns whether there were any, so that nothing was stored. */

@@ -25,9 +25,11 @@ declare namespace Api {
         pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number; noWorker?: boolean;
     }
     interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
-    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown>; route?: Route }
+    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown>; route?: Route; routeCounts?: RouteCounts }
     type Source = string | { queue: string; where: string };
     interface Route { from?: RouteLink[]; partitionBy?: string; readers?: RouteLink[] }
+    interface RouteCount { queue: string; judged: number; matched: number }
+    interface RouteCounts { from?: RouteCount[]; readers?: RouteCount[] }
     interface RouteLink {
         queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number; leftOut: number;
         obstacle: string | null; obstacleDetail: string | null;

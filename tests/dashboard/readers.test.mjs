@@ -32,7 +32,7 @@ describe('dashboard with reading queues', () => {
 
     before(async () => {
         for (const queue of ['orders', 'refunds', 'plain']) await c.queen.configure(queue);
-        await c.queen.configure('big', { from: ['orders', { queue: 'refunds', where: "data.text = 'two\nlines'" }], where: CONDITION, partitionBy: 'data.user' });
+        await c.queen.configure('big', { from: ['orders', { queue: 'refunds', where: "data.text = 'two\nlines'" }], where: CONDITION, partitionBy: 'data.user', dedupBy: 'transactionId' });
         await c.queen.configure(MARKUP, { from: 'orders' });
         await pushEvents(c.queen, 'orders', [['1', { note: '', user: 'u' }, 'a'], ['1', { note: '', user: 'u' }, 'b'], ['2', { note: '' }, 'a'], ['3', { note: '' }, 'a']]);
         for (const reader of ['big', MARKUP]) await caughtUp(c.queen, 'orders', reader);
@@ -49,7 +49,7 @@ describe('dashboard with reading queues', () => {
         for (const [queue, name, other] of [['big', 'Sources', 'orders'], ['orders', 'Readers', 'big']]) {
             await ui.visit('queue', { queue });
             await section(name).waitFor();
-            assert.deepEqual((await cells(name, other)).filter((_, column) => column !== AGE_COLUMN), [other, CONDITION, '1', '1', '2', 'group paused']);
+            assert.deepEqual((await cells(name, other)).filter((_, column) => column !== AGE_COLUMN), [other, CONDITION, '1', '4', '4', '1', '2', 'group paused']);
             await ui.sees('has dropped 1 message of "orders"');
             assert.equal(await ui.page.locator('main img').count(), 0);
         }
@@ -134,8 +134,10 @@ describe('dashboard with reading queues', () => {
         await ui.type('Source queue', 'orders');
         await ui.type('Source condition', 'data.mail exists');
         await ui.dialog.getByLabel('profile', { exact: true }).selectOption('jobs');
+        await ui.dialog.getByLabel('dedupBy', { exact: true }).selectOption('message');
         await ui.press('Create', ui.dialog);
         await ui.sees('data.mail exists', section('Sources'));
+        await ui.sees('dedupBy: message', section('Sources'));
     });
 
     it('shows why a source was not deleted, and deletes it by force', async () => {

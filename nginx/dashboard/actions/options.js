@@ -106,7 +106,7 @@ export const editMaxSize = (queue) => editOptions(queue, {
 export const editSources = (queue) => editOptions(queue, {
     title: 'Sources',
     purpose: 'A change applies to the messages that have not been read yet. Without a source, the queue keeps what has arrived.',
-    names: ['from', 'where', 'partitionBy', 'start'],
+    names: ['from', 'where', 'partitionBy', 'start', 'dedupBy'],
 });
 
 /** @param {string} queue */

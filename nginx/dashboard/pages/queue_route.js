@@ -15,14 +15,17 @@ function state({ obstacle, obstacleDetail, lag }, reader) {
     return [link(badge(obstacle), 'queue', { queue: reader, tab: 'diagnosis' }), obstacleDetail && el('p', 'muted', obstacleDetail)];
 }
 
-/** @param {'Source' | 'Reader'} role @param {Api.RouteLink[]} rows @param {string} queue the page's own
- * @param {import('../ui/dom.js').Content[]} more */
-function routeCard(role, rows, queue, ...more) {
+/** @param {'Source' | 'Reader'} role @param {Api.RouteLink[]} rows @param {Api.RouteCount[] | undefined} counts
+ * @param {string} queue the page's own @param {import('../ui/dom.js').Content[]} more */
+function routeCard(role, rows, counts, queue, ...more) {
+    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.queue === row.queue);
     const element = card(`${role}s`, table(rows, [
         [role, (row) => queueLink(row.queue)],
         ['Condition', ({ where }) => (where === null ? el('span', 'muted', 'Every message') : el('code', '', where))],
         ['Lag', (row) => number(row.lag), 'figure'],
         ['Oldest unread', ({ oldestUnconsumedAt: oldest }) => (oldest ? since(oldest) : NONE), 'figure'],
+        ['Judged', (row) => number(countsOf(row)?.judged ?? 0), 'figure'],
+        ['Matched', (row) => number(countsOf(row)?.matched ?? 0), 'figure'],
         ['Duplicates', (row) => number(row.duplicates), 'figure'],
         ['Left out', (row) => number(row.leftOut), 'figure'],
         ['State', (row) => state(row, role === 'Reader' ? row.queue : queue)],
@@ -32,12 +35,13 @@ function routeCard(role, rows, queue, ...more) {
 }
 
 /** @param {string} queue @param {Api.Queue} found */
-export function routeCards(queue, { route: { from, partitionBy, readers } = {}, options }) {
+export function routeCards(queue, { route: { from, partitionBy, readers } = {}, routeCounts, options }) {
     return [
-        from && routeCard('Source', from, queue,
+        from && routeCard('Source', from, routeCounts?.from, queue,
             partitionBy !== undefined && el('p', 'muted', 'partitionBy: ', el('code', '', partitionBy)),
+            options.dedupBy !== undefined && el('p', 'muted', 'dedupBy: ', el('code', '', String(options.dedupBy))),
             mayConfigure(options) && buttons(action('Edit sources', () => editSources(queue)))),
-        readers && routeCard('Reader', readers, queue),
+        readers && routeCard('Reader', readers, routeCounts?.readers, queue),
     ];
 }
 

@@ -37,6 +37,8 @@ as $$
                 and to_jsonb(sent.value) is distinct from spec.unset_value
                 then format('option %s was ignored, because it needs from', sent.key)
             when p_stored -> sent.key in (spec.unset_value, '0') then null
+            when sent.key = 'dedupBy' and not p_stored ? 'from'
+                then 'option dedupBy has no effect until from names a source'
             when spec.needs_enforce is not null
                 and not queen.options_enforce_v1(p_stored, spec.needs_enforce)
                 then format(

@@ -65,6 +65,7 @@ declare
     v_dormant boolean;
     v_id uuid;
     v_is_new boolean;
+    v_removals text[] := '{}';
 begin
     -- 1. Refuse an unknown mode, and wait for other changes of reading queues.
     if v_mode not in ('merge', 'replace', 'create') then
@@ -183,6 +184,8 @@ begin
         changed := '{}';
     else
         v_new_row := jsonb_populate_record(null::queen.queues, v_new);
+        v_removals :=
+            array(select queen.reader_removal_warnings_v1(v_old_row, v_new_row.reads_from));
         execute format(
                 'update queen.queues set (%1$s) = '
                 '(select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
@@ -251,7 +254,11 @@ begin
     warnings := warnings
         || queen.reader_warnings_v1(
             v_old_row, v_new_row,
-            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled');
+            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled')
+        || to_jsonb(v_removals);
+    if changed <> '{}' or not p_literal then -- a file that changes nothing gets no warnings
+        warnings := warnings || queen.reader_misses_warnings_v1(v_old_row, v_new_row, v_sent);
+    end if;
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings
             || to_jsonb(

@@ -21,7 +21,7 @@ create or replace function queen.lenient_configure_v1(
 language plpgsql
 as $$
 declare
-    c_added constant text[] := '{sqs,retentionKeepLast}';
+    c_added constant text[] := '{sqs,retentionKeepLast,dedupBy}';
     c_retention constant text[] :=
         '{retentionEnabled,retentionSeconds,completedRetentionSeconds,maxWaitTimeSeconds}';
     v_constraint text;

@@ -1,6 +1,7 @@
--- queue_route_json_v1: the member `route` of a queue's page.
+-- queue_route_json_v1: the members `route` and `routeCounts` of a queue's page.
 --
 -- Returns:    NULL if the queue is neither a reader nor a source
+-- Algorithm:  programs written for 1.1.0 compare `route` as a whole, so the counts stand apart.
 -- Tables:     those of reader_links_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_route_json_v1(p_queue queen.queues)
@@ -10,10 +11,17 @@ as $$
 declare
     v_from json;
     v_readers json;
+    v_counts json;
 begin
     select json_agg(entry order by links.ordinality) filter (where links.is_source),
-           json_agg(entry order by links.ordinality) filter (where not links.is_source)
-    into v_from, v_readers
+           json_agg(entry order by links.ordinality) filter (where not links.is_source),
+           json_strip_nulls(
+               json_build_object(
+                   'from',
+                   json_agg(counts order by links.ordinality) filter (where links.is_source),
+                   'readers',
+                   json_agg(counts order by links.ordinality) filter (where not links.is_source)))
+    into v_from, v_readers, v_counts
     from queen.reader_links_v1(p_queue) with ordinality as links,
          json_build_object(
              'queue', case when links.is_source then links.source else links.reader end,
@@ -23,9 +31,14 @@ begin
              'duplicates', (links.link).duplicates,
              'leftOut', (links.link).left_out,
              'obstacle', links.obstacle,
-             'obstacleDetail', links.detail) as entry;
+             'obstacleDetail', links.detail) as entry,
+         json_build_object(
+             'queue', entry -> 'queue',
+             'judged', (links.link).judged,
+             'matched', (links.link).matched) as counts;
     return (
-        select json_build_object('route', json_object_agg(member.name, member.value))
+        select json_build_object(
+            'route', json_object_agg(member.name, member.value), 'routeCounts', v_counts)
         from (
             values ('from', v_from),
                    ('partitionBy', to_json(p_queue.reads_partition_by)),

@@ -3,9 +3,9 @@
 -- Algorithm:  a wider condition shows more of a source, so every change of a reader's intake needs
 --             the right to each source that it keeps.
 -- Raises:     SQLSTATE 22R02 and 22R06, and those of reader_link_v1
--- Tables:     queue_sources (read), those of reader_link_v1 and reader_unlink_v1
--- Locks:      those of the two functions. The caller holds the queue's row, and the lock of
---             readers_turn_v1 if the sources change.
+-- Tables:     queue_sources (update), those of reader_link_v1 and reader_unlink_v1
+-- Locks:      its rows of queue_sources, and those of the two functions. The caller holds the
+--             queue's row, and the lock of readers_turn_v1 if the sources change.
 create or replace function queen.reader_configured_v1(p_old queen.queues, p_new queen.queues)
 returns void
 language plpgsql
@@ -41,7 +41,17 @@ begin
         raise exception 'from needs a queue with a name' using errcode = '22023';
     end if;
 
-    -- 3. Remove and add sources.
+    -- 3. Count anew for each source whose condition changes.
+    update queen.queue_sources link
+    set judged = 0, matched = 0, condition_version = link.condition_version + 1
+    from queen.reader_sources_v1(p_new) as listed
+    join queen.reader_sources_v1(p_old) as earlier on earlier.name = listed.name
+    join queen.queues source on source.name = listed.stored_name
+    where link.reader_id = p_new.id
+      and link.source_id = source.id
+      and listed.condition is distinct from earlier.condition;
+
+    -- 4. Remove and add sources.
     for v_link in
         select link.*
         from queen.queue_sources link

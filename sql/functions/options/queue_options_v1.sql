@@ -129,6 +129,9 @@ as $$
         {"option": "start", "col": "reads_start", "section": "Reading",
          "type": "choice", "unset": "now", "choices": ["now", "all"], "is_kept": true,
          "description": "A source that is added gives only its later messages, or also those that it holds."},
+        {"option": "dedupBy", "col": "reads_dedup_by", "section": "Reading",
+         "type": "choice", "unset": "transactionId", "choices": ["transactionId", "message"], "is_kept": true,
+         "description": "With message, a copy gets the id ID~MESSAGEID, so that messages with the same transactionId all arrive."},
 
         {"option": "namespace", "col": "namespace", "section": "Labels",
          "type": "string", "default": "", "low": 0, "high": 512, "is_label": true,

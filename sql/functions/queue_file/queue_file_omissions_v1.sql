@@ -2,8 +2,8 @@
 -- out.
 --
 -- Parameters: p_options  from queue_file_options_v1
--- Returns:    a text if the queue stops being a job queue or loses an object, its sources or its
---             conditions, and one for each period that starts to delete messages.
+-- Returns:    a text if the queue stops being a job queue or loses an object, its sources, its
+--             conditions or dedupBy, and one for each period that starts to delete messages.
 --             configure_weakened_v1 reports a period that was in effect already.
 -- Tables:     none
 -- Locks:      none
@@ -42,6 +42,12 @@ as $$
            'copy it from an export'
     where p_old.reads_where is not null
       and p_new.reads_where is null
+      and p_new.reads_from is not null
+    union all
+    select 'the file omits dedupBy, so copies that share a transactionId are dropped again; '
+           'to keep them apart, list "dedupBy": "message"'
+    where p_old.reads_dedup_by = 'message'
+      and p_new.reads_dedup_by is null
       and p_new.reads_from is not null
     union all
     select format(

@@ -3,14 +3,17 @@
 -- Parameters: p_group_id  of queue_sources; p_lease  the lease's id
 --             p_messages, p_partitions, p_bytes  the most that it takes
 --             p_after  as of reader_page_v1, which also describes `reached`
--- Returns:    no rows if the queue does not read that source any more. Otherwise a row for each
---             segment, by partition and offset, and a last row about the reader:
+--             p_knows_dedup_by  the caller obeys dedups_by_message, unlike a keeper of 1.1.0
+-- Returns:    no rows if the queue does not read that source any more, or the caller would merge
+--             messages that must stay apart. Otherwise a row for each segment, by partition and
+--             offset, and a last row about the reader:
 --             spread           as spread_in_effect_v1
 --             keeps_partition  a copy goes to the partition of the same name
 --             encrypts, needs_key  the reader has encryptionEnabled, and some host has a key
 --             room             copies that maxSize allows, up to p_messages; with 0, nothing was
 --                              claimed
 --             has_more         another claim may get more at once
+--             condition_version  for reader_commit_v1
 -- Algorithm:  the reader's options are read again after the claim, so a message that was pushed
 --             after a change is never judged by the old conditions.
 --             The caller reads each batch up to its batch_end. So it also copies a message that
@@ -25,7 +28,8 @@ create or replace function queen.reader_claim_v1(
     p_messages int,
     p_partitions int,
     p_bytes int,
-    p_after bigint
+    p_after bigint,
+    p_knows_dedup_by boolean default false
 )
 returns table (
     partition_id uuid,
@@ -46,7 +50,9 @@ returns table (
     needs_key boolean,
     room int,
     has_more boolean,
-    reached bigint
+    reached bigint,
+    dedups_by_message boolean,
+    condition_version int
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -72,7 +78,8 @@ begin
     join queen.queues reader on reader.id = link.reader_id
     join queen.queues source on source.id = link.source_id
     join queen.log_groups place on place.id = link.group_id
-    where link.group_id = p_group_id;
+    where link.group_id = p_group_id
+      and (p_knows_dedup_by or reader.reads_dedup_by is distinct from 'message');
     if not found then
         return;
     end if;
@@ -113,26 +120,26 @@ begin
     end if;
 
     -- 3. Describe the reader. If its intake has just ended, the pop may have registered the group
-    -- again, so roll that back.
+    -- again, so roll that back. Do the same if it has just got a dedupBy that the caller ignores.
     return query
     select null::uuid, null, null::bigint, null::bigint, null::int, null::int, null::bytea,
            queues.name, listed.name, listed.condition,
            nullif(queues.reads_partition_by, 'same'), target.spread,
-           coalesce(
-               queues.reads_partition_by = 'same',
-               target.spread = 0 or target.spread > 0 and queues.profile is distinct from 'jobs'),
+           queen.reader_keeps_partition_v1(queues),
            queues.dedup_window_seconds > 0, queues.encryption_enabled,
            queues.encryption_enabled and queen.encryption_key_seen_v1(),
            greatest(v_room, 0)::int,
            v_has_more or v_messages >= p_messages or v_partitions >= p_partitions,
-           v_reached
+           v_reached, (queues.reads_dedup_by = 'message') is true, link.condition_version
     from queen.queue_sources link
     join queen.queues on queues.id = link.reader_id
     cross join queen.reader_sources_v1(queues) as listed
     cross join queen.spread_in_effect_v1(queues.spread, queues.lease_scope) as target (spread)
-    where link.group_id = p_group_id and listed.stored_name = v_link.source;
+    where link.group_id = p_group_id
+      and listed.stored_name = v_link.source
+      and (p_knows_dedup_by or queues.reads_dedup_by is distinct from 'message');
     if not found then
-        raise exception 'the queue does not read this source any more' using errcode = 'QR001';
+        raise exception 'the options of the reader have just changed' using errcode = 'QR001';
     end if;
 end
 $$;

@@ -5,6 +5,8 @@
 --             p_partition_ids, p_ends, p_judged  aligned: a partition of the source, the last
 --                 offset that was judged, and the number of messages
 --             p_duplicates, p_left_out  matches that have no copy
+--             p_condition_version  as the claim returned it. A batch that an earlier condition has
+--                 judged is left out of `judged` and `matched`. NULL = count it in any case.
 -- Returns:    the rows of log_push_multi_v1. If any has duplicates, nothing has changed: the keeper
 --             takes those out, and calls again.
 -- Raises:     QR001 if a lease has ended, the source was cleared, or the reader has no room or is
@@ -12,8 +14,8 @@
 -- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
 --             keepers have judged a message, one of them stores its copy. The keeper never repeats
 --             a call whose outcome it does not know.
--- Tables:     queue_sources (update), those of queue_room_take_v1, log_push_multi_v1,
---             log_ack_multi_v1 and log_cleared_v1
+-- Tables:     queue_sources (update), log_groups, queues (read), those of queue_room_take_v1,
+--             log_push_multi_v1, log_ack_multi_v1 and log_cleared_v1
 -- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
 --             those of log_ack_multi_v1. It waits at most 1 s for each.
 create or replace function queen.reader_commit_v1(
@@ -40,7 +42,8 @@ create or replace function queen.reader_commit_v1(
     p_ends bigint[],
     p_judged int[],
     p_duplicates bigint,
-    p_left_out bigint
+    p_left_out bigint,
+    p_condition_version int default null
 )
 returns setof queen.push_result
 language plpgsql
@@ -78,18 +81,32 @@ begin
         end if;
     end if;
 
-    -- 2. Count the matches without a copy.
-    if p_duplicates + p_left_out > 0 then
-        update queen.queue_sources link
-        set duplicates = link.duplicates + p_duplicates, left_out = link.left_out + p_left_out
-        where link.group_id = p_group_id;
-    end if;
-
-    -- 3. Move the place. The end of an intake ends its leases too.
-    select place.consumer_group, place.queue_id
-    into v_group, v_source_id
+    -- 2. Count the batch, and find the place. The end of an intake deletes both rows.
+    update queen.queue_sources link
+    set (judged, matched) = (
+            select link.judged + coalesce(sum(counted.judged), 0),
+                   link.matched + coalesce(sum(counted.matched), 0)
+            from unnest(p_judged, p_counts || (p_duplicates + p_left_out)::int)
+                as counted (judged, matched)
+            where link.condition_version = coalesce(p_condition_version, link.condition_version)
+        ),
+        duplicates = link.duplicates + p_duplicates,
+        left_out = link.left_out + p_left_out,
+        merged_at = coalesce(
+            (
+                select now()
+                from queen.queues reader
+                where p_duplicates > 0
+                  and reader.id = link.reader_id
+                  and reader.reads_dedup_by is distinct from 'message'
+            ),
+            link.merged_at)
     from queen.log_groups place
-    where place.id = p_group_id;
+    where link.group_id = p_group_id and place.id = p_group_id
+    returning place.consumer_group, place.queue_id
+    into v_group, v_source_id;
+
+    -- 3. Move the place.
     if v_group is null
         or not (
             select bool_and(acked.ok)

@@ -1,8 +1,8 @@
--- metrics_readers_v1: the samples that count the matches of reading queues without a copy.
+-- metrics_readers_v1: the samples that count what reading queues have judged, matched and dropped.
 --
--- Parameters: p_limit  how many pairs of a reader and a source are shown. The oldest come first, so
---                 that a series does not come and go.
--- Returns:    nothing about a pair whose counts are both 0
+-- Parameters: p_limit  how many pairs of a reader and a source are shown. Those with a match that
+--                 has no copy come first, and then the oldest, so that a series seldom goes.
+-- Returns:    nothing about a pair that has never counted a message
 -- Tables:     queue_sources, queues (read)
 -- Locks:      none
 create or replace function queen.metrics_readers_v1(p_limit int)
@@ -10,10 +10,12 @@ returns table (family text, labels text, value bigint)
 language sql stable
 as $$
     with counted as materialized (
-        select link.reader_id, link.source_id, link.duplicates, link.left_out,
-               row_number() over (order by link.group_id) <= p_limit as is_shown
+        select link.reader_id, link.source_id, link.judged, link.matched, link.duplicates,
+               link.left_out, link.merged_at,
+               row_number() over (order by link.duplicates + link.left_out = 0, link.group_id)
+                   <= p_limit as is_shown
         from queen.queue_sources link
-        where link.duplicates + link.left_out > 0
+        where link.judged + link.duplicates + link.left_out > 0
     )
     select figure.family,
            '{' || queen.prometheus_queue_v1(reader.name) || ','
@@ -23,8 +25,13 @@ as $$
     join queen.queues reader on reader.id = counted.reader_id
     join queen.queues source on source.id = counted.source_id
     cross join lateral (
-        values ('queen_reader_duplicate_messages_total', counted.duplicates),
+        values ('queen_reader_judged_messages_total', counted.judged),
+               ('queen_reader_matched_messages_total', counted.matched),
+               ('queen_reader_duplicate_messages_total', counted.duplicates),
                ('queen_reader_left_out_messages_total', counted.left_out)
+        union all
+        select 'queen_reader_last_duplicate_age_seconds', queen.seconds_since_v1(counted.merged_at)
+        where counted.merged_at is not null
     ) as figure (family, value)
     where counted.is_shown
     union all

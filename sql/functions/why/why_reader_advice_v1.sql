@@ -22,7 +22,8 @@ as $$
            ('not_copying', true,
             'No keeper has copied anything for 30 seconds.',
             'Run queenctl doctor on each host. Copying needs a running keeper of release 1.1.0 or '
-            'newer, and stops while the database''s disk is full.'),
+            'newer, or with dedupBy message a newer one, and stops while the database''s disk is '
+            'full.'),
            ('push_maintenance', false,
             'Push maintenance is on, so nothing is copied.',
             'Turn push maintenance off.'),

@@ -2,10 +2,11 @@
 --
 -- Returns:    for each of them, any of reader_behind, expired_unread, reader_duplicates and
 --             reader_left_out. A reader without pending messages gets reader_empty for each source
---             that it has read to the end.
+--             that it has read to the end. A reader gets reader_no_match for each source of which
+--             it has judged messages, and matched none.
 -- Algorithm:  a reader without an obstacle is behind only once a message has waited for some time.
--- Tables:     those of reader_links_v1, why_reader_seek_v1, group_losses_v1 and queue_load_v1
---             (read)
+-- Tables:     queues, those of reader_links_v1, why_reader_seek_v1, group_losses_v1 and
+--             queue_load_v1 (read)
 -- Locks:      none
 create or replace function queen.why_readers_v1(p_queue queen.queues)
 returns table (state text, finding json)
@@ -18,6 +19,9 @@ declare
     c_seek_back constant text :=
         'seek the group %3$s back in %2$s. That also copies the other matches again, unless they '
         'are still in the dedup window of %1$s.';
+    c_compare constant text :=
+        'If you expect messages, compare the condition with those of the source: a missing field '
+        'never matches, and 5 differs from ''5''. ';
     v_is_empty boolean := false;
     v_link record;
     v_group text;
@@ -92,13 +96,16 @@ begin
                        'The reader %s has dropped %s of %s, because the partition of the copy '
                        'already had the same transactionId.',
                        v_names[1], queen.why_messages_v1((v_link.link).duplicates), v_names[2]),
-                   format(
-                       'That is expected after a seek. If the messages differ, make their ids '
-                       'unique across partitions and sources, or set dedupWindowSeconds to 0 on '
-                       '%s.',
-                       v_names[1]),
+                   'That is expected after a seek. ' || case reader.reads_dedup_by
+                       when 'message'
+                           then 'Since dedupBy was set to message, only further copies of the same '
+                               'message are dropped.'
+                       else format(
+                           'If the messages differ, set dedupBy to message on %s.', v_names[1])
+                   end,
                    (v_link.link).duplicates, null
-            where (v_link.link).duplicates > 0
+            from queen.queues reader
+            where (v_link.link).duplicates > 0 and reader.id = (v_link.link).reader_id
             union all
             select 'reader_left_out',
                    format(
@@ -112,7 +119,16 @@ begin
                    (v_link.link).left_out, null
             where (v_link.link).left_out > 0
             union all
-            -- 3. It has nothing to deliver.
+            -- 3. Its condition matches nothing, or it has nothing to deliver.
+            select 'reader_no_match',
+                   format(
+                       'The reader %s has judged %s of %s, and none has met the condition %s.',
+                       v_names[1], queen.why_messages_v1((v_link.link).judged), v_names[2],
+                       v_link.condition),
+                   c_compare || format('After a correction, ' || c_seek_back, variadic v_names),
+                   (v_link.link).judged, json_build_object('where', v_link.condition)
+            where v_link.is_source and (v_link.link).judged > 0 and (v_link.link).matched = 0
+            union all
             select 'reader_empty',
                    format(
                        'Nothing is pending. This queue reads %s, and has reached the end.',
@@ -120,12 +136,8 @@ begin
                            when v_link.condition is null then 'every message of ' || v_names[2]
                            else format('%s where %s', v_names[2], v_link.condition)
                        end),
-                   case
-                       when v_link.condition is not null
-                           then 'If you expect messages, compare the condition with those of the '
-                               'source: a missing field never matches, and 5 differs from ''5''. '
-                       else ''
-                   end || format('To read earlier messages, ' || c_seek_back, variadic v_names),
+                   case when v_link.condition is not null then c_compare else '' end
+                       || format('To read earlier messages, ' || c_seek_back, variadic v_names),
                    0, json_build_object('where', v_link.condition)
             where v_link.is_source and v_is_empty and v_link.lag = 0
         ) as found;

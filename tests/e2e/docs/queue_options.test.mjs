@@ -73,7 +73,7 @@ describe('the table of queue options', () => {
 
         it('the schema in docs/openapi.yaml', () => {
             const { schemas } = YAML.parse(readPage('docs/openapi.yaml')).components;
-            const described = Object.entries(schemas.QueueOptions.properties).filter(([option]) => !['sqs', 'from', 'where', 'partitionBy', 'start'].includes(option))
+            const described = Object.entries(schemas.QueueOptions.properties).filter(([option]) => !['sqs', 'from', 'where', 'partitionBy', 'start', 'dedupBy'].includes(option))
                 .map(([option, schema]) => [option, schemas[schema.$ref?.split('/').at(-1)] ?? schema]);
             assert.deepEqual(Object.fromEntries(described), Object.fromEntries(Object.values(product).map((row) => [row.option, schemaOf(row)])));
         });

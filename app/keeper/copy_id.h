@@ -1,0 +1,12 @@
+/* The transaction id of a copy in a reading queue whose option dedupBy is "message". */
+#ifndef KEEPER_COPY_ID_H
+#define KEEPER_COPY_ID_H
+
+#include "base/arena.h"
+#include "base/uuid.h"
+
+/* ID~MESSAGEID, with ID cut between two characters if the whole would be too long. An id that ends
+ * so already is that of a copy, and stays. The result is in the arena, or is `id` itself. */
+struct slice copy_id_make(struct arena *arena, struct slice id, const struct uuid *message_id);
+
+#endif
