@@ -259,18 +259,18 @@ create trigger group_changed after delete or update of id, sought_at on log_grou
 
 -- A reading queue's place in one of its sources (functions/readers/README.md).
 create table queen.queue_sources (
-    group_id bigint not null,              -- log_groups.id, in the source
+    group_id bigint not null,                  -- log_groups.id, in the source
     reader_id uuid not null,
     source_id uuid not null,
-    duplicates bigint not null default 0,  -- matches that the reader's dedup window dropped
-    left_out bigint not null default 0,    -- matches for which partitionBy named no partition
-    obstacle text,                         -- why a keeper last failed to copy (reader_obstacle_v1)
+    duplicates bigint not null default 0,      -- matches that the reader's dedup window dropped
+    left_out bigint not null default 0,        -- matches for which partitionBy named no partition
+    obstacle text,                             -- why a keeper last failed to copy (reader_obstacle_v1)
     obstacle_detail text,
     obstacle_at timestamptz,
-    judged bigint not null default 0,      -- messages, since the condition last changed
-    matched bigint not null default 0,     -- those of them that met it
+    judged bigint not null default 0,          -- messages, since the condition last changed
+    matched bigint not null default 0,         -- those of them that met it
     condition_version int not null default 0,  -- rises with each change of the condition
-    merged_at timestamptz,                 -- when a match was last dropped for its transaction id alone
+    merged_at timestamptz,                     -- when a match was last dropped for its transaction id alone
     primary key (group_id),
     unique (reader_id, source_id),
     foreign key (reader_id) references queues(id) on delete cascade,

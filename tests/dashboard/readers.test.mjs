@@ -18,9 +18,15 @@ describe('dashboard with reading queues', () => {
     const hasButton = async (name, within = ui.page) => await within.getByRole('button', { name, exact: true }).count() > 0;
     let browser, ui;
 
+    async function saveDespite(warning) {
+        await ui.press('Save', ui.dialog);
+        await ui.sees(warning, ui.dialog);
+        await ui.press('Close', ui.dialog);
+    }
+
     /* Saves the dialog, and resolves to the options that it sent. */
-    async function save() {
-        const [request] = await Promise.all([ui.page.waitForRequest('**/configure'), ui.confirm('Options of', 'Save', 'Saved')]);
+    async function save(warning) {
+        const [request] = await Promise.all([ui.page.waitForRequest('**/configure'), warning ? saveDespite(warning) : ui.confirm('Options of', 'Save', 'Saved')]);
         return request.postDataJSON().options;
     }
 
@@ -91,7 +97,7 @@ describe('dashboard with reading queues', () => {
         await caughtUp(c.queen, 'damaged', 'audit');
     });
 
-    it('sends none of the four options with a change of another', async () => {
+    it('sends none of the options of a reader with a change of another', async () => {
         for (const queue of ['big', 'plain']) {
             await editOptions(queue);
             await ui.type('leaseTime', '77');
@@ -108,7 +114,7 @@ describe('dashboard with reading queues', () => {
         await ui.type('where', 'data.total>5');
         await ui.type('partitionBy', '');
         await ui.dialog.getByLabel('start', { exact: true }).selectOption('all');
-        assert.deepEqual(await save(), { where: 'data.total>5', partitionBy: null, start: 'all' });
+        assert.deepEqual(await save('start all does not apply to "orders"'), { where: 'data.total>5', partitionBy: null, start: 'all' });
         const { where, partitionBy, start } = (await page('big')).options;
         assert.deepEqual([where, partitionBy, start], ['data.total > 5', undefined, 'all']);
     });
