@@ -848,16 +848,21 @@ paths:
         - A delivered message can be acknowledged at any age. If retention deletes it while it is leased, a copy is kept for its ack until at most 15 minutes after the lease.
         - An empty `consumerGroup` gets 400.
 
-        **An id can occur twice** in a partition when deduplication is off or its window has passed. Each mention then means the lowest open message with that id.
+        **An id can occur twice** in a partition when deduplication is off or its window has passed. An `offset` then selects the message, if that has the id.
+        Without one, each mention means the lowest open message with that id.
         If the id is already settled in the batch, the ack may be a repeat, so it counts only if it skips no message:
 
         | Batch | Acks | Result |
         |---|---|---|
         | `a b a` | `a`, `b`, `a` | The batch is complete. |
         | `a b a` | `a`, `a` | The second ack is a `noop`; `b a` stay open. |
-        | `a a` | `a`, `a` | The batch is complete. A repeat would look the same, so acknowledge such a batch in one call. |
+        | `a a` | `a`, `a` | The batch is complete. A repeat would look the same, so send the offsets. |
 
         Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
+
+        **A nack without an `offset`, of an id that is open several times in its batch,** counts as a `retry` of the lowest of those messages, and gets a warning. Its `error` is not kept.
+        The rest of the batch is then delivered one message at a time. Until then, a `completed` of a shared id without a `leaseId` is not counted either.
+        Under `retryMode` `later`, such a nack also loses its `delaySeconds`. A nack of a shared id whose messages were never delivered changes nothing.
 
         After a nack has ended a lease, **an ack without a `leaseId`** passes only those messages of the batch that it names, until they are delivered again.
         A `completed` behind any other open message of the batch is not counted: it gets `"redelivers":true` and a warning.
@@ -890,6 +895,7 @@ paths:
                   description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                 error: {type: string, description: The reason kept with a dead letter.}
                 delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                offset: {$ref: '#/components/schemas/AckOffset'}
                 unstarted: {$ref: '#/components/schemas/AckUnstarted'}
                 result: {$ref: '#/components/schemas/JobResult'}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
@@ -1097,6 +1103,7 @@ paths:
                             description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
                           error: {type: string, description: The reason kept with a dead letter.}
                           delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+                          offset: {$ref: '#/components/schemas/AckOffset'}
                           unstarted: {$ref: '#/components/schemas/AckUnstarted'}
                           result: {$ref: '#/components/schemas/JobResult'}
                           consumerGroup: {$ref: '#/components/schemas/Name'}
@@ -6328,6 +6335,10 @@ components:
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
     AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 315,360,000 is moved into that range.'}
+    AckOffset:
+      type: integer
+      format: int64
+      description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
@@ -6540,6 +6551,7 @@ components:
           description: completed, retry, dlq or failed. success, acked and ok mean completed; any other word means failed. The default is completed.
         error: {type: string, description: The reason kept with a dead letter.}
         delaySeconds: {$ref: '#/components/schemas/AckDelay'}
+        offset: {$ref: '#/components/schemas/AckOffset'}
         unstarted: {$ref: '#/components/schemas/AckUnstarted'}
         result: {$ref: '#/components/schemas/JobResult'}
         consumerGroup: {$ref: '#/components/schemas/Name'}

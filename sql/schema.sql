@@ -325,14 +325,15 @@ create table queen.log_consumers (
 -- Orders the leases, releases and moves of all cursors without a clock.
 create sequence queen.log_cursor_changes;
 
--- What a cursor remembers of its expired leases.
+-- What a cursor remembers of its expired leases, and of a nack that fitted several messages.
 create type queen.lease_expiries as (
     head bigint,         -- the first pending offset; the two counts are about this message
     total int,           -- expired leases that held it
     alone int,           -- those that held nothing else
     single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
     exhausted boolean,   -- the head is to become a dead letter
-    spans int8range[]    -- the offsets of the last expired leases that held the head, for deliveryAttempt
+    spans int8range[],   -- the offsets of the last expired leases that held the head, for deliveryAttempt
+    unclear_upto bigint  -- as single_upto, after a nack of an id that several messages have
 );
 
 -- The error text of a nack.
@@ -677,7 +678,7 @@ create table queen.log_passed_ranges (
     worker_id text not null,  -- the lease that delivered them
     first_offset bigint not null,
     last_offset bigint not null,
-    named bytea not null,     -- the ack's own hashes, 16 bytes each
+    named bytea not null,     -- the ack's own hashes, or keys (ack_key_v1) where it gave offsets; 16 bytes each
     lease_expires_at timestamptz not null,
     primary key (worker_id, partition_id, consumer_group, first_offset)
 );
@@ -691,6 +692,7 @@ create table queen.log_passed (
     worker_id text not null,  -- the lease that delivered them
     hashes bytea[] not null,
     lease_expires_at timestamptz not null,
+    offsets bigint[],         -- aligned with hashes; NULL = not recorded
     primary key (worker_id, partition_id, consumer_group)
 );
 create index log_passed_expiry on log_passed (lease_expires_at);

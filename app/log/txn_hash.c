@@ -25,6 +25,11 @@ int txn_hash_compare(const void *a, const void *b)
     return memcmp(a, b, TXN_HASH_SIZE);
 }
 
+uint32_t txn_hash_at(const struct txn_hash *hash, int64_t offset)
+{
+    return (uint32_t)XXH3_64bits_withSeed(hash->bytes, sizeof hash->bytes, (uint64_t)offset);
+}
+
 struct txn_hash txn_hash_fingerprint(struct txn_hash *hashes, size_t count, size_t *distinct)
 {
     size_t n = 0;

@@ -14,7 +14,9 @@
 #include <stdint.h>
 
 /* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
- * An ack by hash has no batch_end and message_count; its scope and its hashes follow the group.
+ * The scope and the hashes of an ack by hash follow the group. If it names offsets, batch_end is
+ * the highest, message_count spans them all, and acked_before is the sum of their distances from
+ * the highest. Otherwise those three are 0.
  * An ack of jobs has the id of any job of their partition, and a struct job_mark for each hash.
  * If a pop is to get the next lease, the name of its queue follows instead. */
 struct ack_record {

@@ -17,6 +17,7 @@ struct registry_batch {
     uint64_t expires_mono_ms;    /* lease + 10 s; memory bound, not correctness */
     uint64_t queue;              /* table_hash(queue name, ""): who to wake when it is released */
     bool single; /* a first delivery of one small message: a pop may follow its ack */
+    uint32_t offsets_checksum; /* the sum of txn_hash_at() over the delivered messages */
 };
 
 /* The part of a batch that an ack completes. */

@@ -117,7 +117,7 @@ select is(pg_temp.pop('twice', 'w', 2), 'p:a,b', 'the first copy');
 select is(pg_temp.ack('twice', 'w', 'a:completed'), 'done acked=1', 'the lowest copy in the span');
 select is(pg_temp.ack('twice', 'w', 'a:completed'), 'done noopHashes=a', 'the second copy is above the leased span');
 select is(pg_temp.ack('twice', 'w', 'b:completed'), 'done released acked=1', 'the rest');
-select is(pg_temp.pop('twice', 'w2'), 'p:a,c,a', 'the next batch');
+select is(pg_temp.pop('twice', 'w2', 2), 'p:a,c', 'the next batch');
 select is(pg_temp.ack('twice', 'w2', 'a:failed'), 'done released', 'a copy below the cursor does not shadow the one in the span');
 select is(pg_temp.cursor('twice'), 'committed 1 retries 1 attempts 1', 'charged');
 select is(pg_temp.pop('twice', 'w3'), 'p:a,c,a', 'again');

@@ -4,6 +4,8 @@
  * only complete messages go to the flusher with their hashes. */
 #include "worker/ack/ack.h"
 
+#include "worker/ack/ack_offsets.h"
+
 /* In the order of the request. */
 static struct txn_hash *ack_hashes(const struct ack_group *g)
 {
@@ -27,6 +29,9 @@ static bool ack_recognise(struct ack_group *g, size_t *distinct)
         registry_drop(w->shm, &key, g->call->consumer_group, &g->lease_id);
         return false;
     }
+    g->offsets_differ = !ack_offsets_confirm(g->items, g->count, &batch, &g->part);
+    if (g->offsets_differ)
+        return false;
     g->whole = g->part.count == batch.message_count;
     g->releases = g->part.upto == batch.batch_end;
     g->single = batch.single;
@@ -55,7 +60,7 @@ void ack_group_start(struct ack_group *g)
         return;
     }
     /* An id that is named twice may mean two messages, which only the full procedure resolves. */
-    g->by_hash = w->settings.ack_fusion && distinct == g->count;
+    g->by_hash = w->settings.ack_fusion && distinct == g->count && !g->offsets_differ;
     if (!g->by_hash || !ack_pipe_send(g))
         ack_hash_start(g);
 }

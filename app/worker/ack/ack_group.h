@@ -18,6 +18,7 @@ struct ack_group {
     bool jobs;
     bool all_completed;
     bool has_results;
+    bool offsets_differ; /* from those that the registry has for its ids */
     struct ack_item **items;
     size_t count;
     uint64_t queue; /* hash, for the wake-up after a release; 0 = not known */

@@ -9,6 +9,7 @@
 #include "wire/json.h"
 #include "worker/ack/ack_hash_params.h"
 #include "worker/ack/ack_letters.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_restore.h"
 
 PG_STATEMENT(hash_statement, "ack_by_hash",
@@ -30,7 +31,7 @@ static void ack_hash_build(struct pg_job *job, struct pg_params *params)
 
 struct ack_hash_answer {
     struct json_value ok, error, released, dlq, off, noop, stale, unresolved, dead, conflated, gaps;
-    struct json_value letters, redelivered, warning;
+    struct json_value letters, redelivered, warning, misplaced;
 };
 
 static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct err *err)
@@ -49,7 +50,8 @@ static bool ack_hash_read(struct slice text, struct ack_hash_answer *a, struct e
                                         {"gaps", &a->gaps},
                                         {"letters", &a->letters},
                                         {"redeliveredHashes", &a->redelivered},
-                                        {"warning", &a->warning}};
+                                        {"warning", &a->warning},
+                                        {"misplaced", &a->misplaced}};
     return json_validate(text, &whole, err) &&
            json_pick(whole, fields, sizeof fields / sizeof *fields, err);
 }
@@ -65,16 +67,16 @@ static void ack_hash_verdicts(struct ack_group *g, const struct ack_hash_answer 
     bool released = a->released.type == JSON_TRUE || a->dlq.type == JSON_TRUE;
     for (size_t i = 0; i < g->count; i++) {
         struct ack_item *item = g->items[i];
-        if (ack_tokens_have(&unresolved, &item->hash)) {
+        struct txn_hash key = ack_item_key(item);
+        if (ack_tokens_have(&unresolved, &key)) {
             item->error = ACK_UNRESOLVABLE;
-        } else if (item->status != ACK_COMPLETED && ack_tokens_have(&stale, &item->hash)) {
+        } else if (item->status != ACK_COMPLETED && ack_tokens_have(&stale, &key)) {
             item->error = ACK_STALE;
         } else {
-            item->noop = item->status == ACK_COMPLETED && ack_tokens_have(&noop, &item->hash);
+            item->noop = item->status == ACK_COMPLETED && ack_tokens_have(&noop, &key);
             item->lease_released = released;
-            item->dlq = ack_tokens_have(&dead, &item->hash);
-            item->redelivers =
-                item->status == ACK_COMPLETED && ack_tokens_have(&redelivered, &item->hash);
+            item->dlq = ack_tokens_have(&dead, &key);
+            item->redelivers = item->status == ACK_COMPLETED && ack_tokens_have(&redelivered, &key);
         }
     }
 }
@@ -118,6 +120,8 @@ static void ack_hash_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     ack_warn(g->call->r, a.warning);
+    if (a.misplaced.type == JSON_TRUE)
+        request_warn(g->call->r, ACK_OFFSET_IGNORED);
     if (a.ok.type != JSON_TRUE && g->pg.unsettled) {
         /* An earlier try may have released the lease, and others had it since. */
         g->call->outcome = ACK_CALL_UNKNOWN;

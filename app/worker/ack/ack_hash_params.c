@@ -3,6 +3,7 @@
 
 #include "wire/base64.h"
 #include "wire/json_write.h"
+#include "worker/ack/ack_offsets.h"
 
 /* SQL keeps 500 characters, and each has at most four bytes. */
 enum { ACK_ERROR_MAX_BYTES = 2000 };
@@ -19,9 +20,10 @@ struct slice ack_error_cut(struct slice text)
 
 static void ack_key_write(struct buf *json, const struct ack_item *item)
 {
+    struct txn_hash key = ack_item_key(item);
     buf_putc(json, '"');
     for (size_t at = 0; at < TXN_HASH_SIZE; at++)
-        buf_printf(json, "%02x", item->hash.bytes[at]);
+        buf_printf(json, "%02x", key.bytes[at]);
     BUF_PUT_LITERAL(json, "\":");
 }
 
@@ -70,6 +72,22 @@ static void ack_unstarted_write(struct buf *json, struct ack_item *const *items,
         buf_putc(json, '}');
 }
 
+static void ack_offsets_write(struct buf *json, struct ack_item *const *items, size_t count)
+{
+    if (!ack_offsets_any(items, count))
+        return;
+    BUF_PUT_LITERAL(json, ",\"offsets\":\"{");
+    for (size_t i = 0; i < count; i++) {
+        if (i > 0)
+            buf_putc(json, ',');
+        if (items[i]->names_offset)
+            buf_put_int(json, items[i]->named_offset);
+        else
+            BUF_PUT_LITERAL(json, "null");
+    }
+    BUF_PUT_LITERAL(json, "}\"");
+}
+
 void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t count)
 {
     bool first = true;
@@ -77,6 +95,7 @@ void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t co
     ack_delays_write(json, items, count);
     ack_results_write(json, items, count);
     ack_unstarted_write(json, items, count);
+    ack_offsets_write(json, items, count);
     for (size_t i = 0; i < count; i++) {
         const struct ack_item *item = items[i];
         if (item->status == ACK_COMPLETED || item->reason.n == 0)
@@ -96,7 +115,7 @@ void ack_errors_write(struct buf *json, struct ack_item *const *items, size_t co
 
 void ack_errors_bind(const struct ack_group *g, struct pg_params *params)
 {
-    if (g->all_completed) {
+    if (g->all_completed && !ack_offsets_any(g->items, g->count)) {
         pg_param_null(params);
         return;
     }

@@ -36,6 +36,8 @@ struct ack_item {
     struct slice lease_id;       /* empty = the ack holds under any lease, or none */
     struct uuid partition_id;
     bool lacks_partition; /* the client has sent no usable id: the item is ACK_UNRESOLVABLE */
+    bool names_offset;
+    int64_t named_offset; /* not negative; chooses among the ordered messages with that id */
     enum ack_status status;
     bool unstarted;      /* only with ACK_RETRY: the delivery counts as no attempt */
     struct slice reason; /* why it failed; empty = none */

@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
 
 #include <stdlib.h>
@@ -153,11 +154,12 @@ void ack_letters_start(struct ack_group *g, struct ack_item **letters, size_t co
     filing_next(f);
 }
 
-static int hash_compare(const void *left, const void *right)
+static int key_compare(const void *left, const void *right)
 {
     const struct ack_item *const *a = (const struct ack_item *const *)left;
     const struct ack_item *const *b = (const struct ack_item *const *)right;
-    return txn_hash_compare(&(*a)->hash, &(*b)->hash);
+    struct txn_hash keys[] = {ack_item_key(*a), ack_item_key(*b)};
+    return txn_hash_compare(&keys[0], &keys[1]);
 }
 
 void ack_letters_start_listed(struct ack_group *g, struct json_value list)
@@ -169,18 +171,18 @@ void ack_letters_start_listed(struct ack_group *g, struct json_value list)
     for (size_t i = 0; i < g->count; i++)
         if (g->items[i]->status == ACK_FAILED || g->items[i]->status == ACK_DLQ)
             nacks[nack_count++] = g->items[i];
-    qsort((void *)nacks, nack_count, sizeof *nacks, hash_compare);
+    qsort((void *)nacks, nack_count, sizeof *nacks, key_compare);
 
     struct json_value element, off, hex;
     const struct json_field fields[] = {{"off", &off}, {"hash", &hex}};
     for (struct json_iter it = json_iterate(list); json_next(&it, &element);) {
-        struct ack_item wanted;
+        struct ack_item wanted = {0};
         const struct ack_item *key = &wanted;
         if (!json_pick(element, fields, 2, NULL) || !json_int64(off, &wanted.offset) ||
             !ack_token_read(hex, &wanted.hash))
             die("job_dying_v1 names a message that cannot be read");
         struct ack_item **found = (struct ack_item **)bsearch(
-            (const void *)&key, (const void *)nacks, nack_count, sizeof *nacks, hash_compare);
+            (const void *)&key, (const void *)nacks, nack_count, sizeof *nacks, key_compare);
         if (found == NULL || (*found)->offset >= 0) /* a repeat may name fewer messages */
             continue;
         (*found)->offset = wanted.offset;

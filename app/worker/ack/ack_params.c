@@ -42,6 +42,19 @@ void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct 
         ack_item_set_result(item, w, arena, is_job, v.raw);
 }
 
+void ack_offset_read(struct json_value v, int64_t job, struct ack_item *item)
+{
+    struct err err;
+    if (!json_present(v))
+        return;
+    if (!json_field_range(v, "offset", 0, INT64_MAX, &item->named_offset, &err))
+        input_warn("%s, so it was ignored", err.text);
+    else if (job < 0)
+        item->names_offset = true;
+    else if (item->named_offset != job)
+        input_warn("offset was ignored: the partitionId names a job at another offset");
+}
+
 void ack_unstarted_read(struct json_value v, struct ack_item *item)
 {
     struct err err;
@@ -61,7 +74,7 @@ void ack_unstarted_read(struct json_value v, struct ack_item *item)
 
 struct ack_fields {
     struct json_value transaction_id, partition_id, status, lease_id, reason, delay, result;
-    struct json_value unstarted;
+    struct json_value unstarted, offset;
 };
 
 static bool ack_item_read(const struct ack_call *call, struct ack_item *item, struct json_value v,
@@ -70,6 +83,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
     struct ack_fields f;
     const struct json_field fields[] = {{"transactionId", &f.transaction_id},
                                         {"partitionId", &f.partition_id},
+                                        {"offset", &f.offset},
                                         {"status", &f.status},
                                         {"leaseId", &f.lease_id},
                                         {"error", &f.reason},
@@ -98,6 +112,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
     item->status = ack_status_of(f.status, status);
     ack_delay_read(f.delay, arena, item);
     ack_unstarted_read(f.unstarted, item);
+    ack_offset_read(f.offset, job_id_offset(&item->partition_id), item);
     ack_result_read(call->w, f.result, job_id_offset(&item->partition_id) >= 0, arena, item);
     return true;
 }

@@ -23,6 +23,8 @@ enum ack_status ack_status_of(struct json_value v, struct slice text);
 void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *item);
 void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct arena *arena,
                      struct ack_item *item);
+/* job: the offset in the ack's partitionId, or -1. */
+void ack_offset_read(struct json_value v, int64_t job, struct ack_item *item);
 /* Reads unstarted into an item that has its status and reason. */
 void ack_unstarted_read(struct json_value v, struct ack_item *item);
 

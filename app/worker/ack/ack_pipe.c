@@ -5,6 +5,7 @@
 #include "base/logger.h"
 #include "log/job_id.h"
 #include "shm/fifo.h"
+#include "worker/ack/ack_offsets.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -133,7 +134,7 @@ static char *ack_record_put_item(char *at, const struct ack_item *item)
     return mempcpy(at, &mark, sizeof mark);
 }
 
-/* False if it is too large. */
+/* False if it is too large, or cannot describe the offsets. */
 static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_MAX],
                              size_t *length)
 {
@@ -159,6 +160,8 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
                                 .scope_length = (uint16_t)scope.n,
                                 .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE),
                                 .queue_length = (uint16_t)queue.n};
+    if (g->by_hash && !ack_offsets_summarise(g->items, g->count, &record))
+        return false;
     if (g->jobs)
         record.partition_id = job_id_make(&g->partition_id, 0);
     if (next != NULL) {

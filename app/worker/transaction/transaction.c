@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "wire/hex.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
@@ -59,6 +60,8 @@ static void recognise(struct transaction *t, struct txn_cursor *c)
         c->recognised = registry_take(w->shm, &key, c->group, &lease, &fingerprint, &c->batch);
         c->batch_lease = leases[i];
     }
+    struct registry_part whole = {.count = c->batch.message_count, .upto = c->batch.batch_end};
+    c->recognised = c->recognised && ack_offsets_confirm(c->acks, c->count, &c->batch, &whole);
 }
 
 static void failed(struct transaction *t, const struct pg_outcome *outcome)
@@ -105,8 +108,10 @@ static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset
         t->dead_letters = grown;
         t->dead_cap = cap;
     }
-    for (size_t i = 0; i < c->count; i++)
-        c->acks[i]->dlq = memcmp(&c->acks[i]->hash, hash, sizeof *hash) == 0;
+    for (size_t i = 0; i < c->count; i++) {
+        struct txn_hash key = ack_item_key(c->acks[i]);
+        c->acks[i]->dlq = txn_hash_compare(&key, hash) == 0;
+    }
     t->dead_letters[t->dead_count++] = (struct txn_dead_letter){
         cursor, ack_dead_letter_of(&c->partition_id, c->group, offset, c->acks, c->count)};
 }

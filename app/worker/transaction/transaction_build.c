@@ -131,13 +131,14 @@ static void build_limits(const struct transaction *t, struct pg_params *params)
     push_room_bind(demands, count, params);
 }
 
-/* NULL unless there is a nack or a result. */
+/* NULL unless there is a nack, a result or an offset. */
 static void build_errors(const struct transaction *t, struct pg_params *params)
 {
     bool needed = false;
     for (size_t i = 0; i < t->cursor_count; i++)
         for (size_t k = 0; k < t->cursors[i]->count; k++)
-            needed |= !t->cursors[i]->all_completed || t->cursors[i]->acks[k]->result.p != NULL;
+            needed |= !t->cursors[i]->all_completed || t->cursors[i]->acks[k]->result.p != NULL ||
+                      t->cursors[i]->acks[k]->names_offset;
     if (!needed) {
         pg_param_null(params);
         return;

@@ -194,9 +194,10 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     struct ack_item *ack = &t->acks[t->ack_count++];
     struct txn_entry *entry = &t->entries[t->entry_count];
     struct json_value transaction_id, partition_id, status, group, lease_id, reason, delay, result;
-    struct json_value unstarted;
+    struct json_value unstarted, offset;
     const struct json_field fields[] = {{"transactionId", &transaction_id},
                                         {"partitionId", &partition_id},
+                                        {"offset", &offset},
                                         {"status", &status},
                                         {"consumerGroup", &group},
                                         {"leaseId", &lease_id},
@@ -233,6 +234,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
         return true;
     }
     ack_result_read(t->w, result, job_id_offset(&key.partition_id) >= 0, p->arena, ack);
+    ack_offset_read(offset, job_id_offset(&key.partition_id), ack);
     struct txn_cursor *c = cursor_get(p, &key);
     /* One cursor has one lease: a second id of the same cursor is stale for certain. */
     if (!ack_lease_is_plausible(lease) ||

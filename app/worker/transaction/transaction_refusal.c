@@ -2,6 +2,7 @@
 #include "worker/transaction/transaction.h"
 
 #include "wire/json_write.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/observe.h"
 #include "worker/push/push_render.h"
@@ -102,9 +103,13 @@ static size_t entry_of_ack(const struct transaction *t, const struct txn_cursor 
 {
     struct txn_hash hash;
     bool named = ack_token_read(token, &hash);
-    for (size_t i = c->first; named && i < t->entry_count; i++)
-        if (t->entries[i].cursor == c && memcmp(&t->entries[i].ack->hash, &hash, sizeof hash) == 0)
+    for (size_t i = c->first; named && i < t->entry_count; i++) {
+        if (t->entries[i].cursor != c)
+            continue;
+        struct txn_hash key = ack_item_key(t->entries[i].ack);
+        if (txn_hash_compare(&key, &hash) == 0)
             return i;
+    }
     return c->first;
 }
 

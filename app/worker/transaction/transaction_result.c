@@ -5,6 +5,7 @@
 #include "log/job_id.h"
 #include "wire/hex.h"
 #include "wire/json_write.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
 #include "worker/core/group_activity.h"
 #include "worker/kv/kv_audit.h"
@@ -64,28 +65,32 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
 static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
-    struct json_value element, queue, released, dlq, redelivered, warning;
+    struct json_value element, queue, released, dlq, redelivered, warning, misplaced;
     const struct json_field fields[] = {{"queue", &queue},
                                         {"released", &released},
                                         {"dlq", &dlq},
                                         {"redelivered", &redelivered},
-                                        {"warning", &warning}};
+                                        {"warning", &warning},
+                                        {"misplaced", &misplaced}};
     for (size_t at = 0; at < t->cursor_count; at++) {
         struct txn_cursor *c = t->cursors[at];
         struct slice name;
         struct uuid lease;
         struct err err;
-        if (!json_next(it, &element) || !json_pick(element, fields, 5, &err) ||
+        if (!json_next(it, &element) || !json_pick(element, fields, 6, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
             die("log_transaction_call_v2 does not say what came of cursor %zu", at);
         struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         struct ack_tokens again = ack_tokens_read(request_arena(t->r), redelivered);
         for (size_t i = 0; i < c->count; i++) {
             struct ack_item *ack = c->acks[i];
-            ack->dlq = ack_tokens_have(&dead, &ack->hash);
-            ack->redelivers = ack->status == ACK_COMPLETED && ack_tokens_have(&again, &ack->hash);
+            struct txn_hash token = ack_item_key(ack);
+            ack->dlq = ack_tokens_have(&dead, &token);
+            ack->redelivers = ack->status == ACK_COMPLETED && ack_tokens_have(&again, &token);
         }
         ack_warn(t->r, warning);
+        if (misplaced.type == JSON_TRUE)
+            request_warn(t->r, ACK_OFFSET_IGNORED);
         ack_dead_letters_filed(w, t->r, &c->partition_id, c->group, c->acks, c->count);
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)

@@ -4,7 +4,7 @@
 --             p_queue   needed only for a nack
 --             p_cursor  what counts as committed for this ack
 --             p_new     the last offset that is completed
---             p_worker, p_hashes, p_errors  as of log_ack_by_hash_v1
+--             p_worker, p_errors  as of log_ack_by_hash_v1; p_hashes  names of log_ack_resolve_v1
 -- Returns:    p_result, the answer of log_ack_by_hash_v1 so far, with the outcome added
 -- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions
 --             (read)

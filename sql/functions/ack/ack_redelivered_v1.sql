@@ -1,6 +1,7 @@
 -- ack_redelivered_v1: the completed items that an ack leaves open, because a nack precedes them.
 --
--- Parameters: p_hashes, p_statuses, p_offsets  aligned, as of log_ack_resolve_v1
+-- Parameters: p_hashes, p_statuses, p_offsets  aligned, as of log_ack_resolve_v1; keys, if the
+--                 items give offsets
 --             p_committed  the cursor after the ack, and after the filing of its dead letter
 -- Returns:    {"redeliveredHashes"}, or {} if there is none
 create or replace function queen.ack_redelivered_v1(

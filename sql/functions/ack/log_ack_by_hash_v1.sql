@@ -4,18 +4,20 @@
 --             p_worker   lease id; '' = lease-less: the lease is not validated
 --             p_hashes   16-byte hashes; p_statuses: completed, failed, retry, dlq; aligned
 --             p_restores the caller can restore purged hashes; otherwise their ids are unresolved
---             p_errors   the error texts of the nacks, by hash in hex; under "", the one for a nack without its own.
+--             p_errors   the error texts of the nacks, by token; under "", the one for a nack without its own.
 --                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
+--                        "offsets" has those of the items (ack_given_v1).
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]
---             [,"redeliveredHashes"]}. Either may have a "warning" for the client. The lists hold
---             32-digit hex tokens. dlq:true keeps the lease and hands the poison at "off" to the
+--             [,"redeliveredHashes"][,"misplaced"]}. Either may have a "warning" for the client. The lists hold
+--             tokens (ack_key_v1). dlq:true keeps the lease and hands the poison at "off" to the
 --             caller, who files it with log_dlq_head_v1. "letters" (job_dying_v1) are to be filed with job_dead_letters_v1.
 -- Algorithm:  log_ack_resolve_v1 finds the messages: within a live lease's batch, else anywhere above the
 --             cursor. The lowest failed/retry/dlq clamps the cursor below itself.
 --             If no live lease holds that message, ack_unheld_v1 has the rules.
 --             The nack of an earlier call can clamp it too: see ack_first_skipped_v1.
+--             A nack that may mean several messages counts as a retry of the lowest: see ack_deliver_singly_v1.
 --             A completed message of a conflated lease stands for the whole batch ("conflated": how many
 --             others); without the lease's id only its newest one does.
 --             A repeat of the call that released the lease is decided against the span and the cursor
@@ -34,6 +36,8 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
+    c_given constant bigint[] := queen.ack_given_v1(p_errors);
+    c_keys constant bytea[] := queen.ack_keys_v1(p_hashes, c_given);
     v_row queen.log_consumers;
     v_now timestamptz;
     v_repeat boolean := false;
@@ -46,6 +50,8 @@ declare
     v_skipped bigint;
     v_named bigint;
     v_offsets bigint[];
+    v_names bytea[];
+    v_unclear text[];
     v_later jsonb;
     v_unheld record;
     v_new bigint;
@@ -73,9 +79,9 @@ begin
         return queen.ack_refusal_v1('consumer not found', p_partition_id, p_group, p_worker);
     end if;
     if queen.lease_is_retry_v1(v_row) or v_row.released_signal = 'job' then
-        v_off := queen.job_retry_acked_v1(v_row, p_worker, p_hashes);
-        if v_off is not null then
-            return queen.job_ack_by_hash_v1(p_partition_id, v_off, p_group, p_worker, p_hashes, p_statuses, p_errors);
+        v_result := queen.ack_retry_v1(v_row, p_worker, p_hashes, p_statuses, p_restores, p_errors);
+        if v_result is not null then
+            return v_result;
         end if;
     end if;
     v_now := clock_timestamp();
@@ -92,30 +98,51 @@ begin
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
-    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named, r.offsets
-    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named, v_offsets
-    from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses) as r;
+    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named, r.offsets, r.names, r.statuses, r.unclear
+    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named, v_offsets, v_names, p_statuses, v_unclear
+    from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses, c_given) as r;
     if v_gap is not null and p_restores then
         return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_gap));
     end if;
 
-    if v_repeat then
-        v_lists := v_lists || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_row.released_upto);
-        return queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
+    if v_signal is not null then
+        select * into v_queue from queen.log_queue_of_v1(p_partition_id);
+    end if;
+    -- In order, only the lowest nack counts.
+    if v_unclear is not null and (v_queue.retry_mode = 'later' or v_dead ?| v_unclear) then
+        v_lists := v_lists || jsonb_build_object(
+            'warning',
+            'a nack was not counted, because several open messages have its transactionId. '
+            'They are delivered again, singly if they shared a batch. Send the offset with each ack');
+        p_errors := p_errors - v_unclear - ''; -- no message is known to have these errors
+        if v_queue.retry_mode = 'later' then
+            p_errors := p_errors || jsonb_build_object('delays', coalesce(p_errors -> 'delays', '{}') - v_unclear);
+        end if;
+    else
+        v_unclear := null;
     end if;
 
-    if p_worker = '' and v_row.released_signal is not null and v_max_ok > v_cursor + 1 then
-        v_skipped := queen.ack_first_skipped_v1(v_row, v_cursor + 1, v_max_ok, p_hashes);
+    if v_repeat then
+        v_lists := v_lists || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, v_row.released_upto);
+        v_result := queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
+        return case when c_given is null then v_result else queen.ack_letters_named_v1(v_result, c_keys, p_statuses, v_offsets) end;
+    end if;
+
+    if p_worker = '' and v_row.released_signal is not null and v_max_ok is not null then
+        v_skipped := queen.ack_first_skipped_v1(v_row, v_cursor + 1, v_max_ok, v_names);
     end if;
     if v_skipped is not null then
         v_signal := null; -- it lies behind that message
         v_max_ok := (select max(place) from unnest(v_offsets) as place where place < v_skipped);
         v_lists := v_lists
-            || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, v_skipped)
+            || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, v_skipped - 1)
             || jsonb_build_object(
                 'warning',
                 'an ack without a leaseId was not counted, because a nack has ended its batch, '
                 'and an earlier message is still open. Both are delivered again');
+    end if;
+    if v_dead ?| v_unclear and v_off > coalesce(v_high, v_row.batch_end, v_row.released_end, -1) then
+        v_signal := null; -- no delivery is there to end
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);
@@ -129,10 +156,9 @@ begin
         perform queen.log_renew_acked_v1(array[p_partition_id], array[p_group], array[v_row.worker_id]);
     end if;
     if v_signal is null then
-        return queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+        return queen.ack_in_order_v2(v_row, v_queue, p_worker, v_names, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
     end if;
 
-    select * into v_queue from queen.log_queue_of_v1(p_partition_id);
     if p_worker = '' and not queen.lease_is_live_v1(v_row, v_now) then
         v_unheld := queen.ack_unheld_v1(v_row, v_queue, (v_signal, v_off, v_dead, v_named), v_new, v_offsets, p_errors, v_now);
         v_row := v_unheld.cursor;
@@ -141,15 +167,21 @@ begin
         v_result := v_result || jsonb_strip_nulls(jsonb_build_object('warning', v_unheld.warning));
     end if;
     if v_queue.retry_mode = 'later' and not v_row.lease_conflated then
-        v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now);
+        v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now, v_names);
     end if;
     if v_later is not null then
         v_result := v_result || '{"leaseReleased":true}' || v_later;
         v_result := v_result || jsonb_strip_nulls(jsonb_build_object(
             'warning', queen.nack_loss_warning_v1(p_partition_id, p_group, v_offsets, p_statuses)));
+        if c_given is not null then
+            v_result := queen.ack_letters_named_v1(v_result, c_keys, p_statuses, v_offsets);
+        end if;
     else
-        v_result := queen.ack_in_order_v2(v_row, v_queue, p_worker, p_hashes, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+        v_result := queen.ack_in_order_v2(v_row, v_queue, p_worker, v_names, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
     end if;
-    return v_result || queen.ack_redelivered_v1(p_hashes, p_statuses, v_offsets, (v_result ->> 'off')::bigint);
+    if v_unclear is not null and v_signal is not null then
+        perform queen.ack_deliver_singly_v1(v_row);
+    end if;
+    return v_result || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, (v_result ->> 'off')::bigint);
 end
 $$;

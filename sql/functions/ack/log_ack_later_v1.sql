@@ -2,8 +2,8 @@
 -- gets a row of log_jobs.
 --
 -- Parameters: p_cursor  locked, with the batch; p_from  its first open offset
---             p_worker, p_hashes, p_statuses, p_errors  of log_ack_by_hash_v1; p_offsets  of
---                 log_ack_resolve_v1
+--             p_worker, p_hashes, p_statuses, p_errors  of log_ack_by_hash_v1; p_offsets,
+--                 p_names  of log_ack_resolve_v1
 -- Returns:    NULL if the first nack is a retry without a delay, which ends the lease as in any
 --             queue.
 --             Otherwise {"off","acked","dlqHashes"[,"letters"]}; letters as of job_dying_v1.
@@ -25,7 +25,8 @@ create or replace function queen.log_ack_later_v1(
     p_statuses text[],
     p_offsets bigint[],
     p_errors jsonb,
-    p_now timestamptz
+    p_now timestamptz,
+    p_names bytea[] default null
 )
 returns jsonb
 language plpgsql
@@ -47,8 +48,9 @@ begin
     -- Items from the first retry without a delay on do not count.
     with items as (
         select distinct on (item.off) item.off, item.status, item.hash,
-                        encode(item.hash, 'hex') as token
-        from unnest(p_hashes, p_statuses, p_offsets) as item (hash, status, off)
+                        encode(queen.ack_key_v1(item.hash, item.given), 'hex') as token
+        from unnest(p_hashes, p_statuses, p_offsets, queen.ack_given_v1(p_errors))
+            as item (hash, status, off, given)
         where item.off <= p_cursor.batch_end
         order by item.off, array_position('{dlq,failed,retry,completed}', item.status)
     ), counted as (
@@ -118,7 +120,7 @@ begin
         perform queen.log_passed_range_add_v1(
             c_id, p_cursor.consumer_group, p_cursor.worker_id, p_cursor.lease_expires_at, p_from,
             v_done,
-            (select string_agg(hash, '') from unnest(p_hashes) as hash));
+            (select string_agg(hash, '') from unnest(coalesce(p_names, p_hashes)) as hash));
     end if;
 
     -- 3. Give each of the collected messages a row, under the batch's lease.

@@ -3,19 +3,23 @@
 -- Parameters: p_cursor       the locked cursor
 --             p_low, p_high  the open messages, inclusive; p_high NULL = no upper end
 --             p_leased       the call names its lease
---             p_hashes, p_statuses  aligned
+--             p_hashes, p_statuses, p_given  aligned; p_given as of ack_given_v1
 -- Returns:    signal, signal_offset: the lowest failed, retry or dlq; at one offset dlq > failed >
 --             retry
 --             upto: the highest completed offset below the signal
 --             named: how many messages up to there the call is sure to name
 --             lists: noopHashes, staleHashes and unresolvedHashes; and doubted, if an id that is
---             open in the batch was taken for a repeat
---             dead: the signal's hash, as a list
+--             open in the batch was taken for a repeat; and misplaced, as of ack_fit_v1
+--             dead: the signal's token, as a list
 --             offsets: by item; NULL = no open message
+--             names: by item, its key if its offset is obeyed, and otherwise its hash
+--             statuses: p_statuses, with retry for each nack of ack_unclear_v1
+--             unclear: the tokens of those nacks; NULL = there is none
 --             gap: a result of log_hash_gap_v1. Those purged hashes could change all of the above.
--- Algorithm:  an id means its lowest open message, unless log_ack_drop_repeats_v1 objects. In a
---             conflated batch, the id of the newest message means that one. An id that is completed
---             n times means n messages.
+-- Algorithm:  an item means the message at its offset, if that has its id.
+--             Otherwise an id means its lowest open message, unless log_ack_drop_repeats_v1
+--             objects. In a conflated batch, the id of the newest message means that one. An id
+--             that is completed n times means n messages.
 --             Only ids without an open message are looked for below p_low.
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
 -- Locks:      none. The function is stable, so that no purge comes between the search and the check
@@ -27,6 +31,7 @@ create or replace function queen.log_ack_resolve_v1(
     p_leased boolean,
     p_hashes bytea[],
     p_statuses text[],
+    p_given bigint[] default null,
     out signal text,
     out signal_offset bigint,
     out upto bigint,
@@ -34,7 +39,10 @@ create or replace function queen.log_ack_resolve_v1(
     out dead jsonb,
     out gap jsonb,
     out named bigint,
-    out offsets bigint[]
+    out offsets bigint[],
+    out names bytea[],
+    out statuses text[],
+    out unclear text[]
 )
 language plpgsql stable
 as $$
@@ -45,10 +53,16 @@ declare
     c_recent constant int := 1000; -- settled messages that an ack without a lease may be repeating
     -- the end of the last delivery
     c_end constant bigint := coalesce(p_high, p_cursor.batch_end, p_cursor.released_end, p_low - 1);
+    c_keys constant bytea[] := queen.ack_keys_v1(p_hashes, p_given);
     v_purged bigint; -- txns_start
     v_reach bigint;
     v_newest bytea; -- hash of a conflated batch's message
     v_offsets bigint[]; -- by item; NULL = no open message
+    v_fit record;
+    v_fitting bigint[]; -- by item; NULL = it goes by its id
+    v_by_id boolean := true; -- some item does
+    v_unclear int[];
+    v_item int;
     v_top bigint;
     v_distinct int;
     v_needed bigint; -- the result depends on the open messages up to here,
@@ -88,9 +102,45 @@ begin
         end;
     end if;
 
+    -- 2a. Obey the offsets that fit. No look-up by id finds such an item under its name.
+    names := p_hashes;
+    if p_given = v_offsets then
+        v_fitting := p_given;
+        names := c_keys;
+    elsif p_given is not null then
+        v_fit := queen.ack_fit_v1(c_id, p_hashes, p_given, v_offsets, p_low);
+        gap := coalesce(gap, v_fit.gap);
+        if v_fit.misplaced then
+            lists := lists || '{"misplaced":true}';
+        end if;
+        if array_remove(v_fit.fitting, null) <> '{}' then
+            v_fitting := v_fit.fitting;
+            names := queen.ack_keys_v1(p_hashes, v_fitting);
+        end if;
+    end if;
+    if v_fitting <> v_offsets then
+        select array_agg(meant.off order by meant.ord), max(meant.off), count(distinct meant.off),
+               case when bool_or(meant.doubted) then lists || '{"doubted":true}' else lists end
+        into v_offsets, v_top, v_distinct, lists
+        from (
+            select item.ord,
+                   item.fitting < p_low and item.lowest <= p_cursor.batch_end as doubted,
+                   case
+                       when item.fitting is null then item.lowest
+                       when item.fitting >= p_low and (item.fitting > p_high) is not true
+                           then item.fitting
+                   end as off
+            from unnest(v_fitting, v_offsets) with ordinality as item (fitting, lowest, ord)
+        ) as meant;
+    end if;
+    if v_fitting is not null then
+        v_by_id := array_position(v_fitting, null) is not null;
+    end if;
+
     -- 3. Drop the items that may repeat an earlier ack. A call that names exactly the next
     -- delivered messages needs no such check.
     if v_top is not null
+        and v_by_id
         and not (v_top <= c_end
                  and v_distinct = cardinality(p_hashes)
                  and v_distinct = v_top - p_low + 1)
@@ -108,7 +158,7 @@ begin
         end;
         if v_back < p_low then
             v_checked := queen.log_ack_drop_repeats_v1(
-                c_id, p_hashes, p_statuses, v_offsets, p_leased, v_back, p_low,
+                c_id, names, p_statuses, v_offsets, p_leased, v_back, p_low,
                 least(c_end, v_reach));
         end if;
         if v_checked is not null then
@@ -125,13 +175,26 @@ begin
         end if;
     end if;
 
+    -- 3a. A nack that may mean several messages only gives them back.
+    if v_by_id and 'completed' <> any (p_statuses) and not p_cursor.lease_conflated then
+        v_unclear := queen.ack_unclear_v1(c_id, names, p_statuses, v_offsets, c_end, v_reach);
+        if v_top is not null then
+            v_needed := greatest(v_needed, c_end);
+        end if;
+        foreach v_item in array coalesce(v_unclear, '{}') loop
+            p_statuses[v_item] := 'retry';
+            unclear := unclear || encode(c_keys[v_item], 'hex');
+        end loop;
+    end if;
+
     -- 4. Find the lowest nack, and the highest completed offset below it.
     offsets := v_offsets;
+    statuses := p_statuses;
     select case when item.status in ('retry', 'dlq') then item.status else 'failed' end,
            item.off,
-           jsonb_build_array(encode(item.hash, 'hex'))
+           jsonb_build_array(encode(item.key, 'hex'))
     into signal, signal_offset, dead
-    from unnest(p_hashes, p_statuses, v_offsets) as item (hash, status, off)
+    from unnest(c_keys, p_statuses, v_offsets) as item (key, status, off)
     where item.off is not null and item.status is distinct from 'completed'
     order by item.off, case item.status when 'dlq' then 1 when 'retry' then 3 else 2 end
     limit 1;
@@ -144,7 +207,7 @@ begin
                else count(item.off) filter (where (item.off < signal_offset) is not false)
            end
     into upto, v_completed, v_missing, named
-    from unnest(p_hashes, p_statuses, v_offsets) as item (hash, status, off);
+    from unnest(names, p_statuses, v_offsets) as item (hash, status, off);
     if v_distinct < cardinality(p_hashes) and upto is not null and not p_cursor.lease_conflated then
         upto := queen.log_ack_run_v1(
             c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
@@ -157,18 +220,21 @@ begin
             from queen.log_txn_find_v1(
                 c_id, v_missing, least(v_purged, p_low - c_batch), p_low - 1,
                 p_since => null) as located
+            where v_by_id -- otherwise nothing is searched
         );
         select lists || jsonb_object_agg(list.name, list.hashes)
         into lists
         from (
             select case
-                       when item.hash not in (select unnest(v_settled)) then 'unresolvedHashes'
+                       when not coalesce(
+                               item.fitting < p_low, item.hash in (select unnest(v_settled)))
+                           then 'unresolvedHashes'
                        when item.status = 'completed' then 'noopHashes'
                        else 'staleHashes'
                    end as name,
-                   jsonb_agg(encode(item.hash, 'hex') order by item.ord) as hashes
-            from unnest(p_hashes, p_statuses, v_offsets)
-                with ordinality as item (hash, status, off, ord)
+                   jsonb_agg(encode(item.key, 'hex') order by item.ord) as hashes
+            from unnest(p_hashes, c_keys, p_statuses, v_offsets, v_fitting)
+                with ordinality as item (hash, key, status, off, fitting, ord)
             where item.off is null
             group by 1
         ) as list;

@@ -3,6 +3,7 @@
 --
 -- It serves retries of ordered partitions.
 -- Parameters: p_offset  NULL = the ids name no row
+--             p_names   compared with the row's hash in place of p_hashes; NULL = those are
 -- Tables, Locks: those of job_ack_v1
 create or replace function queen.job_ack_by_hash_v1(
     p_partition_id uuid,
@@ -11,13 +12,17 @@ create or replace function queen.job_ack_by_hash_v1(
     p_worker text,
     p_hashes bytea[],
     p_statuses text[],
-    p_errors jsonb
+    p_errors jsonb,
+    p_names bytea[] default null
 )
 returns jsonb
 language plpgsql
 as $$
 declare
-    c_tokens constant text[] := array(select encode(h, 'hex') from unnest(p_hashes) as h);
+    c_tokens constant text[] := array(
+        select encode(item.key, 'hex')
+        from unnest(queen.ack_keys_v1(p_hashes, queen.ack_given_v1(p_errors))) as item (key)
+    );
     v_answer jsonb;
 begin
     select case
@@ -44,7 +49,7 @@ begin
     from queen.job_ack_v1(
         p_partition_id, p_group, p_worker,
         array_fill(p_offset, array[cardinality(p_hashes)]),
-        p_hashes, p_statuses,
+        coalesce(p_names, p_hashes), p_statuses,
         array(select p_errors ->> t from unnest(c_tokens) as t),
         array(
             select round(1000 * (p_errors -> 'delays' -> t)::numeric)::bigint

@@ -6,7 +6,7 @@
 --             p_only_acks  the transaction does nothing else, so it may be repeated like a plain
 --                 ack
 -- Returns:    per cursor, in order:
---             {"queue","released":bool,"dlq":[hex][,"redelivered":[hex]][,"warning"]}
+--             {"queue","released":bool,"dlq":[hex][,"redelivered":[hex]][,"warning"][,"misplaced"]}
 -- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: a refused ack;
 --             QT003 with [{"ack","off","hash"}] as DETAIL: dead letters without a snapshot;
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
@@ -122,11 +122,12 @@ begin
         v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
         v_dead[i] := v_answer -> 'dlqHashes';
-        if v_answer ?| '{redeliveredHashes,warning}' then
+        if v_answer ?| '{redeliveredHashes,warning,misplaced}' then
             v_notes[i] := jsonb_strip_nulls(
                 jsonb_build_object(
                     'redelivered', v_answer -> 'redeliveredHashes',
-                    'warning', v_answer -> 'warning'));
+                    'warning', v_answer -> 'warning',
+                    'misplaced', v_answer -> 'misplaced'));
         end if;
         if v_answer ? 'letters' then
             v_missing := v_missing

@@ -3,7 +3,7 @@
 --
 -- Parameters: as of log_transaction_acks_v2
 -- Returns:    the acks that are left
--- Tables, Locks: those of log_passed_collect_v1 and log_passed_take_v1
+-- Tables, Locks: those of log_passed_collect_v1 and log_passed_take_v2
 create or replace function queen.transaction_passed_v2(
     p_leases text[], p_restores boolean, inout p_acks queen.cursor_acks[]
 )
@@ -12,7 +12,6 @@ as $$
 declare
     c_leases constant text[] := p_leases || array(select a.worker from unnest(p_acks) as a);
     v_passed record;
-    v_ack queen.cursor_acks;
 begin
     perform queen.log_passed_collect_v1(
         c_leases, array_agg(a.partition_id), array_agg(a.consumer_group), p_restores)
@@ -26,11 +25,8 @@ begin
             and u.worker in ('', k.worker_id)
         where k.worker_id = any (c_leases) and k.hashes <> '{}'
     loop
-        v_ack := p_acks[v_passed.place];
-        select t.p_hashes, t.p_statuses, null
-        into v_ack.hashes, v_ack.statuses, v_ack.batch_end
-        from queen.log_passed_take_v1(v_passed.passed, v_ack.hashes, v_ack.statuses) as t;
-        p_acks[v_ack.place] := v_ack;
+        p_acks[v_passed.place] := queen.log_passed_take_v2(
+            v_passed.passed, p_restores, p_acks[v_passed.place]);
     end loop;
 end
 $$;

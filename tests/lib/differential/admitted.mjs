@@ -59,6 +59,19 @@ export const ADMITTED = [
     },
     {
         release: 'ab1ad7e3',
+        name: 'a nack of an id that is open several times',
+        reason: 'It counted against the first message with that id, and made dead letters of messages that had not failed.',
+        patches: [['log_ack_resolve_v1', /queen\.ack_unclear_v1\(.*\)/, 'null']],
+        example: [
+            { do: 'configure', queue, options: { dedupWindowSeconds: 0 } },
+            { do: 'push', items: [{ queue, id: 'm1' }] },
+            { do: 'push', items: [{ queue, id: 'm1' }] },
+            { do: 'pop', queue },
+            ackWithoutLease('m1', 'dlq'),
+        ],
+    },
+    {
+        release: 'ab1ad7e3',
         name: 'a group before its first pop of a queue',
         reason: 'A group that labels or a seek had subscribed filled maxSize, stopped flows and made the job routes ask for a group.',
         patches: [

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { HOUR } from './options.mjs';
-import { resolve } from './resolve.mjs';
+import { means, resolve } from './resolve.mjs';
 
 /* Thrown for a request that has more than one right answer. The walk does not send it. */
 export class Unspecified extends Error {}
@@ -21,6 +21,7 @@ export function ack(cursor, lease, marks) {
     recordCoverage(cursor, lease, plan);
 
     const nackActs = plan.nack !== undefined && (liveLease !== null || holdForNack(cursor, plan));
+    if (nackActs && plan.nack.unclear) cursor.unclearUntil = Math.max(cursor.unclearUntil, cursor.batch.end);
     cursor.completeBefore(plan.next);
     const isNoAttempt = batch && plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
     if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
@@ -37,11 +38,14 @@ export function ack(cursor, lease, marks) {
 }
 
 /* In a batch that a nack has ended, an ack without a lease id passes only the messages that it names. */
-function stopAtSkipped({ queue, log, next, head, batch, released }, plan) {
+function stopAtSkipped({ queue, log, next, head, batch, released, unclearUntil }, plan) {
     if (!released?.isByNack || head < released.next) return plan;
     const { marks } = plan;
-    const returned = log.messages.slice(Math.max(head, batch?.end ?? 0), Math.min(plan.next, released.end));
-    const skipped = returned.find((message) => !marks.some(({ id }) => id === message.id));
+    const from = Math.max(head, batch?.end ?? 0);
+    const returned = log.messages.slice(from, Math.min(plan.next, released.end));
+    const sharesId = ({ id }) => head < unclearUntil && log.copies(id, from, released.end).length > 1;
+    const isNamed = (message) => marks.some(({ id, at }) => at === message.offset || (at === undefined && id === message.id && !sharesId(message)));
+    const skipped = returned.find((message) => !isNamed(message));
     if (!skipped) return plan;
     queue.saw('ack: without a lease id behind a nacked message');
     return { marks, next: Math.max(next, ...marks.filter(({ offset }) => offset < skipped.offset).map(({ offset }) => offset + 1)) };
@@ -74,7 +78,7 @@ function holdForNack(cursor, { nack, next, marks }) {
 function addPassed(cursor, { lease, expiresAt }, from, end, marks) {
     const passed = cursor.log.messages.slice(from, end);
     for (const mark of marks) {
-        const index = passed.findIndex(({ id }) => id === mark.id);
+        const index = passed.findIndex(({ id, offset }) => id === mark.id && means(mark, offset));
         if (index >= 0) passed.splice(index, 1);
     }
     cursor.passed = [...cursor.passed, ...passed.map(({ id, offset }) => ({ lease, id, offset, until: expiresAt + HOUR, taken: false }))];
@@ -99,9 +103,9 @@ function lateAck({ queue, log, released }, lease, marks) {
 
 /* The server may forget the id of an old, deleted message, unless a live lease holds it. */
 function requireRemembered({ log, batch, withLease }, marks, live) {
-    for (const { id } of marks) {
+    for (const { id, at } of marks) {
         const inBatch = batch ? log.copies(id, batch.from, batch.end) : [];
-        const relevant = withLease && inBatch.length > 0 ? inBatch : log.copies(id);
+        const relevant = withLease && inBatch.length > 0 && (at === undefined || inBatch.includes(at)) ? inBatch : log.copies(id);
         if (relevant.some((offset) => log.isForgotten(offset) && !(live && inBatch.includes(offset)))) throw new Unspecified('a forgotten id');
     }
 }
@@ -116,7 +120,11 @@ function results({ marks, nack }, leaseReleased, dlq, next) {
     });
 }
 
-function recordCoverage({ queue, log, batch, liveLease }, lease, plan) {
+function recordCoverage({ queue, log, next, batch, liveLease }, lease, plan) {
+    for (const { id, at } of plan.marks.filter((mark) => mark.at !== undefined)) {
+        const [lowest = at] = log.copies(id, next);
+        if (lowest !== at) queue.saw(`repeated id: offset of ${at < lowest ? 'a settled' : 'a later'} copy`);
+    }
     for (const { offset, status } of plan.marks.filter((mark) => mark.offset !== undefined)) {
         if (log.isOld(offset)) queue.saw(`old message: ${lease ? status : 'without a lease id'}`);
         if (offset < log.start && lease) queue.saw('ack: deleted under its lease');

@@ -36,7 +36,7 @@ const CASES = {
     ],
     'nack that nobody holds': ['failed', 'retry', 'dlq', 'beside another failure', 'behind an open message'],
     'old message': ['completed', 'failed', 'retry', 'dlq', 'without a lease id'],
-    'repeated id': ['taken for the settled copy', 'taken for the open copy'],
+    'repeated id': ['taken for the settled copy', 'taken for the open copy', 'offset of a settled copy', 'offset of a later copy', 'single delivery after a nack'],
     transaction: [
         'committed under a lease', 'committed without a lease', 'committed positions under a lease', 'committed positions without a lease',
         'duplicate', 'unresolvable id', 'ack with an ended lease id', 'settled message under a live lease', 'open message outside the named leases',

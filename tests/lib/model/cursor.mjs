@@ -16,6 +16,7 @@ export class Cursor {
     batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired
     lastBatch = null; // the latest delivery, until it is completed
     released = null; // the last release: {end, next, isByNack}, and what ack.mjs needs to answer a repeat
+    unclearUntil = 0; // the end of a batch that is delivered singly, because a nack fitted several of its messages
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
     expired = []; // the batches whose leases have expired
@@ -56,8 +57,9 @@ export class Cursor {
         return this.liveLease ? Math.max(this.batch.end - this.head, 0) : 0;
     }
 
-    /* Whether maxDeliveries may limit the next pop to one message. */
+    /* Whether maxDeliveries or an unclear nack may limit the next pop to one message. */
     get suspectsPoison() {
+        if (this.state === 'ready' && this.head < this.unclearUntil) return true;
         return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
     }
 
@@ -68,6 +70,7 @@ export class Cursor {
         if (this.heldState !== 'ready') return null;
         const from = this.head;
         this.expired = autoAck ? [] : [...this.expired, this.batch].filter((batch) => batch?.end > from);
+        if (autoAck) this.unclearUntil = 0;
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
         else if (this.#countExpiry(size)) {
             this.queue.saw('maxDeliveries: message given up');
@@ -76,7 +79,8 @@ export class Cursor {
         }
         const singly = from < this.expiries.singlyUntil;
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
-        const wanted = this.log.messages.slice(from, from + (singly ? 1 : size));
+        if (from < this.unclearUntil && size > 1) this.queue.saw('repeated id: single delivery after a nack');
+        const wanted = this.log.messages.slice(from, from + (singly || from < this.unclearUntil ? 1 : size));
         const messages = wanted.slice(0, this.flow.room);
         if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
         this.flow.spend(messages.length);
@@ -100,7 +104,7 @@ export class Cursor {
         let { count, alone, singlyUntil } = this.expiries;
         if (head !== this.expiries.head) count = alone = 0;
         if (batch?.end > head) {
-            if (batch.end - batch.from === 1 && (size === 1 || head < singlyUntil)) alone++;
+            if (batch.end - batch.from === 1 && (size === 1 || head < Math.max(singlyUntil, this.unclearUntil))) alone++;
             if (++count >= maxDeliveries) singlyUntil = Math.max(singlyUntil, batch.end);
         }
         this.expiries = { head, count, alone, singlyUntil };
@@ -117,6 +121,7 @@ export class Cursor {
 
     /* A seek, a position, a clear or a dead letter by request. */
     moveTo(next) {
+        this.unclearUntil = 0;
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
         this.expired = [];

@@ -1,6 +1,6 @@
 // Which messages the ids of an ack mean. An id may stand at several offsets; in doubt, redelivery is preferred to loss.
 //
-// marks: [{id, status}].
+// marks: [{id, status, at}], where `at` is the offset that the ack gives, if any. It always fits.
 // view:  {log, next, openEnd, deliveredEnd, batch, retries, withLease}. Messages from next to openEnd can be settled.
 
 const NACKS = ['dlq', 'failed', 'retry']; // by precedence at one offset
@@ -8,20 +8,29 @@ const LOOKBACK = 1000; // settled messages that an ack without a lease id may be
 
 const isCompleted = ({ status }) => status === 'completed';
 
+/* Whether a mark can mean the message at an offset, given that the message has its id. */
+export const means = ({ at }, offset) => at === undefined || at === offset;
+
 /* Returns the marks with their `offset` (if open) and `settled`, the deciding nack, and the position that the completions reach. */
 export function resolve(view, marks) {
     const { log, next, openEnd, deliveredEnd } = view;
-    const found = marks.map((mark) => ({ ...mark, offset: log.copies(mark.id, next, openEnd)[0] }));
+    const found = marks.map((mark) => ({ ...mark, offset: log.copies(mark.id, next, openEnd).find((offset) => means(mark, offset)) }));
     const open = withoutRepeats(view, found);
     const [nack] = open.filter((mark) => !isCompleted(mark))
+        .map((mark) => (isUnclear(view, mark) ? { ...mark, status: 'retry', unclear: true } : mark))
         .sort((a, b) => a.offset - b.offset || NACKS.indexOf(a.status) - NACKS.indexOf(b.status));
     const limit = nack?.offset ?? Infinity;
     const completed = open.filter((mark) => isCompleted(mark) && mark.offset < limit);
     return {
-        marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: log.copies(mark.id, 0, next).length > 0 })),
-        nack,
+        marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: log.copies(mark.id, 0, next).some((offset) => means(mark, offset)) })),
+        nack: nack?.unclear && nack.offset >= deliveredEnd ? undefined : nack,
         next: runEnd(view, completed, after(view, completed), Math.min(deliveredEnd, limit)),
     };
+}
+
+/* A nack that fits several messages only gives them back. A delivered one is not confused with later ones. */
+function isUnclear({ log, openEnd, deliveredEnd }, { id, at, offset }) {
+    return at === undefined && log.copies(id, offset, offset < deliveredEnd ? deliveredEnd : openEnd).length > 1;
 }
 
 function after({ next }, marks) {
@@ -29,7 +38,7 @@ function after({ next }, marks) {
 }
 
 function mentions(marks, id) {
-    return marks.filter((mark) => mark.id === id).length;
+    return marks.filter((mark) => mark.id === id && mark.at === undefined).length;
 }
 
 /* The end of the unbroken run of named messages that starts at `from`. The nth open copy of an id needs n mentions. */
@@ -45,7 +54,7 @@ function runEnd({ log, next }, marks, from, limit) {
 /* A mark that may be a repeat counts only if it skips no message. */
 function withoutRepeats(view, marks) {
     const open = marks.filter(({ offset }) => offset !== undefined);
-    const doubtful = marks.filter((mark) => mayBeRepeat(view, marks, mark.id));
+    const doubtful = marks.filter((mark) => mark.at === undefined && mayBeRepeat(view, marks, mark.id));
     const certain = open.filter((mark) => !doubtful.includes(mark));
     if (certain.length === open.length) return open;
     const end = runEnd(view, open, after(view, certain.filter(isCompleted)), view.deliveredEnd);

@@ -8,7 +8,10 @@ const STATUSES = ['completed', 'completed', 'completed', 'completed', 'failed', 
 const RECENT = 12; // deliveries and requests that a slow client may come back to
 
 const isHeld = ({ cursor, lease }) => cursor.liveLease === lease;
-const completed = ({ id }) => ({ id, status: 'completed' });
+
+/* Some consumers send the offsets of their messages. */
+const markOf = ({ withOffsets }, { id, offset }, status = 'completed') => ({ id, status, ...(withOffsets && offset !== undefined && { at: offset }) });
+const asConsumer = ({ random }, delivery) => ({ ...delivery, withOffsets: random.chance(0.4) });
 
 /* Batches of one group, at most one for each partition. */
 function someDeliveries(t, late) {
@@ -17,15 +20,17 @@ function someDeliveries(t, late) {
     if (!first) return [];
     const others = candidates.filter(({ cursor, lease }) => (
         cursor.group === first.cursor.group && t.random.chance(late && lease !== first.lease ? 0.1 : 0.5)));
-    return [...new Map([...others, first].map((delivery) => [delivery.cursor, delivery])).values()];
+    return [...new Map([...others, first].map((delivery) => [delivery.cursor, delivery])).values()].map((delivery) => asConsumer(t, delivery));
 }
 
-function someMarks({ random }, { cursor, messages }) {
+function someMarks({ random }, delivery) {
+    const { cursor, messages } = delivery;
+    const completed = (message) => markOf(delivery, message);
     if (random.chance(0.3)) return messages.map(completed);
     const inTurn = messages.find(({ offset }) => offset >= cursor.next) ?? messages[0];
-    if (random.chance(0.4)) return [{ id: inTurn.id, status: random.pick(STATUSES) }];
+    if (random.chance(0.4)) return [markOf(delivery, inTurn, random.pick(STATUSES))];
     const always = random.pick(messages);
-    const marks = messages.filter((message) => message === always || random.chance(0.4)).map(({ id }) => ({ id, status: random.pick(STATUSES) }));
+    const marks = messages.filter((message) => message === always || random.chance(0.4)).map((message) => markOf(delivery, message, random.pick(STATUSES)));
     if (random.chance(0.1)) marks.push(completed({ id: 'never-pushed' }));
     if (random.chance(0.1)) marks.push(completed(random.pick(cursor.log.messages.slice(-RECENT))));
     return random.chance(0.3) ? marks.reverse() : marks;
@@ -36,11 +41,11 @@ function someAcks(t, deliveries, withLeaseIds) {
 }
 
 function ackItems(t, { cursor, lease, marks }) {
-    return marks.map(({ id, status }) => ({ transactionId: id, partitionId: t.partitionIds.get(cursor.log), leaseId: lease?.id, status }));
+    return marks.map(({ id, status, at }) => ({ transactionId: id, offset: at, partitionId: t.partitionIds.get(cursor.log), leaseId: lease?.id, status }));
 }
 
 function ackText({ cursor, lease, marks }) {
-    return `ack ${cursor.name} ${lease ? `L${lease.grantedAt}` : 'without a lease id'} [${marks.map(({ id, status }) => `${id}:${status}`)}]`;
+    return `ack ${cursor.name} ${lease ? `L${lease.grantedAt}` : 'without a lease id'} [${marks.map(({ id, status, at }) => `${id}${at === undefined ? '' : `@${at}`}:${status}`)}]`;
 }
 
 function resultText(result) {
@@ -58,7 +63,7 @@ export async function ackInTurn(t) {
     if (!delivery) return false;
     const lease = t.random.chance(0.8) ? delivery.lease : null;
     for (const message of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.next).slice(0, 1 + t.random.below(4))) {
-        await sendAcks(t, [{ ...delivery, lease, marks: [completed(message)] }]);
+        await sendAcks(t, [{ ...delivery, lease, marks: [markOf(delivery, message)] }]);
         if (t.random.chance(0.4)) await repeatLast(t);
     }
 }
@@ -77,8 +82,9 @@ export async function failHead(t) {
 export async function nackUnheld(t) {
     const delivery = t.random.pick(t.deliveries.slice(-RECENT).filter(({ cursor, messages }) => !cursor.liveLease && messages.at(-1).offset >= cursor.head));
     if (!delivery) return false;
-    for (const { id } of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.head).slice(0, 2)) {
-        const acks = [{ ...delivery, lease: null, marks: [{ id, status: t.random.pick(['failed', 'failed', 'retry', 'dlq', 'completed']) }] }];
+    const consumer = asConsumer(t, delivery);
+    for (const message of delivery.messages.filter(({ offset }) => offset >= delivery.cursor.head).slice(0, 2)) {
+        const acks = [{ ...delivery, lease: null, marks: [markOf(consumer, message, t.random.pick(['failed', 'failed', 'retry', 'dlq', 'completed']))] }];
         await (t.random.chance(0.3) ? sendTransaction(t, { acks, requiredLeases: [] }) : sendAcks(t, acks));
     }
 }
@@ -138,7 +144,7 @@ export async function stepsInAnyOrder(t) {
     const [delivery] = someDeliveries(t, t.random.chance(0.2));
     if (!delivery) return false;
     for (let i = 0; i < 3; i++) {
-        const marks = [completed(t.random.pick(delivery.messages))];
+        const marks = [markOf(delivery, t.random.pick(delivery.messages))];
         await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks }], requiredLeases: [delivery.lease] });
     }
 }
@@ -148,8 +154,8 @@ export async function overtakenStep(t) {
     const [delivery] = someDeliveries(t, false);
     const [first, ...later] = delivery?.messages.filter(({ offset }) => offset >= delivery.cursor.next) ?? [];
     if (later.length === 0) return false;
-    await sendAcks(t, [{ ...delivery, marks: [{ id: t.random.pick(later).id, status: t.random.pick(STATUSES) }] }]);
-    await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks: [completed(first)] }], requiredLeases: [delivery.lease] });
+    await sendAcks(t, [{ ...delivery, marks: [markOf(delivery, t.random.pick(later), t.random.pick(STATUSES))] }]);
+    await sendTransaction(t, { acks: [{ ...delivery, lease: null, marks: [markOf(delivery, first)] }], requiredLeases: [delivery.lease] });
     await repeatLast(t);
 }
 

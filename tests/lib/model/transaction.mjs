@@ -1,6 +1,7 @@
 // The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { ack, Unspecified } from './ack.mjs';
+import { means } from './resolve.mjs';
 
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
@@ -64,8 +65,8 @@ function liveInGroup(queue, leases, { group }) {
 
 /* Steps may arrive in any order: a message that a later one's ack has passed still gets its own. Returns the other marks. */
 function takePassed(queue, leases, { cursor, marks }) {
-    return marks.filter(({ id, status }) => {
-        const entry = status === 'completed' && cursor.passed.find((one) => one.id === id && !one.taken && leases.includes(one.lease) && isKept(cursor, one));
+    return marks.filter(({ id, status, at }) => {
+        const entry = status === 'completed' && cursor.passed.find((one) => one.id === id && means({ at }, one.offset) && !one.taken && leases.includes(one.lease) && isKept(cursor, one));
         if (!entry) return true;
         queue.saw('transaction: step of a passed message');
         cursor.passed = cursor.passed.map((one) => (one === entry ? { ...one, taken: true } : one));

@@ -150,6 +150,10 @@ static void pop_register(struct unpacking *p, int row)
                   call->request->uses_board && pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
                   pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
     };
+    const struct txn_hash *hashes = (const struct txn_hash *)(const void *)p->hashes.p;
+    for (size_t i = 0; i < count; i++)
+        batch.offsets_checksum +=
+            txn_hash_at(&hashes[i], batch.batch_end - (int64_t)(count - 1 - i));
     int64_t first = pg_get_int8(p->r, row, POP_BASE) + pg_get_int4(p->r, row, POP_START);
     bool consecutive = conflated < 0 && first + (int64_t)count - 1 == batch.batch_end;
     struct uuid key = scope_registry_key(call->request->scope, &id);
