@@ -6,7 +6,14 @@
 // LEASE_SECONDS is how far ahead the lease is renewed.
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** @typedef {{transactionId: string, partitionId: string, leaseId: string, data: any}} Message */
+/**
+ * @typedef {object} Message
+ * @property {string} transactionId
+ * @property {string} partitionId
+ * @property {number} offset
+ * @property {string} leaseId
+ * @property {any} data
+ */
 /** @typedef {{status: 'completed' | 'failed' | 'retry', error?: string}} Outcome */
 
 const { QUEEN_URL = 'http://127.0.0.1:6632', QUEEN_TOKEN, LEASE_SECONDS = '60' } = process.env;
@@ -58,8 +65,8 @@ async function call(path, { body, attempts = 5 }) {
  * @param {boolean} fetchNext whether the same request also pops
  * @returns {Promise<{accepted: boolean, next: Message[]}>}
  */
-async function ack({ transactionId, partitionId, leaseId }, outcome, fetchNext) {
-    const acknowledgments = [{ transactionId, partitionId, leaseId, ...outcome }];
+async function ack({ transactionId, partitionId, offset, leaseId }, outcome, fetchNext) {
+    const acknowledgments = [{ transactionId, partitionId, offset, leaseId, ...outcome }];
     const next = fetchNext ? { queue, ...SIZE, leaseSeconds } : undefined;
     const answer = await call('ack/batch', { body: { consumerGroup, acknowledgments, next } });
     const accepted = (answer?.results ?? answer)?.[0].success === true;

@@ -103,7 +103,8 @@ final class Consumer
     private function ack(array $message, array $outcome, array $rest): array
     {
         $completed = $outcome['status'] === 'completed';
-        $ids = array_intersect_key($message, array_flip(['transactionId', 'partitionId', 'leaseId']));
+        $fields = ['transactionId', 'partitionId', 'offset', 'leaseId'];
+        $ids = array_intersect_key($message, array_flip($fields));
         $body = ['consumerGroup' => $this->group, 'acknowledgments' => [[...$ids, ...$outcome]]];
         if ($completed && $rest === [] && !$this->stopping) {
             $body['next'] = ['queue' => $this->queue, ...self::SIZE, 'leaseSeconds' => $this->leaseSeconds];

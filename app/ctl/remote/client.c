@@ -48,6 +48,11 @@ void client_say_once(struct client *client, const char *format, ...)
     json_tree_add(client->warnings, text, NULL);
 }
 
+static bool warning_contains(struct slice text, const char *part)
+{
+    return part != NULL && memmem(text.p, text.n, part, strlen(part)) != NULL;
+}
+
 static size_t client_receive_header(const char *line, size_t size, size_t count, void *context)
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
@@ -59,9 +64,9 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
     client->drained |= length > drained.n && strncasecmp(line, drained.p, drained.n) == 0;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
-        const char *expected = client->expected_warning;
         bool is_note = text.n > note.n && memcmp(text.p, note.p, note.n) == 0;
-        if (expected == NULL || memmem(text.p, text.n, expected, strlen(expected)) == NULL)
+        if (!warning_contains(text, client->expected_warning) &&
+            !warning_contains(text, client->old_host_warning))
             client_say_once(client, "%s%.*s", is_note ? "" : "warning: ", (int)text.n, text.p);
         client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }

@@ -181,6 +181,7 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
 {
     struct call *call = consumer_begin(consumer, CALL_ACK, search);
     struct buf *body = &call->body;
+    call->client.old_host_warning = "field \"offset\" is not used"; /* up to 1.1.0 */
     BUF_PUT_LITERAL(body, "{\"consumerGroup\":");
     json_write_string(body, slice_of(TAILQ_FIRST(tasks)->source->group));
     BUF_PUT_LITERAL(body, ",\"acknowledgments\":[");

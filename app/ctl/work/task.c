@@ -60,7 +60,7 @@ bool task_is_unstarted(const struct task *task)
 
 void task_write_ack(struct buf *body, const struct task *task)
 {
-    static const char *const ids[] = {"transactionId", "partitionId", "leaseId"};
+    static const char *const ids[] = {"transactionId", "partitionId", "offset", "leaseId"};
     static const char *const statuses[] = {
         [JOB_COMPLETED] = "completed", [JOB_FAILED] = "failed",   [JOB_DEAD] = "dlq",
         [JOB_UNAVAILABLE] = "retry",   [JOB_POSTPONED] = "retry", [JOB_UNSTARTED] = "retry",

@@ -13,6 +13,7 @@ import { untraced } from './untraced.mjs';
 export const POLL_SECONDS = 30;
 /** Older hosts say this of a worker's acks and polls. The application cannot act on it. */
 const OLD_HOST_WARNINGS = [
+    'field "offset" is not used here and was ignored',
     'field "unstarted" is not used here and was ignored',
     'query parameter "workerId" is not used here and was ignored',
 ];

@@ -19,6 +19,7 @@ const UNFINISHED = /^(timeout|outcome_unknown):/;
  * @typedef {object} Ack
  * @property {string} transactionId
  * @property {string} partitionId
+ * @property {number} offset
  * @property {string} leaseId
  * @property {string} status
  * @property {string} [error]
@@ -41,6 +42,7 @@ export function ackOf(message, { status, resultJson, thrown, delaySeconds }) {
     return {
         transactionId: message.transactionId,
         partitionId: message.partitionId,
+        offset: message.offset,
         leaseId: message.leaseId,
         status,
         error: hasFailed ? storableText(thrown) : undefined,

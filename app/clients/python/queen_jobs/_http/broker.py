@@ -38,6 +38,7 @@ REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as 
 REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
 # Older hosts say this of a worker's acks and polls. The application cannot act on it.
 OLD_HOST_WARNINGS = (
+    'field "offset" is not used here and was ignored',
     'field "unstarted" is not used here and was ignored',
     'query parameter "workerId" is not used here and was ignored',
 )

@@ -38,6 +38,7 @@ def ack_of(message: Message, outcome: Outcome) -> Ack:
     ack: Ack = {
         "transactionId": message["transactionId"],
         "partitionId": message["partitionId"],
+        "offset": message["offset"],
         "leaseId": message["leaseId"],
         "status": outcome.status,
     }
