@@ -1,11 +1,14 @@
-/* Stored copies depend on this form: after a change, a seek back would copy their messages again. */
+/* The form must not change, or a seek back would copy a message a second time. */
 #include "keeper/copy_id.h"
 
 #include "base/name_limits.h"
 
 #include <string.h>
 
-enum { SUFFIX_BYTES = 1 + UUID_TEXT_SIZE, KEPT_MAX_BYTES = TRANSACTION_ID_MAX_BYTES - SUFFIX_BYTES };
+enum {
+    SUFFIX_BYTES = 1 + UUID_TEXT_SIZE,
+    KEPT_MAX_BYTES = TRANSACTION_ID_MAX_BYTES - SUFFIX_BYTES
+};
 
 static bool is_continuation_byte(char c)
 {

@@ -23,8 +23,8 @@ struct reader_batch {
     struct spool_batch copies;
     struct reader_ack *acks; /* in the arena of the copies */
     size_t ack_count;
-    size_t acked_count; /* the first of them, in which messages were judged */
-    int32_t judged;     /* messages */
+    size_t acked_count;        /* the first of them, in which messages were judged */
+    int32_t judged;            /* messages */
     int32_t condition_version; /* of the condition that judged them */
     int64_t duplicates, left_out;
     bool is_full;    /* the reader has no room for another copy */

@@ -22,6 +22,7 @@ describe('dashboard with reading queues', () => {
         await ui.press('Save', ui.dialog);
         await ui.sees(warning, ui.dialog);
         await ui.press('Close', ui.dialog);
+        assert.ok(ui.faults.pop().includes(warning));
     }
 
     /* Saves the dialog, and resolves to the options that it sent. */
