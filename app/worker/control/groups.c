@@ -294,6 +294,8 @@ static bool seek_read_target(struct request *r, bool one_partition, struct seek_
             asked.n > 0)
             return err_set(err, "timestamp belongs in the body, so nothing was changed; a seek "
                                 "without a body skips to the end");
+        input_warn("a seek without a body skips the partition's backlog; to mean that, send "
+                   "{\"toEnd\":true}, and otherwise an offset or a timestamp");
         return change_guard_read_dry_run((struct json_value){0}, dry_run, err);
     }
     bool end = false;

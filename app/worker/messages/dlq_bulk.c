@@ -18,7 +18,8 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
     "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups, stranded,"
-    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id), expired"
+    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id), expired,"
+    " (select queen.dlq_replay_warning_v1($1) where not $10)"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
     DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
@@ -32,7 +33,8 @@ enum {
     PLAN_STRANDED,
     PLAN_HELD,
     PLAN_KEEPS_ID,
-    PLAN_EXPIRED
+    PLAN_EXPIRED,
+    PLAN_WARNING
 };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
@@ -203,6 +205,8 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (bulk->has_next)
         bulk->next = pg_get_uuid(r, 0, LETTER_ID);
     bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
+    if (bulk->replayable > 0 && !pg_is_null(r, 0, PLAN_WARNING))
+        request_warn(admin->r, "%.*s", SLICE_ARGS(pg_get_bytes(r, 0, PLAN_WARNING)));
     bulk->letter_count = (size_t)PQntuples(r) - 1;
     bulk->copy_count = bulk->segment_count = bulk->retry_count = 0;
     if (bulk->letter_count == 0)

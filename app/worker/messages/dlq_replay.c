@@ -29,12 +29,13 @@ PG_STATEMENT(read_statement, "dlq_read",
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
 PG_STATEMENT(move_statement, "dlq_move",
-             "select result, off, letter_id, message_id, queen.dlq_receivers_v1($15[1], $20)"
+             "select result, off, letter_id, message_id, queen.dlq_receivers_v1($15[1], $20),"
+             " queen.dlq_replay_warning_v1($15[1])"
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
 enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID, READ_EXPIRED };
-enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS };
+enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS, MOVE_WARNING };
 
 struct replay {
     struct admin_call admin;
@@ -179,6 +180,8 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
         wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
                   table_hash(replay->partition, (struct slice){0}), 0);
     }
+    if (moved && !replay->only_failed_group && !pg_is_null(r, 0, MOVE_WARNING))
+        request_warn(admin->r, "%.*s", SLICE_ARGS(pg_get_bytes(r, 0, MOVE_WARNING)));
     BUF_PUT_LITERAL(body, "{\"success\":true");
     replay_write_text(body, "result", result);
     replay_write_text(body, "queue", scope_plain_name(replay->queue));

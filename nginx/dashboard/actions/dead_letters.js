@@ -13,12 +13,16 @@ const REPLAY_WARNING = 'Every group of the queue receives a replayed message, in
     + 'One copy replaces the dead letters of all these groups. '
     + 'A job with a receipt keeps its id, and returns only to the group in which it died.';
 
+const KEEP_LAST_WARNING = 'This queue has retentionKeepLast. A replayed message becomes the newest of its partition, so retention may delete the true latest state. '
+    + 'A replay only to the group that failed (onlyFailedGroup) appends nothing.';
+
 const JOB_EFFECT = 'A job runs again under its own id, with all its retries, and only in the group in which it died.';
 
 /** Asks who receives the replay. A job queue starts with the other answer.
  * @param {string} queue @param {HTMLElement} forAll what holds only for a replay to all groups */
 async function receivers(queue, forAll) {
-    const hasJobs = leasesEachJob((await loadQueue(queue)).options);
+    const { options } = await loadQueue(queue), hasJobs = leasesEachJob(options);
+    if (options.retentionKeepLast) forAll.append(notice('warn', KEEP_LAST_WARNING));
     const forOne = el('p', '', JOB_EFFECT), box = el('input', { type: 'checkbox', onchange: update });
     function update() {
         forAll.hidden = box.checked !== hasJobs;

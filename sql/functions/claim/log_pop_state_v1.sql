@@ -5,7 +5,8 @@
 -- Returns:    no row if all its messages are cleared
 -- Algorithm:  a cursor that the cleanup has yet to delete or move counts as missing, so
 --             log_pop_wait_v1 mends it first.
--- Tables:     log_partitions, log_consumers, log_segments, those of job_claimable_at_v1 (read)
+-- Tables:     log_partitions, log_consumers, log_segments, those of job_claimable_at_v1 and
+--             replay_first_v1 (read)
 -- Locks:      none
 create or replace function queen.log_pop_state_v1(
     p_queue queen.queues,
@@ -100,7 +101,15 @@ as $$
         select greatest(consumer.committed + 1, partition.log_start) as wanted,
                queen.lease_is_live_v1(row(consumer.*), p_now) as leased,
                (partition.last_offset > consumer.committed) is true as behind,
-               case when consumer.jobs_floor < 'infinity' then consumer.jobs_floor end as retry_at,
+               case
+                   when (consumer.jobs_floor < 'infinity') is not true then null
+                   when p_queue.retry_mode = 'later'
+                       or queen.job_cursor_is_v1(partition.id, p_group)
+                       then consumer.jobs_floor
+                   else greatest(
+                       consumer.jobs_floor,
+                       (queen.replay_first_v1(partition.id, p_group, consumer.jobs_floor)).due_at)
+               end as retry_at,
                partition.name = queen.job_partition_name_v1()
                and queen.job_cursor_is_v1(consumer.partition_id, p_group) as jobs
         offset 0

@@ -4,9 +4,9 @@
 -- Parameters and result: as log_pop_serve_v1
 -- Algorithm:  the retry is leased together with its cursor. It waits while an earlier delivery of
 --             the partition is unfinished, because the cursor keeps the counts of that, and when it
---             is the turn of a new message.
+--             is the turn of a new message. Replays go in the order of replay_first_v1.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers
---             (update), those of job_redeliver_v2
+--             (update), those of replay_first_v1 and job_redeliver_v2
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v2: never waits.
 create or replace function queen.job_retries_serve_v2(
     p_claims int[],
@@ -26,6 +26,7 @@ declare
     v_seen record;
     v_out queen.served_segment;
     v_cursor queen.log_consumers;
+    v_replay record;
     v_change bigint;
     v_seconds int;
     v_worker text;
@@ -91,7 +92,22 @@ begin
         continue when not found;
         v_cursor := v_seen.cursor;
 
-        -- 3. Lease the oldest due row.
+        -- 3. Lease the oldest due row. Among replays, the search begins at the first one, which is
+        -- locked here so that it is not skipped.
+        if (v_seen.queue).retry_mode is distinct from 'later' then
+            v_replay := queen.replay_first_v1(v_cursor.partition_id, v_group, v_cursor.jobs_floor);
+            if v_replay."offset" is not null then
+                perform
+                from queen.log_jobs job
+                where job.group_id = v_seen.group_id
+                  and job.partition_id = v_cursor.partition_id
+                  and job."offset" = v_replay."offset"
+                  and (job.due_at < c_now) is true
+                for update skip locked;
+                continue when not found;
+                v_cursor.jobs_floor := v_replay.due_at;
+            end if;
+        end if;
         select retry."offset", retry.lease_seconds, retry.attempt, retry.base_offset,
                retry."offset" - retry.base_offset, retry.take, retry.created_at, retry.blob,
                retry.last_error

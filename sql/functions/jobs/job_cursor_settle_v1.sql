@@ -69,7 +69,10 @@ begin
         where c.partition_id = p_partition_id
           and c.consumer_group = p_group
           and c.generation = v_cursor.generation;
-    elsif v_acked or v_floor is distinct from v_cursor.jobs_floor then
+    elsif v_acked
+        or v_floor is distinct from v_cursor.jobs_floor
+        or (v_cursor.shelved and v_floor <= clock_timestamp()) -- the first replay may have changed
+    then
         update queen.log_consumers c
         set jobs_floor = v_floor,
             consumption = case

@@ -7,7 +7,8 @@
 --             when that was pushed.
 --             oldest and head_at cost a look-up when they are asked for. consumed: messages that
 --             the group has retired.
---             The columns from `open` on are those of job_figures_v1.
+--             The columns from `open` on are those of job_figures_v1, but no row is ready while the
+--             first replay waits (replay_first_v1).
 -- Tables:     log_partitions, log_segments, those of log_cursors_v1 and job_figures_v1 (read)
 -- Locks:      none
 create or replace function queen.cursor_lag_v1(p_partition_id uuid, p_group text default null)
@@ -42,7 +43,14 @@ as $$
            t.head_at,
            greatest(coalesce((c.cursor).total_consumed, 0) - coalesce(j.unconsumed, 0), 0),
            coalesce(j.open, 0), coalesce(j.running, 0), coalesce(j.retrying, 0),
-           coalesce(j.crashing, 0), j.ready_at, j.next_at, j.active_at, coalesce(j.slow, 0)
+           coalesce(j.crashing, 0),
+           case
+               when j.ready_at is null or j.next_at is null then j.ready_at
+               when (queen.replay_first_v1(p.id, c.consumer_group, (c.cursor).jobs_floor))
+                   .paused_until is null
+                   then j.ready_at
+           end,
+           j.next_at, j.active_at, coalesce(j.slow, 0)
     from queen.log_partition_v1(p_partition_id) as p
     cross join lateral queen.log_cursors_v1(row(p.*)) as c
     cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as w

@@ -238,8 +238,11 @@ begin
                    coalesce(
                        nullif(job.reason, 'retry_pause'),
                        queen.claim_pause_v1(v_queue, chosen.consumer_group),
-                       job.reason, chosen.room) as reason,
-                   job.leased_until, job.paused_until, null as delayed_until, chosen.limited_until,
+                       job.reason,
+                       case when replay.paused_until is not null then 'retry_pause' end,
+                       chosen.room) as reason,
+                   job.leased_until, coalesce(job.paused_until, replay.paused_until),
+                   null as delayed_until, chosen.limited_until,
                    job.blob, wanted.unlisted
             from (
                 select chosen.only_offset as "offset", 0 as unlisted
@@ -251,6 +254,8 @@ begin
                     p_limit::bigint + p_offset) as sample
                 where p_by_cause and chosen.only_offset is null
             ) as wanted
+            cross join queen.replay_first_v1(
+                chosen.partition_id, chosen.consumer_group, chosen.jobs_floor) as replay
             cross join lateral queen.why_rows_v1(
                 chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, wanted."offset",
                 p_limit::bigint + p_offset) as job

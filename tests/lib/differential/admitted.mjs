@@ -19,6 +19,20 @@ const FIRST_OF_TWO_FAILS = [{ do: 'push', items: [{ queue, id: 'm1' }, { queue, 
 export const ADMITTED = [
     {
         release: 'ab1ad7e3',
+        name: 'replays for one group after a failure',
+        reason: 'The later replays of a partition overtook one that had failed.',
+        patches: [['replay_first_v1', /queen\.job_cursor_is_v1\(.*\)/, 'true']],
+        example: [
+            { do: 'push', items: [{ queue, id: 'm1' }, { queue, id: 'm2' }] },
+            ...['m1', 'm2'].flatMap((id) => [{ do: 'pop', queue, batch: 1 }, { do: 'ack', acks: [{ queue, id, status: 'dlq' }] }]),
+            { do: 'replayDead', queue, onlyFailedGroup: true },
+            { do: 'pop', queue },
+            { do: 'ack', acks: [{ queue, id: 'm1', status: 'retry' }] },
+            { do: 'pop', queue },
+        ],
+    },
+    {
+        release: 'ab1ad7e3',
         name: 'autopilot without a group',
         reason: 'Its batches spanned partitions, so a handler that failed its batch made dead letters of other customers\' messages.',
         env: { QUEEN_AUTOPILOT_DEFAULT_GROUP: 'true' },

@@ -59,7 +59,7 @@ const JOB_CASES = {
         'still failed after its retention', 'added again', 'replayed as held'],
     'held job': ['run', 'cancel'],
     'job delivered': ['again', 'as a replay', 'cut by a limit', 'after it was given back'],
-    'retry delivered': ['again', 'as a replay'],
+    'retry delivered': ['again', 'as a replay', 'in the order of replays'],
     'stepped aside': ['nacked', 'unnamed', 'after failures in order'],
     'job ack': ['success', 'success dlq', 'success noop', 'invalid or expired lease', 'already committed', 'repeated nack', 'nack of a waiting job'],
     'transaction with acks': ['committed', 'rejected'],

@@ -11,6 +11,10 @@ export class RetryCursor extends Cursor {
         return this.retry?.expiresAt > this.queue.now ? this.retry.lease : super.liveLease;
     }
 
+    get ordersReplays() {
+        return this.queue.options.retryMode !== 'later';
+    }
+
     /* A retry waits until an earlier delivery has run its course. */
     get isUnderWay() {
         return this.head < this.log.end && (this.batch !== null || this.lastBatch?.from >= this.next);
@@ -22,7 +26,7 @@ export class RetryCursor extends Cursor {
     }
 
     get hasWork() {
-        return ['ready', 'drained'].includes(this.state) && this.releasedCount + this.rows.inState('ready').length > 0;
+        return ['ready', 'drained'].includes(this.state) && this.releasedCount + this.rows.servable.length > 0;
     }
 
     get isClaimable() {
@@ -38,6 +42,7 @@ export class RetryCursor extends Cursor {
         if (due.length > 0) {
             const row = rows.due(offset, due) ?? due[0];
             queue.saw(`retry delivered: ${row.copiedAt === null ? 'again' : 'as a replay'}`);
+            if (this.ordersReplays && row.copiedAt !== null && rows.inState('ready').length > 1) queue.saw('retry delivered: in the order of replays');
             if (!lease.autoAck) Object.assign(this, { retry: { lease, expiresAt: queue.now + lease.seconds }, batch: null, lastBatch: null });
             return [rows.deliver(row, lease)];
         }

@@ -55,17 +55,26 @@ export class Rows {
         return this.inState('running').filter((row) => row.lease === lease);
     }
 
+    /* The ready rows that may be delivered next. An ordered cursor serves its replays by offset, unless retryMode is later. */
+    get servable() {
+        const ready = this.inState('ready'), open = this.inState('ready', 'running', 'retrying');
+        const replays = open.filter(({ copiedAt }) => copiedAt !== null).sort((a, b) => a.offset - b.offset);
+        if (!this.cursor.ordersReplays || replays.length < 2) return ready;
+        if (replays.length < open.length) throw new Unspecified('several replays in order, beside retries that have stepped aside');
+        return ready.filter((row) => row === replays[0]);
+    }
+
     /* Those that a pop files as dead letters instead of delivering them. */
     get exhausted() {
         const { maxDeliveries } = this.queue.options;
-        return this.inState('ready').filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
+        return this.servable.filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
     }
 
     /* The due rows, unless it is the turn of a new message. While both kinds wait, a row follows each pop of new messages,
      * and further rows only as far as those have earned them.
      * After anything else has happened to the cursor, `offset`, which the server has chosen, decides. */
     mayGoFirst(newWaits, offset) {
-        const due = this.inState('ready'), { head, log } = this.cursor, { lastTurn } = this;
+        const due = this.servable, { head, log } = this.cursor, { lastTurn } = this;
         const contested = newWaits && due.length > 0, isRow = due.some((row) => row.offset === offset);
         const rowsHadShare = lastTurn?.head === head && this.paidUpTo >= head && !this.all.has(head) && head > log.start;
         const known = lastTurn && this.exhausted.length === 0 && (!lastTurn.isRow || rowsHadShare);
@@ -86,7 +95,7 @@ export class Rows {
     /* The due row at this offset, if none of `others` is older. Within an hour, the random part of a pause decides. */
     due(offset, others) {
         const hourOf = ({ dueAt }) => Math.floor(dueAt / HOUR);
-        const row = this.inState('ready').find((one) => one.offset === offset);
+        const row = this.servable.find((one) => one.offset === offset);
         return row && others.every((other) => hourOf(other) >= hourOf(row)) ? row : undefined;
     }
 
