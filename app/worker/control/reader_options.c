@@ -1,7 +1,7 @@
 /* SQL decides everything that depends on other queues, including the caller's right to them. */
 #include "worker/control/reader_options.h"
 
-#include "where/where.h"
+#include "where/doubt.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/payload.h"
@@ -30,6 +30,7 @@ static bool condition_read(struct arena *arena, struct json_value value, struct 
         (void)err_prefix(&fault->text, "where");
         return fault_set(fault, "bad_where");
     }
+    doubt_where("where", &where);
     where_write(&where, &written);
     *text = payload_keep(arena, &written);
     return true;
@@ -123,6 +124,16 @@ static bool where_option_write(struct arena *arena, struct json_value where, str
     return true;
 }
 
+/* SQL refuses a value that is no path. */
+static void partition_by_doubt(struct arena *arena, struct json_value value)
+{
+    struct field field;
+    struct err err;
+    if (value.type == JSON_STRING &&
+        field_parse(json_string_bytes(value, arena), arena, &field, &err))
+        doubt_field("partitionBy", &field);
+}
+
 bool reader_options_check(struct request *r, struct json_value *options, struct reader_fault *fault)
 {
     struct arena *arena = request_arena(r);
@@ -134,6 +145,8 @@ bool reader_options_check(struct request *r, struct json_value *options, struct 
         struct slice name = json_prose(key, arena);
         bool is_from = slice_is(name, "from"), is_where = slice_is(name, "where");
         found |= is_from || is_where;
+        if (slice_is(name, "partitionBy"))
+            partition_by_doubt(arena, value);
         buf_putc(&out, out.n == 0 ? '{' : ',');
         buf_put_slice(&out, key.raw);
         buf_putc(&out, ':');
