@@ -548,7 +548,7 @@ tags:
       - `ingested`, `processed` and `status/analytics` are derived from offsets, so they include timers, `autoAck` and stream cycles.
       - The overview's bytes, segment counts and lags are refreshed once a minute, from a sample above 10,000 table pages or 100,000 cursors. `statsAge` gives their age,
         and `POST /api/v1/stats/refresh` refreshes them.
-      - Host-wide `avgLagMs` is the age of messages at delivery. Per queue, it and `maxLagMs` are the age of each cursor's oldest unconsumed message.
+      - Host-wide `avgLagMs` is the age of messages at delivery. Per queue, it and `maxLagMs` are the age of each cursor's oldest unconsumed message, less the time for which `delayedProcessing` or `windowBuffer` holds it.
       - In Prometheus, per-queue pops and acks both count consumed messages, and `queen_queue_pop_lag_milliseconds` disappears after five idle minutes.
         Dead letters are counted once a minute. Purging the time series does not lower the `queen_cluster_*` totals.
       - Listings read a row per partition. They use their own connections (`QUEEN_REPORT_CONNECTIONS`), so they do not delay other requests.
@@ -1920,7 +1920,7 @@ paths:
                         queue: {type: string}
                         pending: {type: integer}
                         processing: {type: integer}
-                        lagSeconds: {type: integer, description: The age of the oldest pending message}
+                        lagSeconds: {type: integer, description: 'The age of the oldest pending message, less the time for which delayedProcessing or windowBuffer holds it.'}
                         lastOffset: {type: integer}
                         logStart: {type: integer}
                         lastWriteAt: {type: string, format: date-time}
@@ -2497,7 +2497,7 @@ paths:
                   queuePaused: {type: boolean}
                   awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
                   totalLag: {type: integer}
-                  maxTimeLag: {type: integer, description: The age in seconds of the oldest pending message.}
+                  maxTimeLag: {type: integer, description: 'The age in seconds of the oldest pending message, less the time for which delayedProcessing or windowBuffer holds it.'}
                   partitionsWithLag: {type: integer}
                   lastPopAt: {type: [string, 'null'], format: date-time, description: 'An empty pop counts too, if it named only this queue.'}
                   lastAckAt: {type: [string, 'null'], format: date-time, description: The last ack that completed a message or made a dead letter.}
@@ -6341,7 +6341,7 @@ components:
       description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
-    OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given.'}
+    OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a replay into a queue with retentionKeepLast gets a warning.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
     EphemeralNameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}

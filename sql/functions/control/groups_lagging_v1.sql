@@ -1,4 +1,4 @@
--- groups_lagging_v1: the cursors whose oldest unconsumed message is older than a limit, worst first.
+-- groups_lagging_v1: the cursors whose lag in time is over a limit, worst first.
 --
 -- Parameters: p_min_seconds, p_limit, p_offset
 -- Returns:    the answer of GET /api/v1/consumer-groups/lagging (contract 2, section 2), as text
@@ -16,10 +16,11 @@ as $$
                'oldest_unconsumed_at', queen.time_text_v1(t.oldest)::json,
                'last_consumed_at', queen.time_text_v1(queen.group_consumed_at_v1(t.group_id, t.cursor))::json),
                queen.group_reader_json_v1(t.queue_id, t.consumer_group))
-               order by t.oldest, t.partition_id, t.consumer_group), '[]')::text
-    from (select c.*, q.id as queue_id, queen.name_plain_v1(q.name) as queue, queen.seconds_since_v1(c.oldest) as age
-          from queen.queues q, queen.log_active_v1(q.id) as a, queen.cursor_lag_v1(a.id) as c
-          where queen.scope_has_v1(q.name) and c.oldest < clock_timestamp() - make_interval(secs => p_min_seconds)
-          order by c.oldest, c.partition_id, c.consumer_group
+               order by t.since, t.partition_id, t.consumer_group), '[]')::text
+    from (select c.*, q.id as queue_id, queen.name_plain_v1(q.name) as queue, l.since, queen.seconds_since_v1(l.since) as age
+          from queen.queues q, queen.log_active_v1(q.id) as a, queen.cursor_lag_v1(a.id) as c,
+               lateral (select queen.lag_since_v1(q, c.oldest, c.unread, c.ready_at) as since offset 0) as l
+          where queen.scope_has_v1(q.name) and l.since < clock_timestamp() - make_interval(secs => p_min_seconds)
+          order by l.since, c.partition_id, c.consumer_group
           limit p_limit offset p_offset) as t;
 $$;

@@ -78,7 +78,10 @@ begin
                                 'queue', queen.name_plain_v1(queues.name),
                                 'pending', figures.pending,
                                 'processing', figures.processing,
-                                'lagSeconds', queen.seconds_since_v1(figures.oldest),
+                                'lagSeconds',
+                                    queen.seconds_since_v1(
+                                        queen.lag_since_v1(
+                                            queues, figures.oldest, figures.pending)),
                                 'lastOffset', stored.last_offset,
                                 'logStart', stored.log_start,
                                 'lastWriteAt',

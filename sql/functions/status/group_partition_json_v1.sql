@@ -1,8 +1,8 @@
 -- group_partition_json_v1: one element of `partitions` in the answer of group_progress_v1.
 --
 -- Returns:    nulls for the group's figures where it has no position
--- Tables:     log_partitions, those of cursor_lag_v1, cursor_leases_v1, group_consumed_at_v1 and
---             job_cursor_is_v1 (read)
+-- Tables:     queues, log_partitions, those of cursor_lag_v1, cursor_leases_v1,
+--             group_consumed_at_v1 and job_cursor_is_v1 (read)
 -- Locks:      none
 create or replace function queen.group_partition_json_v1(p_partition_id uuid, p_group text)
 returns json
@@ -19,7 +19,12 @@ begin
             'highWatermark', stored.last_offset + 1,
             'offsetLag', consumer.lag,
             'timeLagSeconds',
-                case when consumer.lag is not null then queen.seconds_since_v1(consumer.oldest) end,
+                case
+                    when consumer.lag is not null
+                        then queen.seconds_since_v1(
+                            queen.lag_since_v1(
+                                queues, consumer.oldest, consumer.unread, consumer.ready_at))
+                end,
             'lastConsumedAt',
                 queen.time_text_v1(
                     queen.group_consumed_at_v1(consumer.group_id, consumer.cursor))::json,
@@ -33,6 +38,7 @@ begin
                 having count(*) > 0
             ))
         from queen.log_partition_v1(p_partition_id) as stored
+        join queen.queues on queues.id = stored.queue_id
         left join lateral queen.cursor_lag_v1(stored.id, p_group) as consumer on true
     );
 end

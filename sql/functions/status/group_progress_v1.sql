@@ -43,7 +43,9 @@ begin
 
     -- 1. Add up the group's cursors in the active partitions, and rank those that lag.
     with cursors as materialized (
-        select consumer.partition_id, consumer.partition, consumer.lag, consumer.oldest,
+        select consumer.partition_id, consumer.partition, consumer.lag,
+               queen.lag_since_v1(v_queue, consumer.oldest, consumer.unread, consumer.ready_at)
+                   as since,
                (consumer.cursor).lease_acquired_at as leased_at,
                case
                    when not queen.job_partition_is_v1(active.id)
@@ -54,7 +56,7 @@ begin
     )
     select coalesce(sum(cursors.lag), 0) as lag,
            count(*) filter (where cursors.lag > 0) as lagging,
-           min(cursors.oldest) as oldest,
+           min(cursors.since) as since,
            max(cursors.leased_at) as leased_at,
            max(cursors.consumed_at) as consumed_at,
            array(
@@ -64,7 +66,7 @@ begin
                  and ranked.lag > 0
                  and p_partition in ('', ranked.partition)
                  and queen.listing_finds_v1(ranked.partition, p_search)
-               order by case when p_sort = 'time' then ranked.oldest end, ranked.lag desc,
+               order by case when p_sort = 'time' then ranked.since end, ranked.lag desc,
                         ranked.partition, ranked.partition_id
                limit c_wanted
            ) as worst
@@ -110,9 +112,12 @@ begin
             'maxTimeLag',
                 queen.seconds_since_v1(
                     least(
-                        v_active.oldest,
-                        case when v_resting.lag > 0 then queen.queue_idle_oldest_v1(v_queue.id) end
-                    )),
+                        v_active.since,
+                        case
+                            when v_resting.lag > 0
+                                then queen.lag_since_v1(
+                                    v_queue, queen.queue_idle_oldest_v1(v_queue.id))
+                        end)),
             'partitionsWithLag', v_active.lagging + v_resting.lagging,
             'lastPopAt',
                 queen.time_text_v1(greatest(v_activity.popped_at, v_active.leased_at))::json,

@@ -90,7 +90,7 @@ begin
         limit p_limit
         offset p_offset
     )
-    -- 3. Render its groups, each with its subscription and the age of its oldest pending message.
+    -- 3. Render its groups, each with its subscription and its lag in time.
     select coalesce(
                json_agg(
                    queen.json_extend_v1(
@@ -118,11 +118,15 @@ begin
            (select count(*) from matching)
     into v_groups, v_total
     from page
+    join queen.queues owner on owner.id = page.queue_id
     cross join lateral (
         select queen.seconds_since_v1(
             least(
-                min(consumer.oldest),
-                case when page.lags_at_rest then queen.queue_idle_oldest_v1(page.queue_id) end)
+                min(queen.lag_since_v1(owner, consumer.oldest, consumer.unread, consumer.ready_at)),
+                case
+                    when page.lags_at_rest
+                        then queen.lag_since_v1(owner, queen.queue_idle_oldest_v1(page.queue_id))
+                end)
         ) as age
         from queen.log_active_v1(page.queue_id) as active,
              queen.cursor_lag_v1(active.id, page.consumer_group) as consumer

@@ -4,7 +4,7 @@
 -- Parameters: p_series  how many queues, and how many groups, are kept
 --             p_probes  how many cursors may have their first pending segment looked up
 -- Returns:    {total, omitted, series: [[queue id, group or null for the whole queue, pending, age
---             in seconds]]}.
+--             in seconds]]}. The age counts from lag_since_v1.
 --             omitted counts the series that have a backlog and were not kept.
 -- Algorithm:  Counts are exact. A queue's count is that of the slowest present group in each
 --             partition, or of partition_load_v2 where a group has rows; without such a group,
@@ -28,7 +28,7 @@ as $$
                coalesce(jobs.head, unread.wanted) as wanted,
                greatest(partition.last_offset - unread.wanted + 1, 0)
                    + coalesce(jobs.pending, 0) as pending,
-               jobs.oldest,
+               jobs.oldest, jobs.ready_at,
                jobs.open + jobs.ahead > 0 as has_rows
         from queen.queues
         cross join lateral queen.log_active_v1(queues.id) as active
@@ -59,25 +59,33 @@ as $$
     dated as materialized (
         select by_lag.queue_id, by_lag.id, by_lag.consumer_group, by_lag.pending, by_lag.has_rows,
                by_lag.is_absent,
-               least(
-                   by_lag.oldest,
-                   case
-                       when by_lag.wanted > by_lag.last_offset then null
-                       when by_lag.place > p_probes then nullif(by_lag.last_created_at, '-infinity')
-                       else (
-                           select head.created_at
-                           from queen.log_head_v1(by_lag.id, by_lag.wanted) as head
-                       )
-                   end) as oldest
+               queen.lag_since_v1(queues, pushed.oldest, by_lag.pending, by_lag.ready_at) as oldest
         from (
             select cursors.*, row_number() over (order by cursors.pending desc) as place
             from cursors
         ) as by_lag
+        join queen.queues on queues.id = by_lag.queue_id
+        cross join lateral (
+            select least(
+                by_lag.oldest,
+                case
+                    when by_lag.wanted > by_lag.last_offset then null
+                    when by_lag.place > p_probes then nullif(by_lag.last_created_at, '-infinity')
+                    else (
+                        select head.created_at
+                        from queen.log_head_v1(by_lag.id, by_lag.wanted) as head
+                    )
+                end) as oldest
+            offset 0
+        ) as pushed
         union all -- the resting partitions of a queue count as one
         select queues.id, null as id, resting.consumer_group, resting.pending, false as has_rows,
                resting.consumer_group is not null
                and queen.group_is_absent_v1(queues.id, resting.consumer_group) as is_absent,
-               case when resting.pending > 0 then queen.queue_idle_oldest_v1(queues.id) end
+               case
+                   when resting.pending > 0
+                       then queen.lag_since_v1(queues, queen.queue_idle_oldest_v1(queues.id))
+               end
         from queen.queues
         cross join lateral (
             select null as consumer_group, of_queue.partitions, of_queue.pending
