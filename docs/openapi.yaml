@@ -74,6 +74,10 @@ info:
     The defaults of the client libraries raise none, except in such a configure call. The libraries do not show the header, so each warning is also logged as
     `input ignored or adjusted`, with the path and the request id, under the log's rate limit.
 
+    With the header `Prefer: handling=strict` (RFC 7240), every route answers 400 instead of ignoring a field, option, parameter or body, and changes nothing.
+    The error names the first one, and has the code `ignored_input` unless the route refuses it in any case. Each answer to such a request has `Preference-Applied: handling=strict`.
+    Adjusted values stay warnings, as do fields that turn out to have no effect only while the call is carried out.
+
     ## Dry runs, conditions and selectors
 
     A route that changes something never ignores input that would have narrowed the change. If it cannot obey, it answers 400 and changes nothing.
@@ -94,6 +98,24 @@ info:
     | The seek of a partition | `leaseId`, `partitionId`, and that no job runs which they do not name. The seek ends that lease, so a repeat with its id gets 400. |
     | Moving a message to the dead letters | `leaseId` |
     | Pausing, resuming or running a schedule | `partition` |
+
+    ## Misspelled and misplaced conditions
+
+    These conditions are recognised anywhere in the query or the body, ignoring letter case, `_` and `-`. One that is not read where it stands covers the object that holds it, or from the query the whole body.
+    It is ignored with a warning if it restricts nothing, or repeats a value that is obeyed. Otherwise it is obeyed with a warning, as below, or gets 400.
+
+    | Condition | Routes | Obeyed |
+    |---|---|---|
+    | `expectedOffset` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
+    | `expectedOffset` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
+    | `status` | Acks, transaction, ephemeral ack, stream cycle | `failed`, `retry` and `dlq`, by each ack without a status. A word for success restricts nothing. |
+    | `where`, `filter` | Pops, the `next` of an ack, fetch, and `configure` of a reading queue | Never. For other queues, `configure` only warns. |
+    | `requiredLeases` | Transaction | Beside `operations` |
+    | `expect`, `required`, `min`, `max` | Key/value batch, transaction | `expect` by a single operation; the others by each that takes them |
+    | `onlyFailedGroup`, `keepId` | Replay or retry of one dead letter | Always |
+    | `mode=create` | `configure`, except among `options` | Always |
+
+    A condition in a reader's `where` gets 400 for a member that would change its meaning, such as `"not":true`.
 
     ## Deletions
 

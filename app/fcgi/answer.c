@@ -98,6 +98,11 @@ void request_answer(struct request *r, int status, const char *content_type, str
     c->stage = CHANNEL_OPEN;
     struct buf answer = *body;
     *body = (struct buf){0};
+    if (request_input_overrules(r, status, &answer)) {
+        status = 400;
+        content_type = NULL;
+        headers = (struct slice){0};
+    }
     request_input_report(r, status);
     if (r->watch != NULL)
         r->watch->answered(r->watch);

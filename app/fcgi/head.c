@@ -31,6 +31,7 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "CONTENT_LENGTH", &length) ||
             HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task) ||
+            HEAD_TAKE(*params, "HTTP_PREFER", &head->prefer) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_INCLUDES", &includes) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_BALANCER", &balancer) ||
             HEAD_TAKE(*params, "QUEEN_USER", &head->user) ||

@@ -15,6 +15,7 @@ struct request_head {
     struct slice target;        /* as the client sent it: path and query, percent-encoded */
     struct slice authorization; /* header value or empty */
     struct slice task;          /* value of the header Queen-Task, or empty */
+    struct slice prefer;        /* value of the header Prefer, or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     struct slice address;       /* of the client, as nginx reports it; may be empty */
     struct slice user, role;    /* QUEEN_USER and QUEEN_ROLE; p is NULL unless nginx passes them */

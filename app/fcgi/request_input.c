@@ -1,9 +1,12 @@
-/* Sends and logs the warnings about a request's input. */
+/* Refuses input that must not be ignored, and sends and logs the warnings about the rest. */
 #include "fcgi/request_input.h"
 
 #include "base/logger.h"
 #include "fcgi/parts.h"
 #include "wire/json_field.h"
+#include "wire/json_write.h"
+#include "wire/prefer.h"
+#include "wire/stray.h"
 #include "wire/uri.h"
 
 bool request_input_begin(struct request *r)
@@ -22,6 +25,8 @@ bool request_input_begin(struct request *r)
         return false;
     }
     r->input.arena = &r->arena;
+    r->input.strict = r->head.prefer.n > 0 && prefer_is_strict(r->head.prefer);
+    r->input.strays = NULL; /* admission may have sent the request back */
     uri_split(r->head.target, &path, &r->input.query);
     struct slice content = slice_trim(request_body(r));
     r->input.body_unread = content.n > 0 && !slice_is(content, "{}") && !slice_is(content, "[]") &&
@@ -40,18 +45,84 @@ void request_warn(struct request *r, const char *fmt, ...)
     va_list args;
     va_start(args, fmt);
     r->input.arena = &r->arena;
-    input_add_warning(&r->input, fmt, args);
+    input_add_warning(&r->input, false, fmt, args);
     va_end(args);
 }
 
-static void warn_about_unread_parameters(struct request *r)
+void request_ignore(struct request *r, const char *fmt, ...)
 {
-    const char *p = r->input.query.p, *end = p + r->input.query.n;
+    va_list args;
+    va_start(args, fmt);
+    r->input.arena = &r->arena;
+    input_add_warning(&r->input, true, fmt, args);
+    va_end(args);
+}
+
+bool request_is_strict(const struct request *r)
+{
+    return r->input.strict;
+}
+
+static void warn_about_unread(struct request *r)
+{
+    struct input *input = &r->input;
+    const char *p = input->query.p;
     struct slice name, value;
-    for (size_t i = 0; i < INPUT_MAX_PARAMETERS && uri_pair(&p, end, &name, &value); i++)
-        if (name.n > 0 && (r->input.parameters_read >> i & 1) == 0)
-            request_warn(r, "query parameter \"%.*s\" is not used here and was ignored",
-                         INPUT_QUOTE(name));
+    for (size_t i = 0;
+         input->query.n > 0 && uri_pair(&p, input->query.p + input->query.n, &name, &value); i++) {
+        if (i == INPUT_MAX_PARAMETERS) {
+            if (input->strict)
+                request_ignore(r, "query parameter \"%.*s\" may be ignored: only %d are checked",
+                               INPUT_QUOTE(name), INPUT_MAX_PARAMETERS);
+            break;
+        }
+        if (name.n > 0 && !input_has_read_parameter(input, i))
+            request_ignore(r, "query parameter \"%.*s\" is not used here and was ignored",
+                           INPUT_QUOTE(name));
+    }
+    if (input->body_unread)
+        request_ignore(r, "the body is not used here and was ignored");
+}
+
+/* Returns whether the request is refused, and then replaces the body with the error. */
+static bool refusal_write(struct request *r, struct buf *body)
+{
+    struct input *input = &r->input;
+    struct err err;
+    if (input->strays != NULL)
+        stray_end(input);
+    if (input->strict)
+        warn_about_unread(r);
+    if (input->refusal == NULL && input->ignored == NULL)
+        return false;
+    if (input->refusal != NULL)
+        (void)err_set(&err, "%s", input->refusal);
+    else
+        (void)err_set(&err,
+                      "Prefer: handling=strict makes this warning an error, and nothing was "
+                      "changed: %s",
+                      input->ignored);
+    buf_clear(body);
+    BUF_PUT_LITERAL(body, "{\"error\":");
+    json_write_string(body, slice_of(err.text));
+    if (input->refusal == NULL)
+        BUF_PUT_LITERAL(body, ",\"code\":\"ignored_input\"");
+    buf_putc(body, '}');
+    return true;
+}
+
+bool request_input_accept(struct request *r)
+{
+    struct buf body = {0};
+    if (!refusal_write(r, &body))
+        return true;
+    request_answer(r, 400, NULL, (struct slice){0}, &body);
+    return false;
+}
+
+bool request_input_overrules(struct request *r, int status, struct buf *body)
+{
+    return status < 300 && input_current() == &r->input && refusal_write(r, body);
 }
 
 static struct slice path_for_log(const struct request *r)
@@ -69,10 +140,10 @@ void request_input_report(struct request *r, int status)
     if (input_current() == &r->input) /* the handler goes on, but the request ends here */
         request_input_end();
     /* A handler that refuses a request may not have read all of it. */
-    if (status < 300 && r->input.query.n > 0)
-        warn_about_unread_parameters(r);
-    if (status < 300 && r->input.body_unread)
-        request_warn(r, "the body is not used here and was ignored");
+    if (status < 300)
+        warn_about_unread(r);
+    if (r->input.strict)
+        request_add_header(r, "Preference-Applied", SLICE_LITERAL("handling=strict"));
     for (size_t i = 0; i < r->input.warning_count; i++) {
         struct slice warning = slice_of(r->input.warnings[i]);
         request_add_header(r, "Queen-Warning", warning);

@@ -1,5 +1,5 @@
-/* Sends the warnings about a request's input (wire/input.h) as Queen-Warning headers and logs them.
- */
+/* The verdict on a request's input (wire/input.h): a refusal, or warnings, which are sent as
+ * Queen-Warning headers and logged. */
 #ifndef FCGI_REQUEST_INPUT_H
 #define FCGI_REQUEST_INPUT_H
 
@@ -12,6 +12,21 @@ void request_input_end(void);
 
 /* Adds a warning at any time before the answer. It must hold no payload and no secret. */
 void request_warn(struct request *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The same for input that is ignored. Call it only while the request has changed nothing, because
+ * the next request_input_accept() refuses a strict request. */
+void request_ignore(struct request *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Whether the request has Prefer: handling=strict. */
+bool request_is_strict(const struct request *r);
+
+/* Stands between reading a request and acting on it. False: it has input that must not be ignored,
+ * and was answered. admin_call_start() calls it, so only a route with other work has to. */
+MUST_CHECK bool request_input_accept(struct request *r);
+
+/* For request_answer(): the same check for a handler that answers at once, and so has started no
+ * work. True: the body was replaced with the error of a 400. */
+bool request_input_overrules(struct request *r, int status, struct buf *body);
 
 /* For request_answer(): adds the headers and writes the log lines. */
 void request_input_report(struct request *r, int status);

@@ -2,18 +2,48 @@
 #include "where/condition.h"
 #include "where/text_form.h"
 #include "wire/json_field.h"
+#include "wire/word_list.h"
 
 struct parts {
     struct json_value field, op, value;
 };
 
-static bool parts_read(struct json_value element, struct parts *parts, struct err *err)
+/* What other languages write in a condition to turn it round, widen it or switch it off. */
+static bool member_changes_meaning(struct slice name, struct slice value)
+{
+    if (word_is_listed(name, " enabled active casesensitive include "))
+        return word_is_listed(value, WORDS_FOR_NO);
+    if (word_is_listed(name, " not negate negated negation invert inverted inverse exclude except"
+                             " unless or and any all anyof allof conditions where filter disabled"
+                             " ignorecase caseinsensitive "))
+        return !word_is_blank(value) && !word_is_listed(value, WORDS_FOR_NO);
+    return word_is_listed(name, " logic combinator conjunction connector join boolean ") &&
+           word_is_listed(value, " or not ");
+}
+
+static bool members_check(struct json_value object, struct arena *arena, struct err *err)
+{
+    struct json_value key, value;
+    for (struct json_iter it = json_iterate(object); json_next_member(&it, &key, &value);) {
+        struct slice name = json_prose(key, arena);
+        if (member_changes_meaning(name, json_prose(value, arena)))
+            return err_set(err,
+                           "%.*s is not supported; a condition has only field, op and value, and "
+                           "all conditions must hold. To negate one, use an op such as !=",
+                           INPUT_QUOTE(name));
+    }
+    return true;
+}
+
+static bool parts_read(struct json_value element, struct arena *arena, struct parts *parts,
+                       struct err *err)
 {
     *parts = (struct parts){0};
     if (element.type == JSON_OBJECT) {
         const struct json_field fields[] = {
             {"field", &parts->field}, {"op", &parts->op}, {"value", &parts->value}};
-        return json_field_pick(element, JSON_FIELDS(fields), err);
+        return members_check(element, arena, err) &&
+               json_field_pick(element, JSON_FIELDS(fields), err);
     }
     if (element.type != JSON_ARRAY)
         return err_set(err, "expected {field, op, value} or [field, op, value], found %s",
@@ -53,7 +83,7 @@ static bool condition_read(struct json_value element, struct arena *arena, struc
 {
     struct parts parts;
     struct condition *condition = condition_append(where, arena, err);
-    return condition != NULL && parts_read(element, &parts, err) &&
+    return condition != NULL && parts_read(element, arena, &parts, err) &&
            part_check_string(parts.field, "field", err) &&
            field_parse(json_string_bytes(parts.field, arena), arena, &condition->field, err) &&
            part_check_string(parts.op, "op", err) &&

@@ -17,16 +17,21 @@ struct input *input_current(void)
     return current;
 }
 
-void input_add_warning(struct input *input, const char *fmt, va_list args)
+void input_add_warning(struct input *input, bool ignored, const char *fmt, va_list args)
 {
     char text[INPUT_WARNING_BYTES];
-    if (input->warning_count == INPUT_MAX_WARNINGS)
+    bool refuses = ignored && input->strict && input->ignored == NULL;
+    if (input->warning_count == INPUT_MAX_WARNINGS && !refuses)
         return;
     (void)vsnprintf(text, sizeof text, fmt, args);
     /* The text quotes the client and goes into a header. */
     for (char *p = text; *p != '\0'; p++)
         if (*p < ' ' || *p > '~')
             *p = '?';
+    if (refuses)
+        input->ignored = arena_cstr(input->arena, slice_of(text));
+    if (input->warning_count == INPUT_MAX_WARNINGS)
+        return;
     for (size_t i = 0; i < input->warning_count; i++)
         if (strcmp(input->warnings[i], text) == 0)
             return;
@@ -35,13 +40,23 @@ void input_add_warning(struct input *input, const char *fmt, va_list args)
         last ? "further warnings were left out" : arena_cstr(input->arena, slice_of(text));
 }
 
-void input_warn(const char *fmt, ...)
+void input_warn_in(struct input *input, const char *fmt, ...)
 {
-    if (current == NULL)
+    if (input == NULL)
         return;
     va_list args;
     va_start(args, fmt);
-    input_add_warning(current, fmt, args);
+    input_add_warning(input, false, fmt, args);
+    va_end(args);
+}
+
+void input_ignore_in(struct input *input, const char *fmt, ...)
+{
+    if (input == NULL)
+        return;
+    va_list args;
+    va_start(args, fmt);
+    input_add_warning(input, true, fmt, args);
     va_end(args);
 }
 
@@ -62,6 +77,17 @@ int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high)
 
 void input_mark_parameter(struct slice query, size_t position)
 {
-    if (current != NULL && current->query.p == query.p && position < INPUT_MAX_PARAMETERS)
-        current->parameters_read |= UINT64_C(1) << position;
+    if (current != NULL && current->query.p == query.p)
+        input_set_parameter_read(current, position);
+}
+
+void input_set_parameter_read(struct input *input, size_t position)
+{
+    if (position < INPUT_MAX_PARAMETERS)
+        input->parameters_read |= UINT64_C(1) << position;
+}
+
+bool input_has_read_parameter(const struct input *input, size_t position)
+{
+    return position < INPUT_MAX_PARAMETERS && (input->parameters_read >> position & 1) != 0;
 }

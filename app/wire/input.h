@@ -2,7 +2,10 @@
  *
  * The router makes a request's input the current one while its handler runs. The readers of fields
  * and query parameters report to it, so a route needs no code to warn about what it does not read.
- * A handler must therefore read its body and all its query parameters before it returns. */
+ * A handler must therefore read its body and all its query parameters before it returns.
+ *
+ * Some input must not be ignored: a condition (wire/stray.h), and anything in a strict request.
+ * request_input_accept() refuses such a request before its work starts. */
 #ifndef WIRE_INPUT_H
 #define WIRE_INPUT_H
 
@@ -28,7 +31,12 @@ struct input {
     bool body_unread;
     bool exact_times;   /* an ambiguous time is an error, because a deletion depends on it */
     bool date_is_start; /* a date in `to` excludes its day, because a change depends on it */
-    const struct input_screen *screen; /* NULL: every field may be ignored */
+    bool strict;        /* the request has Prefer: handling=strict */
+    const struct input_screen *screen;           /* NULL: every field may be ignored */
+    unsigned conditions_read, conditions_lacked; /* sets of enum stray_kind */
+    struct stray *strays;                        /* those without a verdict, innermost first */
+    const char *refusal;                         /* why a condition cannot be obeyed, or NULL */
+    const char *ignored; /* in a strict request, the first warning about ignored input, or NULL */
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */
     const char *warnings[INPUT_MAX_WARNINGS]; /* distinct, printable ASCII */
@@ -39,16 +47,28 @@ struct input {
 void input_set_current(struct input *input);
 struct input *input_current(void);
 
-void input_add_warning(struct input *input, const char *fmt, va_list args) PRINTF_LIKE(2, 0);
+void input_add_warning(struct input *input, bool ignored, const char *fmt, va_list args)
+    PRINTF_LIKE(3, 0);
 
-/* Adds a warning to the current input. */
-void input_warn(const char *fmt, ...) PRINTF_LIKE(1, 2);
+/* Adds a warning to an input, which may be NULL. */
+void input_warn_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The same for a warning that something was ignored, which refuses a strict request. */
+void input_ignore_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The same two for the current input. */
+#define input_warn(...)   input_warn_in(input_current(), __VA_ARGS__)
+#define input_ignore(...) input_ignore_in(input_current(), __VA_ARGS__)
+
+#define INPUT_UNUSED_FIELD "field \"%.*s\" is not used here and was ignored"
 
 /* Returns the nearest value from low to high, and warns if that is not the value given. */
 int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high);
 
 /* Records that the parameter at this position of the query was read. */
 void input_mark_parameter(struct slice query, size_t position);
+void input_set_parameter_read(struct input *input, size_t position);
+bool input_has_read_parameter(const struct input *input, size_t position);
 
 /* For printf("%.*s"): a client's text, cut so that the rest of the message stays visible. */
 #define INPUT_QUOTE(s) ((int)((s).n > 64 ? 64 : (s).n)), ((s).n > 0 ? (s).p : "")

@@ -2,6 +2,7 @@
 #include "wire/json_field.h"
 
 #include "wire/json_cause.h"
+#include "wire/stray.h"
 #include "wire/timestamp.h"
 
 #include <ctype.h>
@@ -122,7 +123,7 @@ bool json_field_lenient_body(struct slice text, const struct json_field *fields,
         return json_field_pick(body, fields, count, err);
     if (mentions_dry_run(text))
         return err_set(err, "it may ask for a dry run, but is not a JSON object");
-    input_warn("the body was ignored: it is not a JSON object");
+    input_ignore("the body was ignored: it is not a JSON object");
     return json_field_pick(EMPTY_OBJECT, fields, count, err);
 }
 
@@ -168,6 +169,21 @@ bool json_field_screen(struct json_value object, struct err *err)
     return ok;
 }
 
+static bool member_leave_unread(struct json_value object, struct slice name,
+                                struct json_value value, struct arena *scratch, struct err *err)
+{
+    struct input *input = input_current();
+    if (input == NULL)
+        return true;
+    enum stray_verdict verdict = stray_find(input, object.raw, name, value, err);
+    if (verdict != STRAY_NONE)
+        return verdict == STRAY_HELD;
+    if (!member_may_be_ignored(name, value, scratch, err))
+        return false;
+    input_ignore(INPUT_UNUSED_FIELD, INPUT_QUOTE(name));
+    return true;
+}
+
 /* The second pass, for an object with members that matched no name exactly. */
 static bool pick_unmatched(struct json_value object, const struct json_field *fields, size_t count,
                            bool warn, struct err *err)
@@ -183,9 +199,7 @@ static bool pick_unmatched(struct json_value object, const struct json_field *fi
         if (field != NULL && !json_present(*field->out)) {
             *field->out = value;
         } else if (warn && json_present(value)) {
-            ok = member_may_be_ignored(name, value, &scratch, err);
-            if (ok)
-                input_warn("field \"%.*s\" is not used here and was ignored", INPUT_QUOTE(name));
+            ok = member_leave_unread(object, name, value, &scratch, err);
         }
     }
     arena_free(&scratch);
@@ -196,9 +210,14 @@ static bool pick_next(struct json_iter *it, const struct json_field *fields, siz
                       bool warn, struct err *err)
 {
     struct json_value unmatched;
-    if (!json_next_match(it, fields, count, &unmatched, err))
+    const char *object = it->p;
+    if (!json_next_match(it, fields, count, &unmatched, err) ||
+        (unmatched.type != JSON_ABSENT && !pick_unmatched(unmatched, fields, count, warn, err)))
         return false;
-    return unmatched.type == JSON_ABSENT || pick_unmatched(unmatched, fields, count, warn, err);
+    struct input *input = input_current();
+    if (warn && input != NULL && input->strays != NULL)
+        stray_offer(input, object, fields, count);
+    return true;
 }
 
 static bool pick_object(struct json_value object, const struct json_field *fields, size_t count,

@@ -42,7 +42,7 @@ MUST_CHECK bool json_field_array_body(struct slice text, const char *name, struc
 
 /* json_pick() that also accepts a name in another letter case, and warns about every other member
  * that is not null, or fails if the input's screen objects to it. A field whose `out` is NULL is
- * accepted without being read. */
+ * accepted without being read. A field may get the value of a stray condition (wire/stray.h). */
 MUST_CHECK bool json_field_pick(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
 

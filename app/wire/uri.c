@@ -103,7 +103,7 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
             return err_set(err, "query parameter %.*s: malformed percent escape", SLICE_ARGS(key));
         if (slice_is(decoded, name)) {
             if (*found && !slice_equal(last, raw))
-                input_warn("query parameter %s has several values; the last one was used", name);
+                input_ignore("query parameter %s has several values; the last one was used", name);
             input_mark_parameter(query, position);
             last = raw;
             *found = true;

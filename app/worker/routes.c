@@ -70,7 +70,8 @@ struct route {
     void (*call)(const struct route_call *c);
     enum reach reach;
     unsigned flags; /* enum route_flag */
-    /* The next three are unused with ACCESS_READ, and for a GET that changes nothing. */
+    /* With ACCESS_READ, and for a GET that changes nothing, only change.lacks of these three
+     * counts. */
     enum change_conditions conditions; /* unused for a GET; zero refuses them */
     struct change_rule change;         /* zero: no dry run and nothing to select */
     struct delete_rule deletion;       /* replaces `change` for a DELETE; zero: no filters */
@@ -82,28 +83,33 @@ struct route {
 /* The first row that matches takes the request, so the busiest routes come first. */
 static const struct route routes[] = {
     {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED},
+     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_OFFSET}},
     {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_partition,
-     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .labels = {.queue_part = 1, .long_poll = true}},
+     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE},
+     .labels = {.queue_part = 1, .long_poll = true}},
     {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue, .reach = BY_QUEUE,
-     .flags = ROUTE_NO_HEAD, .labels = {.queue_part = 1, .long_poll = true}},
+     .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE},
+     .labels = {.queue_part = 1, .long_poll = true}},
     {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery, .reach = BY_QUEUE,
-     .flags = ROUTE_NO_HEAD, .labels = {.long_poll = true}},
+     .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE}, .labels = {.long_poll = true}},
     {"POST", "api/v1/pop/queues", ACCESS_READ_WRITE, WORK_POP, pop_handle_list, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED, .labels = {.long_poll = true}},
+     .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_WHERE},
+     .labels = {.long_poll = true}},
     {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED},
+     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS}},
     {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED},
+     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS | STRAY_WHERE}},
     /* A refused extension would let the lease expire, and the work run twice. A lease id lets its
      * holder settle messages, so it is masked, as in the access log. */
     {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_RENEWAL, lease_handle_extend,
      .reach = BY_QUEUE, .flags = ROUTE_UNGUARDED,
      .labels = {.masked_path = "/api/v1/lease/*/extend"}},
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
+     .change = {.reads = STRAY_OFFSET | STRAY_STATUS | STRAY_LEASES | STRAY_KV}},
     {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT, .change = {.field = FIELD_MODE}},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
+     .change = {.field = FIELD_MODE, .reads = STRAY_MODE}},
     {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, .reach = BY_QUEUE},
     {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply,
      .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
@@ -121,7 +127,7 @@ static const struct route routes[] = {
     {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay,
      .reach = BY_QUEUE, .change = {.has_dry_run = true}},
     {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay,
-     .reach = BY_QUEUE},
+     .reach = BY_QUEUE, .change = {.reads = STRAY_REPLAY, .lacks = STRAY_OFFSET}},
     {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:", ACCESS_READ, WORK_GLANCE, resources_handle_queue,
@@ -187,12 +193,13 @@ static const struct route routes[] = {
      .change = {TARGET_QUEUES, .field = FIELD_SUBSCRIPTION}},
     {"POST", "api/v1/consumer-groups/:/queues/:/seek", ACCESS_READ_WRITE, WORK_BULK,
      group_handle_seek_queue, .reach = BY_QUEUE,
-     .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP},
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP,
+                .lacks = STRAY_OFFSET},
      .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/partitions/:/seek", ACCESS_READ_WRITE, WORK_BULK,
      group_handle_seek_partition, .reach = BY_QUEUE,
      .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP,
-                .ids = IDS_OF_CURSOR},
+                .ids = IDS_OF_CURSOR, .lacks = STRAY_OFFSET},
      .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/pause", ACCESS_READ_WRITE, WORK_CONTROL,
      group_handle_pause, .reach = BY_QUEUE, .change = {TARGET_MESSAGES, .has_dry_run = true},
@@ -211,7 +218,7 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
      .reach = BY_QUEUE, .deletion = {.path_fields = {"partitionId", "transactionId"}}},
     {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_retry,
-     .reach = BY_QUEUE},
+     .reach = BY_QUEUE, .change = {.reads = STRAY_REPLAY, .lacks = STRAY_OFFSET}},
     {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
      .reach = BY_QUEUE, .change = {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
     {"GET", "api/v1/jobs/:", ACCESS_READ, WORK_REPORT, jobs_handle_list, .reach = BY_QUEUE},
@@ -237,7 +244,7 @@ static const struct route routes[] = {
     {"GET", "api/v1/traces/:/:", ACCESS_READ, WORK_CONTROL, traces_handle_message,
      .reach = BY_QUEUE},
     {"POST", "api/v1/kv", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_batch, .reach = BY_TENANT,
-     .conditions = CONDITIONS_READ},
+     .conditions = CONDITIONS_READ, .change = {.reads = STRAY_KV}},
     {"GET", "api/v1/kv/:/*", ACCESS_READ, WORK_KEYS, kv_handle_get, .reach = BY_TENANT},
     {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_put, .reach = BY_TENANT,
      .conditions = CONDITIONS_READ, .change = {.field = FIELD_EXPECT}},
@@ -251,7 +258,7 @@ static const struct route routes[] = {
     {"POST", "api/v1/locks", ACCESS_READ_WRITE, WORK_RENEWAL, locks_handle, .reach = BY_TENANT,
      .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/timers", ACCESS_WRITE, WORK_KEYS, timers_handle_batch, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_REFUSED_UPSERT},
+     .conditions = CONDITIONS_REFUSED_UPSERT, .change = {.lacks = STRAY_OFFSET}},
     {"GET", "api/v1/timers/:", ACCESS_READ, WORK_KEYS, timers_handle_list, .reach = BY_QUEUE,
      .labels = {.queue_part = 1}},
     {"GET", "api/v1/timers/:/*", ACCESS_READ, WORK_KEYS, timers_handle_get, .reach = BY_QUEUE,
@@ -266,7 +273,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/schedules/:", ACCESS_READ, WORK_REPORT, schedules_handle_list_queue,
      .reach = BY_QUEUE},
     {"PUT", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_put,
-     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ},
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
+     .change = {.lacks = STRAY_OFFSET}},
     {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get,
      .reach = BY_QUEUE},
     {"DELETE", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_delete,
@@ -281,18 +289,20 @@ static const struct route routes[] = {
      .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE}},
     {"POST", "api/v1/schedules/:/*/run", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_run,
      .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
-     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE}},
-    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, .reach = BY_QUEUE},
+     .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE,
+                .lacks = STRAY_OFFSET}},
+    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, .reach = BY_QUEUE,
+     .change = {.lacks = STRAY_WHERE}},
     {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets,
      .reach = BY_QUEUE},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed,
      .reach = BY_QUEUE},
     {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_OFFSET}},
     {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, WORK_EPHEMERAL_POP, ephemeral_handle_pop,
-     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD},
+     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE}},
     {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, WORK_RENEWAL, ephemeral_handle_ack,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS}},
     {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, WORK_CONTROL,
      ephemeral_handle_configure, .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT},
     {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_reset,
@@ -324,7 +334,8 @@ static const struct route routes[] = {
     {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim,
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
+     .change = {.reads = STRAY_STATUS, .lacks = STRAY_OFFSET}},
     {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, .reach = NO_DATA},
     {"GET", "api/v1/whoami", ACCESS_READ, WORK_WATCH, tenancy_handle_whoami, .reach = BY_QUEUE},
     {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, .reach = NO_DATA},
@@ -393,8 +404,9 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
 /* False: refused and answered. */
 static bool route_check_change(const struct route *route, const struct route_call *c)
 {
+    stray_begin(input_current(), route->change.reads, route->change.lacks);
     if (route->flags & ROUTE_NO_HEAD)
-        return change_guard_admit(c, route->change);
+        return change_guard_admit(c, route->change) && change_guard_admit_unread_body(c->r);
     if (route->access == ACCESS_READ || strcmp(route->method, "GET") == 0 ||
         (route->flags & ROUTE_UNGUARDED))
         return true;
@@ -423,7 +435,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     if (!request_input_begin(r))
         return;
     if (request_head(r)->task.n > 0 && !request_is_of_task(r))
-        request_warn(r, "header Queen-Task was ignored: it must be plain or encrypted");
+        request_ignore(r, "header Queen-Task was ignored: it must be plain or encrypted");
     if (!route_check_change(route, &c))
         return;
     if (tenancy_admit(&c, route->reach))

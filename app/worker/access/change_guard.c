@@ -3,11 +3,12 @@
 
 #include "wire/json_field.h"
 #include "wire/uri.h"
+#include "wire/word_list.h"
 #include "worker/access/tenancy.h"
 
 #include <ctype.h>
 
-/* The words of these lists are in lower case, without '_' and '-', and between spaces. */
+/* Lists for wire/word_list.h. */
 static const char dry_runs[] = " dryrun validateonly ";
 static const char absence_conditions[] = " ifnotexists ifabsent nx ";
 static const char flag_conditions[] = " ifempty ifunused ";
@@ -41,12 +42,8 @@ static const struct {
     [FIELD_EXPECT] = {"expect", " ifmatch ifversion expectedversion ", "0"},
     [FIELD_MODE] = {"mode", "", "create"},
 };
-static const char words_for_no[] = " false 0 no off ";
 
-enum {
-    WORD_SIZE = 24,
-    IDS_MAX = 20000, /* more than a lease has messages; further ones are refused */
-};
+enum { IDS_MAX = 20000 }; /* more than a lease has messages; further ones are refused */
 
 struct guard {
     struct input_screen screen;
@@ -65,23 +62,9 @@ struct values {
     bool is_array;
 };
 
-/* Spells the text as the lists do. Text that is too long for them becomes a word that none has. */
-static void word_of(struct slice text, char word[WORD_SIZE])
-{
-    size_t n = 0;
-    word[n++] = ' ';
-    for (size_t i = 0; i < text.n && n < WORD_SIZE - 2; i++)
-        if (text.p[i] != '_' && text.p[i] != '-')
-            word[n++] = isalnum((unsigned char)text.p[i]) ? (char)tolower(text.p[i]) : '?';
-    word[n++] = ' ';
-    word[n] = '\0';
-}
-
 static bool says_no(struct slice value)
 {
-    char word[WORD_SIZE];
-    word_of(value, word);
-    return strstr(words_for_no, word) != NULL;
+    return word_is_listed(value, WORDS_FOR_NO);
 }
 
 static struct values values_of(struct slice text)
@@ -225,6 +208,13 @@ static bool may_ignore(const struct input_screen *screen, struct slice name, str
                        INPUT_QUOTE(name),
                        g->rule.has_dry_run ? "for a dry run, send {\"dryRun\":true} as the body"
                                            : "this route has no dry run");
+    if ((g->rule.reads & STRAY_OFFSET) != 0 && strstr(version_conditions, word) != NULL &&
+        sets_condition(g, word, value))
+        return err_set(err,
+                       "%.*s is not supported here, so nothing was changed; to append only at a "
+                       "known offset, send expectedOffset in the item%s",
+                       INPUT_QUOTE(name),
+                       (g->rule.reads & STRAY_KV) != 0 ? ", and for a key, send expect" : "");
     if (sets_condition(g, word, value) || selects_part(g, word, name, value))
         return err_set(err,
                        "%.*s would narrow the action, but is not supported here, so nothing was "
@@ -266,6 +256,27 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
         if (!may_ignore(&g->screen, name, value, &err) &&
             !(rule.target != TARGET_NONE && repeats_body(c->r, name, value))) {
             request_answer_error(c->r, 400, "query parameter %s", err.text);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool change_guard_admit_unread_body(struct request *r)
+{
+    struct input *input = input_current();
+    struct json_value body, key, value;
+    struct err err;
+    if (!input->body_unread || input->conditions_lacked == 0)
+        return true;
+    bool is_object = json_field_document(request_body(r), &body, NULL) && body.type == JSON_OBJECT;
+    input->body_unread = true;
+    if (!is_object)
+        return true;
+    for (struct json_iter it = json_iterate(body); json_next_member(&it, &key, &value);) {
+        if (stray_find(input, body.raw, json_prose(key, input->arena), value, &err) ==
+            STRAY_REFUSED) {
+            request_answer_error(r, 400, "bad body: %s", err.text);
             return false;
         }
     }
@@ -327,7 +338,7 @@ bool change_guard_admit_headers(struct request *r, enum change_conditions condit
                                  headers[i]);
             return false;
         }
-        input_warn("%s is not used here and was ignored", headers[i]);
+        input_ignore("%s is not used here and was ignored", headers[i]);
     }
     return true;
 }

@@ -28,7 +28,7 @@ bool cors_screen(const struct settings *settings, struct request *r)
     request_add_header(r, "Access-Control-Allow-Methods", slice_of("GET, HEAD, POST, PUT, DELETE"));
     /* The wildcard does not cover Authorization. */
     request_add_header(r, "Access-Control-Allow-Headers",
-                       slice_of("Authorization, Content-Type, *"));
+                       slice_of("Authorization, Content-Type, Prefer, *"));
     request_add_header(r, "Access-Control-Max-Age", slice_of("86400"));
     request_refuse(r, 204, "");
     return true;

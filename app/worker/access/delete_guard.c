@@ -158,7 +158,7 @@ static bool check_body(const struct guard *g, struct err *err)
                        "as query parameters",
                        INPUT_QUOTE(name));
     if (!is_read)
-        input_warn("the body is not used here and was ignored");
+        input_ignore("the body is not used here and was ignored");
     return true;
 }
 

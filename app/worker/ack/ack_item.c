@@ -11,7 +11,7 @@ bool ack_item_takes_delay(const struct ack_item *item)
 {
     if (item->status == ACK_FAILED || item->status == ACK_RETRY)
         return true;
-    input_warn("delaySeconds was ignored: it needs the status failed or retry");
+    input_ignore("delaySeconds was ignored: it needs the status failed or retry");
     return false;
 }
 
@@ -34,12 +34,12 @@ void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *
                          struct slice json)
 {
     if (!is_job) {
-        input_warn("result was ignored: it applies only to jobs without a partition");
+        input_ignore("result was ignored: it applies only to jobs without a partition");
     } else if (item->status != ACK_COMPLETED) {
-        input_warn("result was ignored: it needs the status completed");
+        input_ignore("result was ignored: it needs the status completed");
     } else if (json.n > RESULT_MAX_BYTES) {
-        input_warn("result was dropped: it has %zu bytes, the limit is %d", json.n,
-                   RESULT_MAX_BYTES);
+        input_ignore("result was dropped: it has %zu bytes, the limit is %d", json.n,
+                     RESULT_MAX_BYTES);
         item->result = SLICE_LITERAL("");
     } else {
         if (queue_list_key_is_elsewhere(w))

@@ -32,7 +32,7 @@ void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *i
     if (json_field_number(v, "delaySeconds", arena, &seconds, &err))
         ack_item_set_delay(item, seconds);
     else
-        input_warn("%s, so it was ignored", err.text);
+        input_ignore("%s, so it was ignored", err.text);
 }
 
 void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct arena *arena,
@@ -61,13 +61,13 @@ void ack_unstarted_read(struct json_value v, struct ack_item *item)
     if (!json_present(v))
         return;
     if (!json_field_bool(v, "unstarted", &item->unstarted, &err))
-        input_warn("%s, so it was ignored", err.text);
+        input_ignore("%s, so it was ignored", err.text);
     if (item->unstarted && item->status != ACK_RETRY) {
-        input_warn("unstarted was ignored: it needs the status retry");
+        input_ignore("unstarted was ignored: it needs the status retry");
         item->unstarted = false;
     }
     if (item->unstarted && item->reason.n > 0) {
-        input_warn("error was ignored: an unstarted message keeps its last error");
+        input_ignore("error was ignored: an unstarted message keeps its last error");
         item->reason = (struct slice){0};
     }
 }
@@ -161,7 +161,7 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
     params->counts_only =
         answer.type == JSON_STRING && slice_is(json_prose(answer, arena), "counts");
     if (json_present(answer) && !params->counts_only)
-        input_warn("answer is not \"counts\" and was ignored");
+        input_ignore("answer is not \"counts\" and was ignored");
     int status = name_check_consumer("consumerGroup", call->consumer_group, err);
     if (status != 0)
         return status;
@@ -174,7 +174,7 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
     if (next.type == JSON_OBJECT)
         params->next = next;
     else if (status == 0 && json_present(next))
-        input_warn("next was ignored: it must be an object with queue, found %s",
-                   json_type_name(next.type));
+        input_ignore("next was ignored: it must be an object with queue, found %s",
+                     json_type_name(next.type));
     return status;
 }

@@ -1,6 +1,7 @@
 /* POST /api/v1/ack and /ack/batch: parses, calls, renders, and joins the pop of `next`. */
 #include "worker/ack/ack_route.h"
 
+#include "fcgi/request_input.h"
 #include "log/job_id.h"
 #include "worker/ack/ack_params.h"
 #include "worker/ack/ack_render.h"
@@ -104,7 +105,11 @@ static void ack_handle(const struct route_call *c, bool batch)
     }
     if (json_present(route->params.next)) {
         route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group);
+        if (route->pop == NULL)
+            return;
         call->next_pop = pop_next_call(route->pop);
+    } else if (!request_input_accept(c->r)) {
+        return;
     }
     ack_call_start(call);
     if (route->pop != NULL)

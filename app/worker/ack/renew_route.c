@@ -2,6 +2,7 @@
 #include "worker/ack/renew_route.h"
 
 #include "base/clock.h"
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/ack/renew_call.h"
@@ -88,7 +89,7 @@ static bool lease_seconds(struct request *r, int64_t *out, struct err *err)
         !json_field_number(seconds, "seconds", request_arena(r), &wanted, err)) {
         if (json_field_foreign_encoding(request_body(r)) != NULL)
             return false;
-        input_warn("the body was ignored, and seconds is %d: %s", EXTEND_DEFAULT_S, err->text);
+        input_ignore("the body was ignored, and seconds is %d: %s", EXTEND_DEFAULT_S, err->text);
     }
     *out = input_clamp("seconds", lease_round_up(wanted), 1, RENEW_MAX_SECONDS);
     return true;
@@ -102,6 +103,8 @@ void lease_handle_extend(const struct route_call *c)
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;
     }
+    if (!request_input_accept(c->r))
+        return;
     struct renew_call *call = arena_alloc(request_arena(c->r), sizeof *call);
     *call = (struct renew_call){.w = c->w,
                                 .r = c->r,

@@ -2,6 +2,7 @@
 #include "worker/call/admin.h"
 
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "wire/json_write.h"
 #include "worker/admission/admission.h"
 
@@ -69,9 +70,10 @@ static const struct {
     int status;
     const char *code;
 } coded_refusals[] = {
-    {"22R01", 400, "source_not_found"}, {"22R02", 400, "bad_source"}, {"22R03", 400, "route_loop"},
-    {"22R04", 400, "too_many_readers"}, {"22R05", 400, "bad_where"},  {"22R06", 403, "forbidden"},
-    {"22R07", 409, "has_readers"},
+    {"22R01", 400, "source_not_found"}, {"22R02", 400, "bad_source"},
+    {"22R03", 400, "route_loop"},       {"22R04", 400, "too_many_readers"},
+    {"22R05", 400, "bad_where"},        {"22R06", 403, "forbidden"},
+    {"22R07", 409, "has_readers"},      {"22I01", 400, "ignored_input"},
 };
 
 static void admin_refused(struct admin_call *call, const struct pg_outcome *outcome)
@@ -158,7 +160,8 @@ static void admin_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 void admin_call_start(struct admin_call *call)
 {
-    pg_call_run(&call->pg, call->pg.job.statement, call->pg.job.build, admin_done);
+    if (request_input_accept(call->r))
+        pg_call_run(&call->pg, call->pg.job.statement, call->pg.job.build, admin_done);
 }
 
 void admin_call_next(struct admin_call *call, const struct pg_statement *statement,

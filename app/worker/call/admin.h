@@ -38,7 +38,8 @@ void admin_call_init(struct admin_call *call, struct worker *w, struct request *
 /* Runs it; the statement must be repeatable, since a broken connection makes it run again, or else
  * be marked `once`. A
  * refusal of class 22 (data exception) is the client's fault and becomes 400 with its text; other
- * failures are 500 and 503 with an {"error"} body. */
+ * failures are 500 and 503 with an {"error"} body. It begins with request_input_accept(), which may
+ * end the request. */
 void admin_call_start(struct admin_call *call);
 
 /* Gives the result of a render() to answer(), or to the client. Empties the body. */

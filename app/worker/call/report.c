@@ -89,7 +89,7 @@ void report_flag(struct report *report, const char *name, bool dflt, size_t at)
     struct err err;
     bool value = dflt;
     if (!uri_param_bool(report_query_text(report), name, &value, &err))
-        input_warn("%s was ignored: it must be true or false", name);
+        input_ignore("%s was ignored: it must be true or false", name);
     report->call.number[at] = value;
 }
 
@@ -101,7 +101,7 @@ bool report_search(struct report *report, size_t first)
     /* Released versions ignored these parameters, so an unknown value only warns. */
     struct slice sort = report->call.text[first + 1];
     if (sort.n > 0 && !slice_is(sort, "name") && !slice_is(sort, "pending"))
-        input_warn("sort was ignored: it must be name or pending");
+        input_ignore("sort was ignored: it must be name or pending");
     report_flag(report, "count", false, 2);
     return report_page(report, REPORT_ROWS, REPORT_ROWS, 0);
 }

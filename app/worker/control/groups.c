@@ -270,7 +270,7 @@ static bool seek_read_offset(struct request *r, struct json_value field, bool on
     const struct input_screen *screen = input_current()->screen;
     if (screen->may_ignore(screen, SLICE_LITERAL("offset"), json_prose(field, request_arena(r)),
                            err)) {
-        input_warn("offset is not used here and was ignored");
+        input_ignore("offset is not used here and was ignored");
         return true;
     }
     if (one_partition)
@@ -305,7 +305,7 @@ static bool seek_read_target(struct request *r, bool one_partition, struct seek_
         (!end && !json_field_time(time, "timestamp", request_arena(r), &target->timestamp, err)))
         return err_prefix(err, "bad body");
     if (end && json_present(time) && !slice_is(time.raw, "\"\""))
-        input_warn("timestamp was ignored because toEnd is true");
+        input_ignore("timestamp was ignored because toEnd is true");
     bool has_target = end || target->timestamp.n > 0;
     if (!seek_read_offset(r, offset, one_partition, has_target, &target->offset, err))
         return err_prefix(err, "bad body");

@@ -16,12 +16,14 @@
 #include "worker/access/sign_on.h"
 #include "worker/call/confirm.h"
 #include "worker/control/reader_options.h"
+#include "worker/control/reader_strays.h"
+#include "worker/core/payload.h"
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
              "select " CONFIGURE_COLUMNS
-             " from queen.lenient_configure_v1($1, $2::jsonb, $3, p_checked => true)",
-             PG_TEXT, PG_TEXT, PG_BOOL);
+             " from queen.guarded_configure_v1($1, $2::jsonb, $3, $4::jsonb, $5)",
+             PG_TEXT, PG_TEXT, PG_BOOL, PG_TEXT, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,
     CONFIGURE_WARNINGS,
@@ -41,6 +43,8 @@ static void configure_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
     pg_param_bool(params, caller_may(scope_caller(call->r), ACCESS_ADMIN));
+    pg_param_text(params, call->text[2]);
+    pg_param_bool(params, request_is_strict(call->r));
 }
 
 static void configure_warn(struct request *r, struct slice warnings)
@@ -95,6 +99,15 @@ static int configure_render(struct admin_call *call, const PGresult *r, struct b
     return confirm_changes(call, configure_report(call, r, body), body);
 }
 
+/* For a mode that SQL would not find in the object. Of two equal keys, jsonb keeps the last. */
+static struct slice with_mode_create(struct request *r, struct slice object)
+{
+    struct buf json = {0};
+    buf_put_slice(&json, (struct slice){object.p, object.n - 1});
+    BUF_PUT_LITERAL(&json, ",\"mode\":\"create\"}");
+    return payload_keep(request_arena(r), &json);
+}
+
 /* Reads the queue's name, and the JSON that SQL takes the options from. A fault without a code is
  * one of the body's form. */
 static bool configure_read(struct request *r, struct slice *name, struct slice *json,
@@ -113,11 +126,13 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
     if (!json_field_string(queue, "queue", request_arena(r), name, err))
         return false;
     if (json_present(options) && json_field_as_object(options).type != JSON_OBJECT)
-        input_warn("options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
-                   json_type_name(options.type));
+        input_ignore(
+            "options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
+            json_type_name(options.type));
     if (options.type != JSON_OBJECT) { /* the options are at the top level */
         bool valid = json_field_screen(body, err) && reader_options_check(r, &body, fault);
-        *json = body.raw;
+        stray_offer(input_current(), body.raw.p, JSON_FIELDS(fields));
+        *json = slice_is(mode.raw, "\"create\"") ? with_mode_create(r, body.raw) : body.raw;
         return valid;
     }
     if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err) ||
@@ -177,6 +192,7 @@ void configure_handle(const struct route_call *c)
     struct admin_call *call = admin_call_new(c->w, r, &configure_statement, configure_build);
     call->text[0] = name;
     call->text[1] = body;
+    call->text[2] = reader_strays_list(r);
     call->render = configure_render;
     task_guard_await(call, name, configure_start);
 }
@@ -252,7 +268,7 @@ void queue_handle_delete(const struct route_call *c)
     }
     bool force = false;
     if (!uri_param_bool(input_current()->query, "force", &force, &err))
-        input_warn("%s, so it was ignored", err.text);
+        input_ignore("%s, so it was ignored", err.text);
     struct admin_call *call = queue_delete_call(c->w, c->r, queue);
     call->number[DELETE_FORCE] = force;
     admin_call_start(call);

@@ -27,7 +27,7 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
     if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && uuid_read(text, id))
         return true;
     if (json_present(value) && !slice_is(value.raw, "\"\""))
-        input_warn("%s is not a UUID and was ignored", field);
+        input_ignore("%s is not a UUID and was ignored", field);
     return false;
 }
 
@@ -106,8 +106,8 @@ static struct slice headers_read(struct arena *arena, struct json_value headers,
     struct json_value key, value;
     struct err err;
     if (headers.type != JSON_OBJECT) {
-        input_warn("headers was ignored: expected an object, found %s",
-                   json_type_name(headers.type));
+        input_ignore("headers was ignored: expected an object, found %s",
+                     json_type_name(headers.type));
         return (struct slice){0};
     }
     for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
@@ -115,7 +115,7 @@ static struct slice headers_read(struct arena *arena, struct json_value headers,
         if (has_key && slice_is_any_case(name, UNIQUE_KEY_HEADER))
             continue;
         if (json_present(value) && !header_add(&list, arena, name, value, &err))
-            input_warn("header \"%.*s\" was ignored: %s", INPUT_QUOTE(name), err.text);
+            input_ignore("header \"%.*s\" was ignored: %s", INPUT_QUOTE(name), err.text);
     }
     return header_list_close(&list, arena);
 }

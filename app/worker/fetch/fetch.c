@@ -234,7 +234,7 @@ static bool entry_read_partition_id(struct request *r, struct json_value value, 
         return false;
     if (value.type == JSON_STRING && uuid_read(json_prose(value, request_arena(r)), out))
         return true;
-    input_warn("partitionId must be a UUID, so it was ignored");
+    input_ignore("partitionId must be a UUID, so it was ignored");
     return false;
 }
 
@@ -287,7 +287,7 @@ static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_
         !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err))
         return false;
     if (!json_field_bool(peek, "peek", &fetch->peek, err))
-        input_warn("%s, so it was ignored", err->text);
+        input_ignore("%s, so it was ignored", err->text);
     fetch->wait_ms = input_clamp("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
     fetch->max_bytes = input_clamp("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
     fetch->min_bytes = input_clamp("minBytes", fetch->min_bytes, 0, fetch->max_bytes);

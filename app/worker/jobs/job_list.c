@@ -178,7 +178,7 @@ void jobs_handle_list(const struct route_call *c)
         !job_call_read_int(&list->call, fields[4], &list->count_limit))
         return;
     if (list->cause.n > 0 && !slice_is(state, "retrying") && !slice_is(state, "cancelled")) {
-        input_warn("cause is ignored, because state is neither retrying nor cancelled");
+        input_ignore("cause is ignored, because state is neither retrying nor cancelled");
         list->cause.n = 0;
     }
     list->count_limit = input_clamp("countLimit", list->count_limit, 0, INT32_MAX);

@@ -45,8 +45,10 @@ static int progress_render(struct admin_call *admin, const PGresult *r, struct b
         status = 400;
     } else {
         if (slice_is(outcome, "ordered"))
-            request_warn(admin->r,
-                         "progress was ignored: it applies only to jobs without a partition");
+            request_ignore(admin->r,
+                           "progress was ignored: it applies only to jobs without a partition");
+        if (!request_input_accept(admin->r))
+            return 0;
         BUF_PUT_LITERAL(body, "{\"success\":true,\"stored\":");
         json_write_bool(body, slice_is(outcome, "stored"));
     }

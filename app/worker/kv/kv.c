@@ -1,11 +1,12 @@
 /* Key/value routes: batches, single keys, and the listings (contract 2, section 5). */
 #include "worker/kv/kv.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
-#include "worker/call/admin.h"
 #include "worker/batch/batcher.h"
+#include "worker/call/admin.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/kv/kv_condition.h"
 
@@ -282,7 +283,7 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
         refusal_answer(r, &refusal);
         return;
     }
-    if (call->ops.grows && storage_refuses_values(w, r, false))
+    if (!request_input_accept(r) || (call->ops.grows && storage_refuses_values(w, r, false)))
         return;
     kv_audit_open(&call->ops, r, &call->admin.pg);
     call->single = single;

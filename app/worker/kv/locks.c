@@ -74,7 +74,7 @@ static bool lock_copy_name(struct locks_reader *in, struct json_value v)
 static bool lock_uses(bool used, struct json_value v, const char *field)
 {
     if (!used && json_present(v))
-        input_warn("%s has no effect on this lock operation", field);
+        input_ignore("%s has no effect on this lock operation", field);
     return used;
 }
 

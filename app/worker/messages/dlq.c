@@ -160,7 +160,7 @@ void dlq_handle_list(const struct route_call *c)
     bool count = false;
     call->render = dlq_render;
     if (!uri_param_bool(query, "count", &count, &err))
-        input_warn("count was ignored: it must be true or false");
+        input_ignore("count was ignored: it must be true or false");
     /* queenctl purges up to the one dead letter that this request finds. */
     input_current()->date_is_start = count && call->number[0] == 1;
     if (!dlq_read_filters(call, query))
@@ -180,7 +180,7 @@ void dlq_handle_reasons(const struct route_call *c)
         return;
     report->call.number[2] = slice_is(group_by, "cause");
     if (group_by.n > 0 && !slice_is(group_by, "cause") && !slice_is(group_by, "reason"))
-        input_warn("groupBy was ignored: it must be reason or cause");
+        input_ignore("groupBy was ignored: it must be reason or cause");
     if (report_query(report, dlq_filters, DLQ_FILTERS, 0) &&
         report_page(report, DLQ_DEFAULT_LIMIT, LISTING_MAX_LIMIT, 0))
         report_start(report);

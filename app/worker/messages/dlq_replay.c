@@ -279,7 +279,8 @@ static void replay_keep_receipt(struct replay *replay, const PGresult *r)
         return;
     struct slice own_partition = partition_label(pg_get_bytes(r, 0, READ_PARTITION));
     if (replay->partition.n > 0 && !slice_equal(replay->partition, own_partition))
-        request_warn(replay->admin.r, "partition was ignored: a job with a receipt keeps its own");
+        request_ignore(replay->admin.r,
+                       "partition was ignored: a job with a receipt keeps its own");
     replay->queue = (struct slice){0};
     replay->partition = (struct slice){0};
     replay->only_failed_group = true;

@@ -254,7 +254,7 @@ static bool search_read(struct search_call *call, struct slice query, struct err
     scan->limit = (size_t)input_clamp("limit", limit, 1, SEARCH_MAX_HITS);
     /* Released versions ignored this parameter, so an unknown value only warns. */
     if (!uri_param_bool(query, "includeWaiting", &call->include_waiting, err))
-        input_warn("includeWaiting was ignored: it must be true or false");
+        input_ignore("includeWaiting was ignored: it must be true or false");
     if (call->include_waiting)
         scan->cursor.timers.round = SEARCH_TIMERS_WAITING;
     return cursor.n == 0 ||

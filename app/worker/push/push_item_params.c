@@ -21,14 +21,14 @@ void push_key_read(struct arena *arena, struct json_value key, struct json_value
             if (!json_present(key))
                 key = value;
             else if (!slice_equal(json_prose(key, arena), json_prose(value, arena)))
-                input_warn("header \"" UNIQUE_KEY_HEADER
-                           "\" was ignored: the item has another key");
+                input_ignore("header \"" UNIQUE_KEY_HEADER
+                             "\" was ignored: the item has another key");
         }
     if (!json_present(key))
         return;
     if ((key.type != JSON_STRING && key.type != JSON_NUMBER) || slice_is(key.raw, "\"\"")) {
-        input_warn("uniqueKey was ignored: it must be a string that is not empty, found %.*s",
-                   INPUT_QUOTE(key.raw));
+        input_ignore("uniqueKey was ignored: it must be a string that is not empty, found %.*s",
+                     INPUT_QUOTE(key.raw));
         return;
     }
     push_item_set_key(arena, json_prose(key, arena), item);
@@ -107,7 +107,7 @@ static int item_link(struct request *r, struct json_value link, const struct uui
     item->link = NULL;
     (void)err_prefix(err, has_payload ? "link was ignored" : "link");
     if (has_payload)
-        input_warn("%s", err->text);
+        input_ignore("%s", err->text);
     return has_payload ? 0 : status;
 }
 

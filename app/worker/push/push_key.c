@@ -109,8 +109,12 @@ bool push_keys_claim(const struct push_keys *keys)
         count += key_applies(item);
         ignored |= item->key != NULL && !slice_is(item->partition, JOB_PARTITION);
     }
-    if (ignored && !keys->again)
-        request_warn(keys->r, "uniqueKey was ignored: it applies only to jobs without a partition");
+    if (ignored && !keys->again) {
+        request_ignore(keys->r,
+                       "uniqueKey was ignored: it applies only to jobs without a partition");
+        if (!request_input_accept(keys->r))
+            return true;
+    }
     if (count == 0 || !pg_lane_connected(w->push_lane))
         return false;
     struct key_claim *claim = arena_alloc(arena, sizeof *claim);

@@ -18,6 +18,7 @@ struct push_keys {
 };
 
 /* Claims the keys, sets their holders and calls done(). The caller then marks repeats again.
+ * A strict request with a key that does not apply is answered instead.
  * False: no key applies, and nothing was done. */
 MUST_CHECK bool push_keys_claim(const struct push_keys *keys);
 

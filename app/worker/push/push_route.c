@@ -1,6 +1,7 @@
 /* POST /api/v1/push: reads a JSON or binary body, makes the call and renders its outcome. */
 #include "worker/push/push.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_field.h"
 #include "wire/json_tree.h"
 #include "worker/access/task_guard.h"
@@ -108,6 +109,6 @@ void push_handle(const struct route_call *c)
     route->call.of_encrypted_task = request_is_of_encrypted_task(c->r);
     if (route->call.of_task && !push_has_one_queue(&route->call))
         task_guard_answer_mixed(c->r);
-    else
+    else if (request_input_accept(c->r))
         push_call_start(&route->call);
 }

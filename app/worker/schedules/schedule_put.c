@@ -141,7 +141,8 @@ static void put_start(struct admin_call *call)
     if (put->def.skips_overlap &&
         (!slice_is(put->def.partition, "Default") ||
          queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS))
-        request_warn(call->r, "overlap has no effect: it applies only to jobs without a partition");
+        request_ignore(call->r,
+                       "overlap has no effect: it applies only to jobs without a partition");
     call->audit =
         AUDIT_WATCH(call, "schedule.put", {"queue", call->text[0]}, {"key", call->text[1]});
     admin_call_start(call);

@@ -1,8 +1,9 @@
 /* GET /health and /status (contract 1, section 8). */
 #include "worker/status/health.h"
 
-#include "worker/call/admin.h"
+#include "fcgi/request_input.h"
 #include "worker/access/gate.h"
+#include "worker/call/admin.h"
 
 #include "base/version.h"
 #include "pg/result.h"
@@ -99,6 +100,8 @@ static struct pg_lane *health_lane(const struct worker *w)
 
 void health_handle(const struct route_call *c)
 {
+    if (!request_input_accept(c->r))
+        return;
     struct health_check *check = arena_zarray(request_arena(c->r), 1, sizeof *check);
     check->r = c->r;
     check->shm = c->w->shm;

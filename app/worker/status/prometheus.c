@@ -5,6 +5,7 @@
 #include "base/logger.h"
 #include "base/named_timer.h"
 #include "base/version.h"
+#include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "schema_version.h"
 #include "shm/maintenance.h"
@@ -184,6 +185,8 @@ static void scrape_done(struct pg_job *job, const struct pg_outcome *outcome)
 void metrics_handle_prometheus(const struct route_call *c)
 {
     struct worker *w = c->w;
+    if (!request_input_accept(c->r))
+        return;
     struct scrape *scrape = arena_zarray(request_arena(c->r), 1, sizeof *scrape);
     scrape->w = w;
     scrape->r = c->r;

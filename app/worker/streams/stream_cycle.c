@@ -1,4 +1,5 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
+#include "fcgi/request_input.h"
 #include "worker/access/key_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/core/group_activity.h"
@@ -402,6 +403,8 @@ void streams_handle_cycle(const struct route_call *route)
         request_answer_error(r, status, "%s", err.text);
         return;
     }
+    if (!request_input_accept(r))
+        return;
     if (c->sinks.count > 0 ? storage_refuses(w, r)
                            : c->op_count > 0 && storage_refuses_values(w, r, true))
         return;

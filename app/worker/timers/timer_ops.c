@@ -178,10 +178,10 @@ static bool timer_time(const struct timer_parse *p, struct json_value element,
             json_present(exact))
             return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_bad_op",
                                "operation %zu: give %s or deliverAt, not both", p->index, field);
-        input_warn("deliverAt was ignored: the timer has %s", field);
+        input_ignore("deliverAt was ignored: the timer has %s", field);
     }
     if (in_ms && json_present(m->delay_seconds))
-        input_warn("delaySeconds was ignored: the timer has delayMs");
+        input_ignore("delaySeconds was ignored: the timer has delayMs");
     double amount = strtod(arena_cstr(p->arena, delay.raw), NULL); /* the grammar was validated */
     return timer_set_delay(p, field, in_ms ? amount : amount * 1000, op);
 }
@@ -257,7 +257,7 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
     if (in_data && m->data.type == JSON_ABSENT)
         return timer_bad(p, "timers_payload_required", "payload or data is required");
     if (!in_data && json_present(m->data))
-        input_warn("data was ignored: the timer has a payload");
+        input_ignore("data was ignored: the timer has a payload");
     if (m->payload.type == JSON_STRING) {
         if (!timer_string(p, "payload", m->payload, &text))
             return false;
@@ -268,7 +268,7 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
         if (!p->rider || packed || !other_text)
             return false;
     } else if (packed) {
-        input_warn("payloadZstd applies only to a base64 payload and was ignored");
+        input_ignore("payloadZstd applies only to a base64 payload and was ignored");
     }
     op->payload = in_data ? m->data.raw : m->payload.raw;
     size_t limit = (size_t)p->w->settings.timers_max_payload_bytes;

@@ -5,6 +5,7 @@
 #include "worker/transaction/transaction.h"
 
 #include "base/logger.h"
+#include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "wire/hex.h"
 #include "worker/ack/ack_offsets.h"
@@ -472,7 +473,7 @@ void transaction_handle(const struct route_call *c)
         transaction_refuse(t, &refusal, (struct slice){0});
     } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if (!lacks_room(t)) {
+    } else if (request_input_accept(c->r) && !lacks_room(t)) {
         if (t->links.count > 0)
             push_links_read(&t->links, w, c->r, &t->pg, links_read);
         else

@@ -2,6 +2,7 @@
  * leaves. Every poll runs once more at its deadline. */
 #include "worker/wait/long_poll.h"
 
+#include "fcgi/request_input.h"
 #include "shm/fifo.h"
 #include "worker/admission/admission.h"
 #include "worker/wait/waiters.h"
@@ -148,7 +149,7 @@ static void poll_due(struct loop_timer *timer)
 void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count)
 {
     struct worker *w = poll->call.w;
-    if (wait_ms > 0 && !admission_poll(poll->call.r))
+    if (!request_input_accept(poll->call.r) || (wait_ms > 0 && !admission_poll(poll->call.r)))
         return;
     size_t bytes = count * (sizeof(struct poll_watch) + sizeof(struct fair_list));
     if (wait_ms > 0 && !admission_keep(poll->call.r, bytes)) {

@@ -174,6 +174,8 @@ void workers_handle_heartbeat(const struct route_call *c)
         request_answer_error(c->r, status, "%s", err.text);
         return;
     }
+    if (!request_input_accept(c->r))
+        return;
     if (!slice_is(b->state, "working"))
         pop_stop_announce(c->w, c->r, b->id);
     admin_call_start(&b->call);

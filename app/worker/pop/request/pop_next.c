@@ -1,6 +1,7 @@
 /* Starts the pop of an ack, and joins the two answers. */
 #include "worker/pop/request/pop_next.h"
 
+#include "fcgi/request_input.h"
 #include "shm/maintenance.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
@@ -148,8 +149,11 @@ struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_v
     WORKER_COUNT(w, pop_requests, 1);
     request_set_state(r, next);
     request_on_leave(r, next_client_left);
-    if (!next_is_admitted(next) ||
-        !pop_params_from_next(w, r, object, group, &next->params, &next->refusal)) {
+    bool valid = next_is_admitted(next) &&
+                 pop_params_from_next(w, r, object, group, &next->params, &next->refusal);
+    if (!request_input_accept(r))
+        return NULL;
+    if (!valid) {
         next->stage = NEXT_FINAL;
     } else if (!next->params.auto_ack && /* what that delivers cannot be handed back */
                next->params.from_error == NULL && !maintenance_is_on(w->shm, MAINTENANCE_POP)) {

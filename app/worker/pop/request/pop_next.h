@@ -17,7 +17,7 @@ struct pop_next;
 enum pop_next_acks { NEXT_AFTER_NACKS, NEXT_AFTER_MESSAGES, NEXT_AFTER_JOBS };
 
 /* Reads the object. The caller then starts the acks, and calls pop_next_overlap() and
- * pop_next_finish() in that order. */
+ * pop_next_finish() in that order. NULL: request_input_accept() has refused the request. */
 struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_value object,
                               struct slice group);
 

@@ -4,6 +4,7 @@
 #include "base/subscription.h"
 #include "log/spread.h"
 #include "wire/json_field.h"
+#include "wire/stray.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
 #include "worker/core/queue_list.h"
@@ -76,7 +77,7 @@ static bool param_from_query(const struct param *param, struct slice query, stru
         return uri_param_bool(query, param->name, out, err);
     case PARAM_LENIENT_BOOL:
         if (!uri_param_bool(query, param->name, out, err))
-            input_warn("%s was ignored: it must be true or false", param->name);
+            input_ignore("%s was ignored: it must be true or false", param->name);
         return true;
     case PARAM_WISH:
         return pop_read_wish(query, param->name, arena, out, err);
@@ -141,7 +142,7 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
     if (from.n == 0)
         return true;
     if (pop_count_groupless(p) == p->count) {
-        input_warn("subscriptionFrom has no effect without consumerGroup");
+        input_ignore("subscriptionFrom has no effect without consumerGroup");
         p->from = SLICE_LITERAL("");
         return true;
     }
@@ -165,7 +166,7 @@ static void pop_skip_frames(struct slice query, struct arena *arena)
 {
     struct slice ignored;
     if (!uri_param_text(query, "frames", arena, &ignored, NULL))
-        input_warn("frames was ignored: it must be true or false");
+        input_ignore("frames was ignored: it must be true or false");
 }
 
 static struct reading pop_defaults(const struct worker *w, const struct pop_params *p,
@@ -183,9 +184,9 @@ static void pop_apply_limits(const struct worker *w, const struct pop_params *p,
     if (p->kind == POP_OF_PARTITION && q->partitions > 1 &&
         !(slice_is(p->partition, DEFAULT_PARTITION) &&
           queue_list_spread(w->spread_queues, q->queue) == SPREAD_JOBS))
-        input_warn("partitions has no effect on a pop of one partition");
+        input_ignore("partitions has no effect on a pop of one partition");
     if (q->batch_retries && (q->batch == POP_LEFT_OUT || q->partitions == POP_LEFT_OUT)) {
-        input_warn("batchRetries has no effect without both batch and partitions");
+        input_ignore("batchRetries has no effect without both batch and partitions");
         q->batch_retries = false;
     }
     if (q->batch != POP_LEFT_OUT)
@@ -417,7 +418,7 @@ static bool pop_read_next(struct json_value next, struct arena *arena, struct re
     if (!json_present(queue))
         return err_set(err, "queue is required");
     if (json_present(list))
-        input_warn("next.queues was ignored: it cannot be combined with queue");
+        input_ignore("next.queues was ignored: it cannot be combined with queue");
     in->p.kind = json_present(partition) ? POP_OF_PARTITION : POP_OF_QUEUE;
     return json_field_string(queue, "queue", arena, &in->each.queue, err) &&
            json_field_string(partition, "partition", arena, &in->p.partition, err) &&
@@ -430,10 +431,11 @@ bool pop_params_from_next(struct worker *w, struct request *r, struct json_value
 {
     struct reading in = pop_defaults(w, p, group);
     *refusal = (struct pop_refusal){.status = 400};
+    input_current()->conditions_lacked |= STRAY_WHERE; /* the acks have been read */
     if (!pop_read_next(next, request_arena(r), &in, &refusal->err))
         return false;
     if (in.p.wait || in.p.timeout != 0)
-        input_warn("next never waits, so its wait and timeout were ignored");
+        input_ignore("next never waits, so its wait and timeout were ignored");
     in.p.of_ack = true;
     in.p.wait = false;
     in.p.timeout = 0;

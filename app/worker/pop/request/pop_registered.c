@@ -31,7 +31,8 @@ static void lookup_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     const struct lookup *lookup = TABLE_OWNER(job, struct lookup, pg.job);
     struct pop_call *pop = lookup->pop;
-    if (outcome->status == PG_DONE && pg_get_bool(outcome->result, 0, 0)) {
+    if (outcome->status == PG_DONE && pg_get_bool(outcome->result, 0, 0) &&
+        !request_is_strict(pop->client)) {
         request_warn(pop->client, "ignored for a registered group: %s", lookup->error);
         lookup->then(pop, NULL);
         return;

@@ -1,6 +1,7 @@
 /* The pop routes: each parses, calls and renders. */
 #include "worker/pop/request/pop_route.h"
 
+#include "fcgi/request_input.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
 #include "worker/pop/request/pop_call.h"
@@ -63,7 +64,7 @@ static void route_handle(const struct route_call *c, enum pop_kind kind)
     WORKER_COUNT(c->w, pop_requests, 1);
     if (!pop_params_from_route(c->w, c->r, c->names[0], &scratch, &params, &refusal)) {
         route_refuse(c->r, &refusal);
-    } else if (!params.wait || admission_poll(c->r)) {
+    } else if (request_input_accept(c->r) && (!params.wait || admission_poll(c->r))) {
         route->params = pop_params_for_answer(c->r, &params);
         pop_call_start(c->w, c->r, &params, &route->caller);
     }

@@ -1,0 +1,146 @@
+// Prefer: handling=strict makes ignored input a 400, before anything is changed.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs';
+import { before, describe, it } from 'node:test';
+import YAML from 'yaml';
+import { checkout } from '../../lib/instance.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
+import { ack, byQueue, byTenant, caller, methodOf, onlyReads, populate, snapshot } from '../../lib/tenant_routes.mjs';
+
+const STRICT = { Prefer: 'handling=strict' };
+const SWITCHES = {
+    'POST api/v1/system/maintenance': { enabled: false },
+    'POST api/v1/system/maintenance/pop': { enabled: false },
+    'POST api/v1/system/kv-timers': { kv: true },
+};
+const REQUESTS = {
+    ...byQueue,
+    ...byTenant,
+    'POST api/v1/ack/batch': (w) => [['/api/v1/ack/batch', ([r]) => r.success, { consumerGroup: 'g', acknowledgments: [ack(w, { consumerGroup: null })] }]],
+};
+// The members of these are the user's own.
+const DATA = ['payload', 'value', 'data', 'headers'];
+
+const { paths } = YAML.parse(fs.readFileSync(`${checkout}/docs/openapi.yaml`, 'utf8'));
+const routes = Object.entries(paths).flatMap(([path, methods]) => Object.keys(methods).map((method) => (
+    { path, route: `${method.toUpperCase()} ${path.slice(1).replace('{key}', '*').replace(/\{\w+\}/g, ':')}` })));
+
+/** Copies of a value, each with the field colour in one of its objects. */
+function withColour(value) {
+    if (value === null || typeof value !== 'object') return [];
+    if (Array.isArray(value)) return value.flatMap((element, at) => withColour(element).map((copy) => Object.assign([...value], { [at]: copy })));
+    const inner = Object.entries(value).filter(([key]) => !DATA.includes(key));
+    return [{ ...value, colour: 'red' }, ...inner.flatMap(([key, member]) => withColour(member).map((copy) => ({ ...value, [key]: copy })))];
+}
+
+function assertRefused(answer, pattern, label = '') {
+    assert.equal(answer.status, 400, `${label}: ${answer.text}`);
+    assert.match(answer.text, pattern, label);
+}
+
+describe('strict handling', () => {
+    const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_CORS_ORIGINS: 'https://app.example' } });
+    const post = (path, body) => c.queen.post(`/api/v1/${path}`, body, { headers: STRICT });
+    const strictCaller = async (headers) => ({ ...await populate(caller(c.queen, headers)), ...caller(c.queen, { ...headers, ...STRICT }) });
+    let operator;
+
+    before(async () => {
+        operator = await strictCaller({});
+    });
+
+    // Each route that changes something has a tenant of its own.
+    describe('on every route', { concurrency: 12 }, () => {
+        for (const { route, path } of routes) {
+            it(route, async () => {
+                const requests = REQUESTS[route], method = methodOf(route);
+                const changes = requests !== undefined && !onlyReads(route);
+                const w = changes ? await strictCaller({ 'x-queen-tenant': randomUUID() }) : operator;
+                const state = changes && await snapshot(w);
+                const cases = requests?.(w) ?? [[path, null, SWITCHES[route]]];
+                for (const [target, , body] of cases) {
+                    assertRefused(await w.send(method, `${target}${target.includes('?') ? '&' : '?'}colour=red`, body), /colour|query/, target);
+                    if (body === undefined) assertRefused(await w.send(method, target, { colour: 'red' }), /colour|body/, target);
+                    for (const copy of withColour(body)) assertRefused(await w.send(method, target, copy), /colour/, JSON.stringify(copy));
+                }
+                if (changes) assert.deepEqual(await snapshot(w), state);
+
+                // A request that draws no warning is served as without the header.
+                const [target, expected, body] = cases[0];
+                const answer = await w.send(method, target, body);
+                assert.equal(answer.headers['preference-applied'], 'handling=strict');
+                if (route === 'POST api/v1/jobs/:/:/progress') return assertRefused(answer, /progress was ignored/); // the message is no job
+                assert.ok(answer.status < 300 || answer.status === 409, answer.text);
+                if (changes) assert.ok(typeof expected === 'string' ? answer.text.includes(expected) : expected(answer.json), answer.text);
+            });
+        }
+    });
+
+    it('reads the header as RFC 7240 does', async () => {
+        const outcome = async (Prefer) => {
+            const answer = await c.queen.get('/status?colour=red', { headers: { Prefer } });
+            return [Prefer, answer.status, answer.headers['preference-applied']];
+        };
+        for (const header of [
+            'HANDLING=Strict', 'handling="strict"', 'handling = "str\\ict" ; why=tests', 'respond-async, wait=10,handling=strict',
+            ',, note="a\\",handling=lenient", handling=strict', 'handling=strict, handling=lenient',
+        ]) assert.deepEqual(await outcome(header), [header, 400, 'handling=strict']);
+        for (const header of [
+            'handling=lenient', 'handling=lenient, handling=strict', 'handling', 'handling=strictly', 'handling="strict', 'handling="strictly"',
+            'x-handling=strict', 'wait=1; handling=strict', 'note="a, handling=strict"', '"\\',
+        ]) assert.deepEqual(await outcome(header), [header, 200, undefined]);
+    });
+
+    it('passes a CORS preflight', async () => {
+        const headers = { Origin: 'https://app.example', 'Access-Control-Request-Method': 'POST', 'Access-Control-Request-Headers': 'prefer' };
+        assert.match((await c.queen.request('OPTIONS', '/api/v1/push', { headers })).headers['access-control-allow-headers'], /Prefer/);
+    });
+
+    it('refuses a known field that would be ignored, but not a value that is adjusted', async () => {
+        const queue = unique(), item = { queue, payload: 1 };
+        for (const more of [{ traceId: 'x' }, { headers: 5 }, { uniqueKey: 'k', partition: 'p' }, { transaction_id: 'a' }]) {
+            const name = new RegExp(Object.keys(more)[0]);
+            assertRefused(await post('push', { items: [item, { ...item, ...more }] }), name);
+            assertRefused(await post('transaction', { operations: [{ type: 'push', items: [item, { ...item, ...more }] }] }), name);
+        }
+        await c.queen.nothing(queue);
+        assert.equal((await post('push', { items: [{ ...item, transactionId: 'a', colour: null }] })).status, 201);
+        const pop = (search) => c.queen.get(`/api/v1/pop/queue/${queue}?${search}`, { headers: STRICT });
+        assertRefused(await pop('batch=1&batch=2'), /batch/);
+        assertRefused(await pop('wait=true&group=g'), /group/);
+        assertRefused(await pop(`${'batch=1&'.repeat(64)}colour=red`), /colour/);
+        const answer = await pop('batch=20000');
+        assert.match(answer.headers['queen-warning'], /lowered/);
+        assert.equal(answer.json.messages.length, 1);
+    });
+
+    it('refuses behind more warnings than an answer has', async () => {
+        const items = Array.from({ length: 12 }, (_, i) => ({ transactionId: 'a', partitionId: randomUUID(), status: `word${i}` }));
+        const answer = await post('ack/batch', { acknowledgments: [...items, { ...items[0], colour: 'red' }] });
+        assertRefused(answer, /colour/);
+        assert.equal(answer.json.code, 'ignored_input');
+    });
+
+    it('acks nothing if the pop of next has an unknown field', async () => {
+        const w = await strictCaller({ 'x-queen-tenant': randomUUID() }), state = await snapshot(w);
+        const acknowledgments = [ack(w, { consumerGroup: null })];
+        const send = (next) => w.send('POST', '/api/v1/ack/batch', { consumerGroup: 'g', acknowledgments, next });
+        assertRefused(await send({ queue: w.queue, colour: 'red' }), /colour/);
+        assert.deepEqual(await snapshot(w), state);
+        assert.equal((await send({ queue: w.queue })).json.next.messages.length, 1);
+    });
+
+    it('undoes a configure call with an option that was not applied', async () => {
+        const queue = unique(), exists = async () => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).status === 200;
+        for (const options of [{ lease_time: 5 }, { ttl: 5 }, { sqs: 5 }]) {
+            for (const body of [{ queue, options }, { queue, ...options }]) {
+                const answer = await post('configure', body);
+                assertRefused(answer, new RegExp(Object.keys(options)[0]));
+                assert.equal(answer.json.code, 'ignored_input');
+            }
+        }
+        assert.equal(await exists(), false);
+        assert.equal((await post('configure', { queue, options: { leaseTime: -1, protected: true } })).status, 200);
+        assertRefused(await post('configure', { queue, options: { leaseTime: 9 } }), /protected.*leaseTime/);
+    });
+});
