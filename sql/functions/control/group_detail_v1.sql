@@ -43,13 +43,13 @@ as $$
                           else (entry::jsonb || jsonb_build_object('metadata', (c.cursor).position_metadata))::json end
                      order by c.partition) as partitions
           from page p
-          join queen.queues q on q.id = p.queue_id
+          cross join lateral (select x as queue from queen.queues x where x.id = p.queue_id limit 1) as owner
           cross join lateral queen.cursor_lag_v1(p.id, p_group) as c
           cross join lateral json_build_object(
                      'partition', c.partition, 'workerId', (c.cursor).worker_id,
                      'lastConsumedAt', queen.time_text_v1(queen.group_consumed_at_v1(c.group_id, c.cursor))::json,
                      'totalConsumed', c.consumed, 'offsetLag', c.lag,
-                     'timeLagSeconds', queen.seconds_since_v1(queen.lag_since_v1(q, c.oldest, c.unread, c.ready_at)),
+                     'timeLagSeconds', queen.seconds_since_v1(queen.lag_since_v1(owner.queue, c.oldest, c.unread, c.ready_at)),
                      'leaseActive', c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry
           group by p.queue_id, p.queue) as t
     full join paused s using (queue_id, queue)

@@ -23,7 +23,7 @@ begin
                     when consumer.lag is not null
                         then queen.seconds_since_v1(
                             queen.lag_since_v1(
-                                queues, consumer.oldest, consumer.unread, consumer.ready_at))
+                                owner, consumer.oldest, consumer.unread, consumer.ready_at))
                 end,
             'lastConsumedAt',
                 queen.time_text_v1(
@@ -38,7 +38,7 @@ begin
                 having count(*) > 0
             ))
         from queen.log_partition_v1(p_partition_id) as stored
-        join queen.queues on queues.id = stored.queue_id
+        cross join queen.log_queue_of_v1(p_partition_id) as owner
         left join lateral queen.cursor_lag_v1(stored.id, p_group) as consumer on true
     );
 end

@@ -118,14 +118,19 @@ begin
            (select count(*) from matching)
     into v_groups, v_total
     from page
-    join queen.queues owner on owner.id = page.queue_id
+    cross join lateral (
+        select queues as queue from queen.queues where queues.id = page.queue_id limit 1
+    ) as owner
     cross join lateral (
         select queen.seconds_since_v1(
             least(
-                min(queen.lag_since_v1(owner, consumer.oldest, consumer.unread, consumer.ready_at)),
+                min(
+                    queen.lag_since_v1(
+                        owner.queue, consumer.oldest, consumer.unread, consumer.ready_at)),
                 case
                     when page.lags_at_rest
-                        then queen.lag_since_v1(owner, queen.queue_idle_oldest_v1(page.queue_id))
+                        then queen.lag_since_v1(
+                            owner.queue, queen.queue_idle_oldest_v1(page.queue_id))
                 end)
         ) as age
         from queen.log_active_v1(page.queue_id) as active,

@@ -76,7 +76,12 @@ begin
                 v_link.link, case when v_link.obstacle = 'unreadable' then v_link.detail end
             ) as seek on true
             where advice.obstacle is not distinct from v_link.obstacle
-              and (v_link.obstacle is not null or v_link.oldest < c_late)
+              and (v_link.obstacle is not null
+                   or (
+                       select queen.lag_since_v1(queues, v_link.oldest, v_link.lag)
+                       from queen.queues
+                       where queues.id = (v_link.link).source_id
+                   ) < c_late)
             union all
             -- 2. Messages have no copy.
             select 'expired_unread',
