@@ -247,6 +247,18 @@ bool json_field_next_pick(struct json_iter *it, const struct json_field *fields,
     return pick_next(it, fields, count, true, err);
 }
 
+void json_field_check_used(const struct json_field *fields, size_t count, const char *used)
+{
+    if (input_current() == NULL || !input_current()->strict)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        char word[64];
+        (void)snprintf(word, sizeof word, " %s ", fields[i].name);
+        if (fields[i].out != NULL && json_present(*fields[i].out) && strstr(used, word) == NULL)
+            input_ignore("%s has no effect on this operation", fields[i].name);
+    }
+}
+
 bool json_field_string(struct json_value v, const char *name, struct arena *arena,
                        struct slice *out, struct err *err)
 {

@@ -54,6 +54,10 @@ MUST_CHECK bool json_field_next_pick(struct json_iter *it, const struct json_fie
 MUST_CHECK bool json_field_peek(struct json_value object, const struct json_field *fields,
                                 size_t count, struct err *err);
 
+/* For an object whose operation decides which fields count. In a strict request, reports each
+ * picked field that is present but not among `used`, which has names between spaces. */
+void json_field_check_used(const struct json_field *fields, size_t count, const char *used);
+
 /* Shows every member to the input's screen, for an object that SQL reads. */
 MUST_CHECK bool json_field_screen(struct json_value object, struct err *err);
 

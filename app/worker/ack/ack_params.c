@@ -48,11 +48,11 @@ void ack_offset_read(struct json_value v, int64_t job, struct ack_item *item)
     if (!json_present(v))
         return;
     if (!json_field_range(v, "offset", 0, INT64_MAX, &item->named_offset, &err))
-        input_warn("%s, so it was ignored", err.text);
+        input_ignore("%s, so it was ignored", err.text);
     else if (job < 0)
         item->names_offset = true;
     else if (item->named_offset != job)
-        input_warn("offset was ignored: the partitionId names a job at another offset");
+        input_ignore("offset was ignored: the partitionId names a job at another offset");
 }
 
 void ack_unstarted_read(struct json_value v, struct ack_item *item)

@@ -122,6 +122,25 @@ static void kv_op_note_deletion(struct kv_ops *out, size_t index, const struct j
     out->deletions[out->deletion_count++] = deletion;
 }
 
+static void kv_op_check_used(struct json_value op, const struct json_field *fields, size_t count)
+{
+    static const struct {
+        const char *op, *used;
+    } operations[] = {
+        {"\"get\"", " op ns key "},
+        {"\"getMany\"", " op ns keys "},
+        {"\"getPrefix\"", " op ns prefix after limit keysOnly "},
+        {"\"put\"", " op ns key value ttlSeconds forever expect required "},
+        {"\"putIfAbsent\"", " op ns key value ttlSeconds forever expect required "},
+        {"\"incr\"", " op ns key delta min max ttlSeconds forever required "},
+        {"\"delete\"", " op ns key expect required "},
+        {"\"check\"", " op ns key expect required "},
+    };
+    for (size_t i = 0; i < sizeof operations / sizeof *operations; i++)
+        if (slice_is(op.raw, operations[i].op))
+            json_field_check_used(fields, count, operations[i].used);
+}
+
 static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value element,
                         struct arena *arena, struct buf *text, struct refusal *refusal)
 {
@@ -137,6 +156,7 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     if (!json_field_pick(element, fields, KV_MEMBERS + 1, &err))
         return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_request", "operation %zu: %s",
                            index, err.text);
+    kv_op_check_used(members[KV_OP], fields, KV_MEMBERS + 1);
     buf_putc(text, '{');
     bool first = true;
     for (size_t i = 0; i < KV_MEMBERS; i++) {

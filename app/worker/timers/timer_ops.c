@@ -326,8 +326,10 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         !timer_name(p, "timerKey", m.timer_key, "timerKey is required", &op->key) ||
         !timer_txn(p, m.txn, op))
         return false;
-    if (op->cancel)
+    if (op->cancel) {
+        json_field_check_used(JSON_FIELDS(fields), " op queue timerKey key txn ");
         return true;
+    }
     op->partition = SLICE_LITERAL("Default");
     if (json_present(m.partition) &&
         !timer_name(p, "partition", m.partition, "partition, when present, must be non-empty",

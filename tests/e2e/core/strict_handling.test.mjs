@@ -114,6 +114,23 @@ describe('strict handling', () => {
         assert.equal(answer.json.messages.length, 1);
     });
 
+    it('refuses a field of another operation', async () => {
+        const ns = unique(), key = { ns, key: 'k' };
+        assertRefused(await post('kv', [{ op: 'put', ...key, value: 1, forever: true, max: 5 }]), /max has no effect/);
+        assertRefused(await post('transaction', { kv: [{ op: 'get', ...key, expect: 1 }] }), /expect has no effect/);
+        assertRefused(await post('timers', [{ op: 'cancel', queue: ns, timerKey: 'k', partition: 'p' }]), /partition has no effect/);
+        const lock = { name: ns, owner: 'me' };
+        const [{ token }] = (await post('locks', [{ op: 'acquire', ...lock, ttlSeconds: 60 }])).json.results;
+        for (const [path, operation] of [
+            ['kv', { op: 'incr', ...key, delta: 1, min: 0, max: 5, ttlSeconds: 60, required: true }], ['kv', { op: 'getPrefix', ns, prefix: 'k', after: 'a', limit: 1, keysOnly: true }],
+            ['locks', { op: 'renew', ...lock, token, ttlSeconds: 60 }], ['locks', { op: 'get', name: ns }], ['locks', { op: 'release', name: ns, token }],
+        ]) {
+            const answer = await post(path, [operation]);
+            assert.equal(answer.status, 200, answer.text);
+        }
+        assertRefused(await post('ack', { transactionId: 'a', partitionId: randomUUID(), offset: 'x' }), /offset/);
+    });
+
     it('refuses behind more warnings than an answer has', async () => {
         const items = Array.from({ length: 12 }, (_, i) => ({ transactionId: 'a', partitionId: randomUUID(), status: `word${i}` }));
         const answer = await post('ack/batch', { acknowledgments: [...items, { ...items[0], colour: 'red' }] });
