@@ -3017,6 +3017,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/partitionIdInPath'
         - $ref: '#/components/parameters/transactionIdInPath'
+        - $ref: '#/components/parameters/messageOffset'
       responses:
         '200':
           description: OK
@@ -3162,6 +3163,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/partitionIdInPath'
         - $ref: '#/components/parameters/transactionIdInPath'
+        - $ref: '#/components/parameters/messageOffset'
         - $ref: '#/components/parameters/counts'
       requestBody:
         required: false
@@ -6220,6 +6222,7 @@ components:
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
     to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a purge of dead letters and in their listing with count=true and limit=1.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
+    messageOffset: {name: offset, in: query, schema: {$ref: '#/components/schemas/AckOffset'}}
     transactionIdInPath: {name: transactionId, in: path, required: true, schema: {type: string}}
     cause: {name: cause, in: query, description: 'A cause as /api/v1/dlq/reasons?groupBy=cause lists it.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     reason: {name: reason, in: query, description: A reason as /api/v1/dlq/reasons lists it., schema: {$ref: '#/components/schemas/NameOrEmpty'}}

@@ -13,6 +13,9 @@ static bool add_call(struct client *client, const struct options *options, struc
         json_tree_add_bool(body, "endLease", true);
     client_path(client, "messages/:/:/dlq", answer_text(&client->arena, cursor, "partitionId"),
                 answer_text(&client->arena, cursor, "head.transactionId"));
+    client_parameter(client, "offset",
+                     answer_format(&client->arena, "%lld", answer_int(cursor, "head.offset")));
+    client->old_host_warning = "parameter \"offset\" is not used"; /* up to 1.1.0 */
     return client_call(client, "POST", body);
 }
 

@@ -1,6 +1,7 @@
 /* One message by its address, partition id and transaction id: detail, deletion of its dead
  * letters, dead-lettering by request. The address is looked for at the groups' cursors, then by
- * hash, and last in the newest segments whose hashes are purged. A job's id gives its offset. */
+ * hash, and last in the newest segments whose hashes are purged. A job's id gives its offset, and
+ * the parameter offset may give another message's. */
 #include "worker/messages/messages.h"
 
 #include "auth/roles.h"
@@ -9,9 +10,11 @@
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
+#include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
+#include "worker/ack/ack_offsets.h"
 #include "worker/call/admin.h"
 #include "worker/call/cursor_move.h"
 #include "worker/core/dead_letter.h"
@@ -86,6 +89,8 @@ struct message_call {
     int64_t last_head;  /* the search at the cursors goes on above this offset */
     int64_t scan_below; /* the search goes on below this offset */
     int scanned;        /* segments */
+    bool tries_offset;  /* the client gave it, and the message there may have another id */
+    bool offset_missed; /* it had, so the id decides */
     /* Only for a dead letter by request. */
     bool dead_letter, end_lease;
     struct slice ids; /* change_ids_json() */
@@ -239,6 +244,17 @@ static void dead_letter_start(struct message_call *call, const PGresult *r,
 }
 
 static void scan_start(struct message_call *call);
+static void message_find(struct message_call *call);
+
+/* As in an ack, an offset that does not fit leaves the choice to the id. */
+static int message_find_by_id(struct message_call *call)
+{
+    call->tries_offset = false;
+    call->offset_missed = true;
+    call->offset = -1;
+    message_find(call);
+    return 0;
+}
 
 static int detail_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
@@ -249,6 +265,8 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
     if (PQntuples(r) == 0)
         return message_not_found(body);
     if (pg_is_null(r, 0, DETAIL_OFFSET)) {
+        if (call->tries_offset)
+            return message_find_by_id(call);
         if (call->offset >= 0) /* retention was faster */
             return message_not_found(body);
         call->scan_below = pg_get_int8(r, 0, DETAIL_SCAN_BELOW);
@@ -264,9 +282,13 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
         BUF_PUT_LITERAL(body, "{\"error\":\"frame decode failed\"}");
         return 500;
     }
+    if (call->tries_offset && !slice_equal(frame.transaction_id, call->transaction_id))
+        return message_find_by_id(call);
     if (job_id_offset(&call->partition_id) >= 0 &&
         !slice_equal(frame.transaction_id, call->transaction_id))
         return message_not_found(body);
+    if (call->offset_missed)
+        request_warn(admin->r, ACK_OFFSET_IGNORED);
     if (call->dead_letter) {
         dead_letter_start(call, r, &frame);
         return 0;
@@ -360,11 +382,28 @@ static void message_find(struct message_call *call)
         admin_call_next(&call->admin, &heads_statement, heads_build, heads_render);
 }
 
+/* The parameter that chooses among messages with the same id. A job's address has it already. */
+static void message_read_offset(struct message_call *call)
+{
+    struct err err;
+    int64_t offset = -1;
+    if (!uri_param_int(input_current()->query, "offset", &offset, &err)) {
+        input_warn("%s, so it was ignored", err.text);
+    } else if (offset >= 0 && call->offset < 0) {
+        call->offset = offset;
+        call->tries_offset = true;
+    } else if (offset != -1 && offset != call->offset) {
+        input_warn(ACK_OFFSET_IGNORED);
+    }
+}
+
 void message_handle_get(const struct route_call *c)
 {
     struct message_call *call = message_call_new(c->w, c->r, c->names[0], c->names[1]);
-    if (call != NULL)
-        message_find(call);
+    if (call == NULL)
+        return;
+    message_read_offset(call);
+    message_find(call);
 }
 
 static void delete_build(struct pg_job *job, struct pg_params *params)
@@ -468,5 +507,6 @@ void message_handle_dead_letter(const struct route_call *c)
     call->letter =
         (struct dead_letter){.partition_id = call->partition_id, .group = group, .reason = reason};
     call->letter_id = uuid_v7();
+    message_read_offset(call);
     message_find(call);
 }

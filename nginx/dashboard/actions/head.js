@@ -72,7 +72,7 @@ export async function deadLetterHead(queue, shown, transactionId, reason = 'Move
         danger: true,
         async run({ error }) {
             try {
-                await post(path`messages/${partitionId}/${transactionId}/dlq`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
+                await post(path`messages/${partitionId}/${transactionId}/dlq?offset=${String(cursor.head?.offset)}`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
                 return 'Moved 1 message to the dead letters.';
             } catch (refusal) {
                 if (leasedUntil || !(refusal instanceof ApiError && refusal.status === 409)) throw refusal;
@@ -92,7 +92,7 @@ export async function showBatch(queue, { partition, partitionId }, { from, to })
     show(`Suspect batch in ${partition}`, [
         shown.length < size && el('p', 'muted', `The first ${number(shown.length)} of ${count(size, 'message')}.`),
         table(shown, [
-            ['Message', (row) => messageLink(partitionId, row.transactionId)],
+            ['Message', (row) => messageLink(partitionId, row.transactionId, row.offset)],
             ['Payload', (row) => payloadPreview(row, 'payload')],
         ]),
     ]);

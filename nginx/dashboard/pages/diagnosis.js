@@ -39,7 +39,7 @@ function remedies({ queue, why, configurable }, cursor) {
 function headMessage(queue, cursor) {
     const { head, partitionId } = cursor, batch = suspectBatch(cursor);
     if (!head?.transactionId) return false;
-    const first = jobOrMessageLink({ queue, partitionId, transactionId: head.transactionId, consumerGroup: cursor.consumerGroup });
+    const first = jobOrMessageLink({ queue, partitionId, transactionId: head.transactionId, offset: head.offset, consumerGroup: cursor.consumerGroup });
     if (!batch) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
     return [
         el('p', 'muted', `Suspect batch: ${count(batch.to - batch.from + 1, 'message')} from `, first,

@@ -38,10 +38,10 @@ function details(message) {
 }
 
 /** @param {Record<string, string>} query */
-export function messagePage({ partitionId, transactionId }) {
+export function messagePage({ partitionId, transactionId, offset }) {
     return [
         heading(transactionId, 'Message'),
-        panel(() => get(path`messages/${partitionId}/${transactionId}`), details),
+        panel(() => get(path`messages/${partitionId}/${transactionId}`, { offset }), details),
         card('Traces', panel(
             () => get(path`traces/${partitionId}/${transactionId}`),
             ({ traces }) => (traces.length > 0 ? table(/** @type {Api.Trace[]} */ (traces), TRACE_COLUMNS) : empty('No consumer has recorded a trace for this message.')))),

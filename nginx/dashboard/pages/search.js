@@ -52,7 +52,7 @@ function hitLink(hit) {
     const { inLog, queue, partition, partitionId, transactionId } = hit;
     if (hit.timer) return timerLink(hit, hit.timer);
     if (hit.inReplay) return replayLink(hit);
-    if (inLog && partitionId) return jobOrMessageLink({ queue, partitionId, transactionId });
+    if (inLog && partitionId) return jobOrMessageLink({ queue, partitionId, transactionId, offset: hit.offset });
     return [link(transactionId ?? NONE, 'dead-letters', { queue, partition }), el('div', 'muted', 'Only the dead letter is left')];
 }
 

@@ -11,10 +11,10 @@ import { codeBlock } from './payload.js';
 /** @param {string} transactionId @param {import('../core/address.js').Query} query */
 export const jobLink = (transactionId, query) => el('a', { className: 'id', title: transactionId, href: address('job', { ...query, transactionId }) }, transactionId);
 
-/** @param {{queue: string, partitionId: string, transactionId: string | null, consumerGroup?: string}} message */
-export function jobOrMessageLink({ queue, partitionId, transactionId, consumerGroup }) {
+/** @param {{queue: string, partitionId: string, transactionId: string | null, consumerGroup?: string, offset?: number | null}} message */
+export function jobOrMessageLink({ queue, partitionId, transactionId, consumerGroup, offset: place }) {
     const offset = jobOffset(partitionId);
-    return transactionId && offset >= 0 ? jobLink(transactionId, { queue, consumerGroup, partition: 'Default', offset }) : messageLink(partitionId, transactionId);
+    return transactionId && offset >= 0 ? jobLink(transactionId, { queue, consumerGroup, partition: 'Default', offset }) : messageLink(partitionId, transactionId, place);
 }
 
 /** @param {Api.JobPlace | Api.FlowJob} job */

@@ -26,10 +26,10 @@ export const groupLink = (queue, group, partition) => link(groupName(group), 'gr
 /** The queue that receives what a reader's group reads. @param {{reader?: string}} group */
 export const readerLink = ({ reader }) => reader !== undefined && link('Open the reader', 'queue', { queue: reader });
 
-/** @param {string} partitionId @param {string | null} transactionId */
-export function messageLink(partitionId, transactionId) {
+/** @param {string} partitionId @param {string | null} transactionId @param {number | null} [offset] chooses among messages with that id */
+export function messageLink(partitionId, transactionId, offset) {
     if (!transactionId) return NONE;
-    return el('a', { className: 'id', title: transactionId, href: address('message', { partitionId, transactionId }) }, transactionId);
+    return el('a', { className: 'id', title: transactionId, href: address('message', { partitionId, transactionId, offset }) }, transactionId);
 }
 
 /** A count that opens what it counts. @param {import('../core/format.js').Figure} amount @param {string} page @param {Query} query */

@@ -226,6 +226,26 @@ describe('a nack without an offset, of an id that is open several times', { conc
     });
 });
 
+describe('the routes of one message', () => {
+    it('show the message at an offset, if it has the id', async () => {
+        const [{ partitionId }] = await pop(await make('aab'));
+        const shown = [];
+        for (const offset of [1, 2, 3, 2 ** 52, -5, 'x']) {
+            const answer = await c.queen.get(`/api/v1/messages/${partitionId}/a?offset=${offset}`);
+            shown.push([answer.json.data, /was ignored/.test(warningOf(answer))]);
+        }
+        assert.deepEqual(shown, [[1, false], [0, true], [0, true], [0, true], [0, true], [0, true]]);
+    });
+
+    it('set aside no other message when the request is repeated', async () => {
+        const queue = await make('aa');
+        const [first] = await pop(queue, { batch: 1 });
+        await plainAck([item(first, 'failed')]);
+        const setAside = async () => (await c.queen.post(`/api/v1/messages/${first.partitionId}/a/dlq?offset=0`, { error: 'bad' })).status;
+        assert.deepEqual([await setAside(), await setAside(), await dead(queue)], [200, 409, [[0, 'bad']]]);
+    });
+});
+
 describe('the fast paths', () => {
     /* An ack goes the full way if the flusher is late, so it gets several tries. */
     async function takes(ids, calls, isFast) {
