@@ -583,6 +583,11 @@ uint64_t pg_lane_lost(const struct pg_lane *lane)
     return lane->lost;
 }
 
+bool pg_lanes_are_cut_off(void)
+{
+    return primary_is_cut_off();
+}
+
 struct pg_shortage pg_lanes_shortage(void)
 {
     struct pg_shortage shortage = {0};

@@ -168,6 +168,9 @@ size_t pg_lane_idle(const struct pg_lane *lane);
 /* Connections that were up and were lost, since the lane began. */
 uint64_t pg_lane_lost(const struct pg_lane *lane);
 
+/* The server has stopped answering this process without closing its connections (primary.h). */
+bool pg_lanes_are_cut_off(void);
+
 /* Lanes of this process that need a connection and have failed to get any. */
 struct pg_shortage {
     uint64_t at_limit; /* the server has none left */

@@ -8,6 +8,7 @@ enum {
     TICK_MS = 250,
     /* Silence before a probe starts, and the pause after one that has reached the primary. */
     PROBE_AFTER_MS = 2000,
+    CUT_OFF_AFTER_MS = 2 * PROBE_AFTER_MS,
 };
 
 static void primary_tick(struct loop_timer *timer);
@@ -23,6 +24,7 @@ static struct {
     unsigned host;
     uint64_t reached_ms;
     bool replaced; /* the followers have yet to move there */
+    bool is_cut_off;
 } primary = {.timer.fire = primary_tick};
 
 static void probe_stop(void)
@@ -65,6 +67,19 @@ static const struct connection *longest_waiting(void)
     return longest;
 }
 
+/* When the server last sent anything to this process. */
+static uint64_t last_heard_ms(void)
+{
+    uint64_t last_ms = primary.reached_ms;
+    const struct connection *c;
+    LIST_FOREACH(c, &primary.followers, follower)
+    {
+        if (c->state >= CONN_IDLE && c->heard_ms > last_ms)
+            last_ms = c->heard_ms;
+    }
+    return last_ms;
+}
+
 static void primary_tick(struct loop_timer *timer)
 {
     (void)timer;
@@ -74,11 +89,15 @@ static void primary_tick(struct loop_timer *timer)
     const struct connection *waiting = longest_waiting();
     bool silent = waiting != NULL && now >= waiting->asked_ms + PROBE_AFTER_MS &&
                   now >= primary.reached_ms + PROBE_AFTER_MS;
-    if (!silent || (primary.probing && primary.probe.state == CONN_IDLE))
+    if (silent && primary.probing && now >= waiting->asked_ms + CUT_OFF_AFTER_MS)
+        primary.is_cut_off = true;
+    if (primary.is_cut_off && now < last_heard_ms() + CUT_OFF_AFTER_MS)
+        primary.is_cut_off = false;
+    if (!(silent || primary.is_cut_off) || (primary.probing && primary.probe.state == CONN_IDLE))
         probe_stop();
-    else if (!primary.probing)
+    else if (silent && !primary.probing)
         probe_start(waiting);
-    if (waiting != NULL)
+    if (waiting != NULL || primary.is_cut_off)
         primary_watch();
 }
 
@@ -90,6 +109,11 @@ const struct connection *primary_followers(void)
 unsigned primary_host(void)
 {
     return primary.host;
+}
+
+bool primary_is_cut_off(void)
+{
+    return primary.is_cut_off;
 }
 
 void primary_watch(void)
@@ -124,4 +148,5 @@ void primary_unfollow(struct connection *c)
     primary.server = 0;
     primary.host = 0;
     primary.replaced = false;
+    primary.is_cut_off = false;
 }

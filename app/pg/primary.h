@@ -9,6 +9,8 @@
 #ifndef PG_PRIMARY_H
 #define PG_PRIMARY_H
 
+#include <stdbool.h>
+
 struct connection;
 
 /* Adds a lane's connection to those that follow the primary, or removes it. */
@@ -20,6 +22,10 @@ const struct connection *primary_followers(void);
 
 /* The host at which a connection last reached the primary. */
 unsigned primary_host(void);
+
+/* Whether neither a statement nor the probe has had an answer for seconds. The probe then goes on
+ * until a connection hears from the server. */
+bool primary_is_cut_off(void);
 
 /* A statement was started: watch for silence. */
 void primary_watch(void);

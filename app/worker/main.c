@@ -14,6 +14,7 @@
 #include "worker/access/gate.h"
 #include "worker/ack/ack.h"
 #include "worker/admission/admission.h"
+#include "worker/core/decline.h"
 #include "worker/core/group_activity.h"
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
@@ -54,7 +55,7 @@ struct worker_process {
 
 static void worker_screen(struct request *r, void *owner)
 {
-    if (!drain_declines(owner, r))
+    if (!decline_screen(owner, r))
         routes_screen(owner, r);
 }
 
@@ -66,7 +67,8 @@ static void worker_request(struct request *r, void *owner)
 
 static void worker_answered(struct request *r, int status, struct slice body, void *worker)
 {
-    if (status == STATUS_DECLINED) /* no failure: another host answers it */
+    /* No failure: another host answers it, or no client has sent it. */
+    if (status == STATUS_DECLINED || (status == 405 && decline_is_check(r)))
         return;
     status = admission_answered(r, status, body);
     audit_answered(r, status);
@@ -160,6 +162,9 @@ static void worker_heartbeat(struct loop_timer *timer)
     storage_look(w);
     memory_trim(w);
     drain_tend(w, inspection_run(w));
+    decline_tend(w);
+    if (w->decline.knows_balancer && decline_lacks_database(w))
+        pop_answer_balanced(w);
     loop_timer_set(w->loop, timer, loop_now_ms(w->loop) + SLOT_HEARTBEAT_MS);
 }
 

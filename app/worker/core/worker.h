@@ -40,9 +40,14 @@ struct storage {
 /* See lifecycle/drain.h. */
 struct drain {
     bool is_on;
-    bool knows_balancer;
     bool has_served;         /* since the last heartbeat, apart from health checks and scrapes */
     uint64_t polls_ended_ms; /* polls that arrived earlier wait no longer */
+};
+
+/* See decline.h. */
+struct decline {
+    bool knows_balancer;
+    uint64_t until_ms; /* after an outage, it goes on declining until then */
 };
 
 struct worker {
@@ -52,6 +57,7 @@ struct worker {
     struct slot slot;
     struct fcgi_server *server;
     struct drain drain;
+    struct decline decline;
     struct gate *gate; /* NULL with authentication off */
     struct admission *admission;
     /* Separate lanes, so that one kind of work cannot starve another; see work.c. */

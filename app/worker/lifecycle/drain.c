@@ -6,22 +6,6 @@
 #include "worker/pop/request/pop_engine.h"
 #include "worker/wait/waiters.h"
 
-bool drain_declines(struct worker *w, struct request *r)
-{
-    if (!request_head(r)->from_balancer)
-        return false;
-    struct err err;
-    if (!w->drain.knows_balancer && !run_file_write(&w->settings, RUN_FILE_BALANCED, "", &err))
-        logger_warn("worker", "%s", err.text);
-    w->drain.knows_balancer = true;
-    if (!w->drain.is_on && !w->stopping)
-        return false;
-    WORKER_COUNT(w, requests_declined, 1);
-    request_add_header(r, "Queen-Declined", slice_of("draining"));
-    request_refuse(r, STATUS_DECLINED, "this host is draining");
-    return true;
-}
-
 void drain_tend(struct worker *w, bool is_busy)
 {
     struct drain *drain = &w->drain;

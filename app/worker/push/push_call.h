@@ -29,6 +29,7 @@ enum push_outcome {
     PUSH_CALL_MISPLACED,    /* by push_conditions_misplaced(); nothing is stored */
     PUSH_CALL_STORAGE_FULL, /* nothing is stored */
     PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
+    PUSH_CALL_DECLINED,     /* it `may_decline`, and the database is away; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
     PUSH_CALL_NO_QUEUE,     /* it is a task's, and its queue is missing; nothing is stored */
     PUSH_CALL_DELAYS_FAILED, /* see `delays`; items for a queue with maxSize may be stored */
@@ -42,6 +43,7 @@ struct push_call {
     struct push_item *items;
     size_t count;
     bool of_task, of_encrypted_task; /* the caller may set these; see push_task.h */
+    bool may_decline; /* the caller may set it: it can send the request on (core/decline.h) */
 
     /* For done(). */
     size_t tally[PUSH_UNKNOWN + 1]; /* how many results have each status */
@@ -64,7 +66,8 @@ struct push_call {
     bool limited;     /* its queue has maxSize, and it tries the fusion first */
     bool conditional; /* an item that it is storing has a condition */
     bool turned_back; /* the fusion, or a repeat of a conditional append, has left items pending */
-    void (*again)(struct push_call *push); /* stores those items */
+    void (*again)(struct push_call *push);          /* stores those items */
+    void (*spool_withheld)(struct push_call *push); /* NULL unless an item is withheld */
     /* If not NULL, it runs before the call ends, unless the call is refused. */
     void (*rest)(struct push_call *push);
     /* If not NULL, it runs last, and returns true if it has more to store. */

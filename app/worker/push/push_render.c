@@ -5,6 +5,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/core/decline.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
 #include "worker/push/flow_params.h"
@@ -185,6 +186,9 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
         break;
     case PUSH_CALL_SPOOL_OFF:
         push_answer_spool_off(push);
+        break;
+    case PUSH_CALL_DECLINED:
+        decline_answer(push->w, push->r);
         break;
     case PUSH_CALL_REFUSED:
         if (push->refusal.why == PUSH_CONFLICT)

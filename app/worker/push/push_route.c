@@ -105,6 +105,7 @@ void push_handle(const struct route_call *c)
     bool binary = binary_body_kind(request_body(c->r)) == BINARY_PUSH;
     if (!(binary ? push_read_binary(route) : push_read_json(&route->call)))
         return;
+    route->call.may_decline = true;
     route->call.of_task = request_is_of_task(c->r);
     route->call.of_encrypted_task = request_is_of_encrypted_task(c->r);
     if (route->call.of_task && !push_has_one_queue(&route->call))

@@ -8,6 +8,13 @@ void push_continue(struct push_call *push)
     for (size_t i = 0; i < push->count; i++)
         tally[push_call_result(push, i).status]++;
     size_t stored = tally[PUSH_QUEUED] + tally[PUSH_BUFFERED];
+    if (push->spool_withheld != NULL) {
+        if (stored + tally[PUSH_UNKNOWN] == 0)
+            push->done(push, PUSH_CALL_DECLINED);
+        else
+            push->spool_withheld(push);
+        return;
+    }
     if (push->refusal.why != PUSH_NOT_REFUSED && stored + tally[PUSH_UNKNOWN] == 0) {
         push->done(push, PUSH_CALL_REFUSED);
         return;

@@ -6,6 +6,7 @@
 #include "log/spool.h"
 #include "log/spread.h"
 #include "shm/spool_order.h"
+#include "worker/core/decline.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -37,6 +38,8 @@ struct push_spool {
     struct loop_io done_io;
     struct spool_batch open; /* gathers */
     struct spool_batch flying;
+    struct spool_batch withheld; /* without records */
+    struct loop_task withhold_task;
     bool busy;     /* the thread has `flying` */
     int64_t stamp; /* all that was written was durable then */
 
@@ -155,9 +158,49 @@ static void push_spool_done(struct loop_io *io, uint32_t events)
         loop_task_queue(spool->w->loop, &spool->hand_task);
 }
 
+static void batch_add(struct spool_batch *batch, struct push_item *item, enum push_status otherwise)
+{
+    if (batch->count == batch->cap) {
+        batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;
+        batch->entries = mem_realloc(batch->entries, batch->cap * sizeof *batch->entries);
+    }
+    batch->entries[batch->count++] = (struct spool_entry){item, otherwise};
+}
+
+static void push_spool_settle_withheld(struct loop_task *task)
+{
+    struct spool_batch *batch = &TABLE_OWNER(task, struct push_spool, withhold_task)->withheld;
+    for (size_t i = 0; i < batch->count; i++)
+        push_item_settle(batch->entries[i].item, PUSH_FAILED);
+    batch->count = 0;
+}
+
+static void push_spool_withheld(struct push_call *push)
+{
+    push->spool_withheld = NULL;
+    push->may_decline = false;
+    for (struct push_item *item = push->items; item < push->items + push->count; item++)
+        if (item->withheld) {
+            item->withheld = false;
+            item->status = PUSH_PENDING;
+            push->unsettled++;
+            push_spool_add(push->w, item, PUSH_FAILED);
+        }
+}
+
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise)
 {
     struct push_spool *spool = w->spool;
+    struct push_call *push = item->request;
+    /* A key that the call has claimed would make its repeat on another host a duplicate. */
+    if (push->may_decline && push->key_claims == 0 && otherwise == PUSH_FAILED &&
+        decline_is_due(w, push->r)) {
+        item->withheld = true;
+        push->spool_withheld = push_spool_withheld;
+        batch_add(&spool->withheld, item, otherwise);
+        loop_task_queue(w->loop, &spool->withhold_task);
+        return;
+    }
     struct spool_batch *batch = &spool->open;
     struct spool_record record = {.time_us = spool_order_stamp(w->shm),
                                   .message_id = item->message.id,
@@ -167,11 +210,7 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
                                   .payload = item->message.payload};
     if (w->settings.spool)
         spool_put(&batch->records, &record);
-    if (batch->count == batch->cap) {
-        batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;
-        batch->entries = mem_realloc(batch->entries, batch->cap * sizeof *batch->entries);
-    }
-    batch->entries[batch->count++] = (struct spool_entry){item, otherwise};
+    batch_add(batch, item, otherwise);
     loop_task_queue(w->loop, &spool->hand_task);
 }
 
@@ -207,6 +246,7 @@ bool push_spool_start(struct worker *w, struct err *err)
     pthread_condattr_t attr;
     spool->w = w;
     spool->hand_task.run = push_spool_hand_over;
+    spool->withhold_task.run = push_spool_settle_withheld;
     w->spool = spool;
     spool_path(&w->settings, dir, sizeof dir);
     if (!spool_writer_open(&spool->writer, dir, err))
@@ -238,10 +278,12 @@ void push_spool_stop(struct worker *w)
     loop_unwatch(w->loop, &spool->done_io);
     (void)close(spool->done_io.fd);
     loop_task_cancel(w->loop, &spool->hand_task);
+    loop_task_cancel(w->loop, &spool->withhold_task);
     buf_free(&spool->open.records);
     buf_free(&spool->flying.records);
     free(spool->open.entries);
     free(spool->flying.entries);
+    free(spool->withheld.entries);
     free(spool);
     w->spool = NULL;
 }

@@ -10,7 +10,9 @@ void push_spool_stop(struct worker *w);
 
 /* Settles the item as PUSH_BUFFERED once its record is durable, together with all others of this
  * round; as `otherwise` (PUSH_FAILED, PUSH_UNKNOWN) when it cannot be written. Never from within.
- */
+ *
+ * The item of a balancer's request is withheld at first, because a later push through another host
+ * would overtake it. The call is then declined, unless another of its items may be stored. */
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise);
 /* The same for all pending items of the request, which count as unsettled already. */
 void push_spool_pending(struct push_call *push);

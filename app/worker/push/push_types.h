@@ -47,6 +47,7 @@ struct push_item {
     struct push_condition stated;    /* its expectedOffset */
     struct push_condition condition; /* that one, or what an earlier item's implies */
     bool spread;                     /* its queue has chosen its partition */
+    bool withheld;                   /* failed for now: kept out of the spool (push_spool.h) */
     bool logged;                     /* it, or its original, is in the log */
     int64_t offset;                  /* where that message is */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder

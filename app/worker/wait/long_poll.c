@@ -5,6 +5,7 @@
 #include "fcgi/request_input.h"
 #include "shm/fifo.h"
 #include "worker/admission/admission.h"
+#include "worker/core/decline.h"
 #include "worker/wait/waiters.h"
 
 struct poll_watch {
@@ -133,8 +134,15 @@ static void poll_submit(struct long_poll *poll)
 
 static void poll_resumed(struct request *r)
 {
+    struct long_poll *poll = request_state(r);
     request_unpark(r);
-    poll_submit(request_state(r));
+    /* It has found nothing so far, and even its empty answer needs the database. */
+    if (decline_is_due(poll->call.w, r)) {
+        poll_leave(poll);
+        decline_answer(poll->call.w, r);
+        return;
+    }
+    poll_submit(poll);
 }
 
 /* One push can wake thousands of polls, so they take turns with other work. */

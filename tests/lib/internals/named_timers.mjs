@@ -21,6 +21,8 @@ export const LIST_POLLS = 'list-polls';
 export const SCRAPE = 'scrape';
 /** After a job's crash, the runner waits for other jobs to crash with it. This timer also ends when its hold does. */
 export const CRASH_SPREAD = 'crash-spread';
+/** After an outage, a host goes on declining a balancer's requests. Hold or skip it before the outage. */
+export const SPOOL_HEAD_START = 'spool-head-start';
 
 /** Controls the processes that are started with its `env`. A timer that has started already keeps its length. */
 export class NamedTimers {

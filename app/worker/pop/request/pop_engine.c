@@ -1,6 +1,7 @@
 /* Starts the parts of the engine, and passes the worker's events on to them. */
 #include "worker/pop/request/pop_engine.h"
 
+#include "worker/core/decline.h"
 #include "worker/pop/claim/pop_line.h"
 #include "worker/pop/claim/pop_named.h"
 #include "worker/pop/claim/pop_refresh.h"
@@ -44,9 +45,8 @@ void pop_watch_keeper(struct worker *w)
     }
 }
 
-void pop_answer_parked(struct worker *w)
+static void pop_visit_waiting(struct pop_engine *engine, void (*visit)(struct pop_call *call))
 {
-    struct pop_engine *engine = w->pop;
     struct pop_call *call, *after;
     for (size_t i = 0; i < engine->sets.bucket_count; i++) {
         struct table_node *n = engine->sets.buckets[i];
@@ -55,9 +55,25 @@ void pop_answer_parked(struct worker *w)
             n = n->next; /* the set goes with its last member */
             for (call = FAIR_FIRST(&set->parked, struct pop_call); call != NULL; call = after) {
                 after = FAIR_NEXT(call, struct pop_call);
-                pop_call_interrupt(call);
+                visit(call);
             }
         }
     }
-    pop_lines_visit(engine, pop_call_interrupt);
+    pop_lines_visit(engine, visit);
+}
+
+void pop_answer_parked(struct worker *w)
+{
+    pop_visit_waiting(w->pop, pop_call_interrupt);
+}
+
+static void pop_interrupt_balanced(struct pop_call *call)
+{
+    if (call->client != NULL && decline_is_due(call->w, call->client))
+        pop_call_interrupt(call);
+}
+
+void pop_answer_balanced(struct worker *w)
+{
+    pop_visit_waiting(w->pop, pop_interrupt_balanced);
 }

@@ -15,5 +15,7 @@ void pop_watch_keeper(struct worker *w);
 
 /* Gives an empty answer to every long poll that is parked, or waits for a connection. */
 void pop_answer_parked(struct worker *w);
+/* The same for those that decline_is_due() for, so that their next poll reaches another host. */
+void pop_answer_balanced(struct worker *w);
 
 #endif

@@ -1,0 +1,69 @@
+// The balancer and the tenant router avoid a host that accepts connections and never answers.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import net from 'node:net';
+import { describe, it } from 'node:test';
+import { until } from '../lib/wait.mjs';
+import { EXAMPLES, startExample, startMockHost, TENANT_HOST } from './lib/proxies.mjs';
+import { send } from './lib/site.mjs';
+
+const PUSH = { headers: TENANT_HOST, body: '{}' };
+
+/* Resolves to {port, methods, frozen}. It answers unless `frozen` is set. */
+async function startFreezingHost(t) {
+    const host = { methods: [], frozen: false };
+    const server = net.createServer((socket) => socket.on('error', () => {}).once('data', (data) => {
+        const [method] = String(data).split(' ');
+        host.methods.push(method);
+        if (!host.frozen) socket.end(`HTTP/1.1 ${method === 'CHECK' ? 405 : 200} X\r\nConnection: close\r\nContent-Length: 6\r\n\r\nthawed`);
+    }));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    return Object.assign(host, { port: server.address().port });
+}
+
+for (const example of EXAMPLES) describe(example, { concurrency: true }, () => {
+    async function start(t, ports, options) {
+        const front = await startExample(example, ports, options);
+        t.after(front.stop);
+        return front.url;
+    }
+
+    for (const place of [0, 1, 2]) it(`sends nothing to a silent host in place ${place} of three, and uses it again later`, async (t) => {
+        const silent = await startFreezingHost(t), ports = [];
+        for (const name of ['a', 'b']) ports.push(await startMockHost(t, (request, response) => response.end(name)));
+        ports.splice(place, 0, silent.port);
+        const url = await start(t, ports, { outer: 'proxy_cache_bypass 1; proxy_no_cache 1; proxy_cache_min_uses 100;' });
+        silent.frozen = true;
+        // The start has sent a request, whose check holds for the rest of its period.
+        await until(async () => {
+            silent.methods.length = 0;
+            await send(url, '/api/v1/push', { ...PUSH, signal: AbortSignal.timeout(200) }).catch(() => {});
+            return silent.methods.includes('CHECK');
+        }, 'the next check');
+
+        silent.methods.length = 0;
+        const served = [];
+        await until(async () => {
+            served.push((await send(url, '/api/v1/push', PUSH)).text);
+            return served.length >= 20 && served.includes('a') && served.includes('b');
+        }, 'both other hosts have served');
+        assert.deepEqual([new Set(served), silent.methods.filter((method) => method !== 'CHECK')], [new Set(['a', 'b']), []]);
+        assert.ok(silent.methods.length < 20, 'most requests need no check');
+
+        silent.frozen = false;
+        await until(async () => (await send(url, '/api/v1/push', PUSH)).text === 'thawed', 'the host is used again');
+    });
+
+    it('leaves access rules and limits as they are', async (t) => {
+        const port = await startMockHost(t, (request, response) => response.end());
+        const url = await start(t, [port, port], {
+            outer: 'limit_req_zone $http_x_limited zone=limited:1m rate=1r/m;',
+            after: `satisfy any; allow 127.0.0.2; deny all; auth_request /sign-on; limit_req zone=limited;
+                location = /sign-on { if ($http_x_user) { return 204; } return 401; }`,
+        });
+        const status = async (headers, localAddress) => (await send(url, '/api', { headers: { ...TENANT_HOST, ...headers }, localAddress })).status;
+        assert.deepEqual([await status({}), await status({ 'X-User': 'ann' }), await status({}, '127.0.0.2')], [401, 200, 200]);
+        assert.deepEqual([await status({ 'X-Limited': '1' }, '127.0.0.2'), await status({ 'X-Limited': '1' }, '127.0.0.2')], [200, 429]);
+    });
+});
