@@ -176,6 +176,10 @@ static bool batch_send_all(struct push_batch *batch)
         } else if ((status == 400 || status == 409 || status == 413) && count > 1 &&
                    !batch->whole) {
             step = most = count / 2;
+        } else if (status == 413 && count > 1) {
+            terminal_error("a list with expectedOffset is never split; to push it in parts, put "
+                           "each item on a line of its own");
+            return batch_settle(batch, items, count);
         } else if (status == 429 && batch_wait(batch, items->place, &waited_s)) {
             step = batch->whole ? count : (count + 1) / 2;
         } else if (batch_settle(batch, items, count)) {

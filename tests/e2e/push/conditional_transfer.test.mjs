@@ -108,6 +108,13 @@ describe('a transfer', () => {
             assert.equal(await stored(queue), 1);
         });
 
+        it('says what to do if it is too large for one request', async () => {
+            const queue = unique();
+            const { err } = await push(queue, JSON.stringify(times(100_001, (expectedOffset) => ({ payload: 1, expectedOffset }))), 1);
+            assert.match(err, /never split.*line of its own[^]*more than 100000/);
+            assert.equal(await stored(queue), 0);
+        });
+
         it('waits for the end of its array, and is dropped if that never comes', async () => {
             const queue = unique();
             const running = start(c, ['push', queue, '--items']);
