@@ -388,12 +388,12 @@ static void message_read_offset(struct message_call *call)
     struct err err;
     int64_t offset = -1;
     if (!uri_param_int(input_current()->query, "offset", &offset, &err)) {
-        input_warn("%s, so it was ignored", err.text);
+        input_ignore("%s, so it was ignored", err.text);
     } else if (offset >= 0 && call->offset < 0) {
         call->offset = offset;
         call->tries_offset = true;
     } else if (offset != -1 && offset != call->offset) {
-        input_warn(ACK_OFFSET_IGNORED);
+        input_ignore(ACK_OFFSET_IGNORED);
     }
 }
 

@@ -131,6 +131,24 @@ describe('strict handling', () => {
         assertRefused(await post('ack', { transactionId: 'a', partitionId: randomUUID(), offset: 'x' }), /offset/);
     });
 
+    it('accepts the offset of a message, unless it is no offset', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        const [{ partitionId, leaseId, offset }] = (await c.queen.pop(queue)).json.messages;
+        const path = `messages/${partitionId}/a`;
+        for (const bad of ['x', -5]) assertRefused(await post(`${path}/dlq?offset=${bad}`, {}), /offset/);
+        assert.equal((await c.queen.get(`/api/v1/${path}?offset=${offset}`, { headers: STRICT })).status, 200);
+        assert.equal((await post('ack', { transactionId: 'a', partitionId, leaseId, offset })).json[0].success, true);
+    });
+
+    it('serves a request that gets only a note', async () => {
+        const from = unique();
+        await c.queen.configure(from);
+        const noted = await post('configure', { queue: unique(), options: { from, profile: 'jobs' } });
+        assert.deepEqual([noted.status, noted.headers['queen-warning'].slice(0, 5)], [200, 'note:']);
+        assert.equal((await post('configure', { queue: unique(), options: { from, dedupBy: 'message' } })).status, 200);
+    });
+
     it('refuses behind more warnings than an answer has', async () => {
         const items = Array.from({ length: 12 }, (_, i) => ({ transactionId: 'a', partitionId: randomUUID(), status: `word${i}` }));
         const answer = await post('ack/batch', { acknowledgments: [...items, { ...items[0], colour: 'red' }] });
@@ -157,6 +175,9 @@ describe('strict handling', () => {
             }
         }
         assert.equal(await exists(), false);
+        const profiled = unique(), defaults = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0, completedRetentionSeconds: 0, encryptionEnabled: false };
+        await c.queen.configure(profiled, { profile: 'jobs', retryLimit: 7 });
+        assertRefused(await post('configure', { queue: profiled, options: defaults }), / stays /);
         assert.equal((await post('configure', { queue, options: { leaseTime: -1, protected: true } })).status, 200);
         assertRefused(await post('configure', { queue, options: { leaseTime: 9 } }), /protected.*leaseTime/);
     });
