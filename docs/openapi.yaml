@@ -109,10 +109,10 @@ info:
     | `expectedOffset` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
     | `expectedOffset` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
     | `status` | Acks, transaction, ephemeral ack, stream cycle | `failed`, `retry` and `dlq`, by each ack without a status. A word for success restricts nothing. |
-    | `where`, `filter` | Pops, the `next` of an ack, fetch, and `configure` of a reading queue | Never. For other queues, `configure` only warns. |
+    | `where`, `filter` | Pops, the `next` of an ack, and `configure` of a reading queue | Never. A fetch only warns, and so does `configure` of other queues. |
     | `requiredLeases` | Transaction | Beside `operations` |
     | `expect`, `required`, `min`, `max` | Key/value batch, transaction | `expect` by a single operation; the others by each that takes them |
-    | `onlyFailedGroup`, `keepId` | Replay or retry of one dead letter | Always |
+    | `onlyFailedGroup` | Replay or retry of one dead letter | Always |
     | `mode=create` | `configure`, except among `options` | Always |
 
     A condition in a reader's `where` gets 400 for a member that would change its meaning, such as `"not":true`.

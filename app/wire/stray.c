@@ -46,7 +46,6 @@ static const struct condition {
     {STRAY_KV, VALUE_ANY, REACH_EACH, true, "max", " max ", "\"incr\"", "in each operation"},
     {STRAY_REPLAY, VALUE_FLAG, REACH_ONE, false, "onlyFailedGroup", " onlyfailedgroup ", NULL,
      "in the body"},
-    {STRAY_REPLAY, VALUE_FLAG, REACH_ONE, false, "keepId", " keepid ", NULL, "in the body"},
     {STRAY_MODE, VALUE_CREATE, REACH_ONE, false, "mode", " mode ", NULL, "beside queue"},
 };
 
@@ -294,6 +293,8 @@ static bool stray_meet(struct stray *stray, const struct json_field *fields, siz
 {
     struct slice queue = field_raw(fields, count, "queue");
     struct slice partition = field_raw(fields, count, "partition");
+    if (partition.n == 0)
+        partition = SLICE_LITERAL("\"Default\"");
     if (stray->readers++ == 0) {
         stray->queue = queue;
         stray->partition = partition;

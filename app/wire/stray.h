@@ -24,7 +24,7 @@ enum stray_kind {
     STRAY_WHERE = 1 << 2,
     STRAY_LEASES = 1 << 3, /* requiredLeases */
     STRAY_KV = 1 << 4,     /* expect, required, min and max */
-    STRAY_REPLAY = 1 << 5, /* onlyFailedGroup and keepId */
+    STRAY_REPLAY = 1 << 5, /* onlyFailedGroup */
     STRAY_MODE = 1 << 6,   /* of configure */
 };
 

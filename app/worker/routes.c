@@ -70,8 +70,7 @@ struct route {
     void (*call)(const struct route_call *c);
     enum reach reach;
     unsigned flags; /* enum route_flag */
-    /* With ACCESS_READ, and for a GET that changes nothing, only change.lacks of these three
-     * counts. */
+    /* The next three are unused with ACCESS_READ, and for a GET that changes nothing. */
     enum change_conditions conditions; /* unused for a GET; zero refuses them */
     struct change_rule change;         /* zero: no dry run and nothing to select */
     struct delete_rule deletion;       /* replaces `change` for a DELETE; zero: no filters */
@@ -291,8 +290,7 @@ static const struct route routes[] = {
      .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
      .change = {TARGET_MESSAGES, .has_dry_run = true, .ids = IDS_OF_SCHEDULE,
                 .lacks = STRAY_OFFSET}},
-    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, .reach = BY_QUEUE,
-     .change = {.lacks = STRAY_WHERE}},
+    {"POST", "api/v1/fetch", ACCESS_READ, WORK_FETCH, fetch_handle, .reach = BY_QUEUE},
     {"POST", "api/v1/fetch/offsets", ACCESS_READ, WORK_FETCH, fetch_handle_offsets,
      .reach = BY_QUEUE},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed,

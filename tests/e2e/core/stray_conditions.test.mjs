@@ -54,6 +54,11 @@ describe('a stray condition', () => {
             assertServed(await post('push?expectedOffset=0', { items, expectedOffset: 0 }), /ignored/);
         });
 
+        it('takes an item without a partition for one of Default', async () => {
+            const item = { queue: unique(), payload: 1 };
+            assertServed(await post('push', { items: [item, { ...item, partition: 'Default' }], expectedOffset: 0 }), /was obeyed/);
+        });
+
         it('covers only its own item or operation', async () => {
             const queue = unique(), item = (partition, more) => ({ queue, partition, payload: 1, ...more });
             await c.queen.push(queue, ['a'], 'q');
@@ -124,14 +129,14 @@ describe('a stray condition', () => {
     });
 
     describe('where', () => {
-        it('is refused by every pop, and by a fetch', async () => {
+        it('is refused by every pop, but not by a fetch, which changes nothing', async () => {
             const queue = unique();
             await c.queen.push(queue, ['a']);
             for (const name of ['where', 'Where', 'filter']) {
                 for (const value of [WHERE, [['data.kind', '=', 1]]]) {
                     assertRefused(await post('pop/queues?autoAck=true', { queues: [{ queue, [name]: value }] }), name);
                     assertRefused(await post('pop/queues?autoAck=true', { queues: [{ queue }], [name]: value }), name);
-                    assertRefused(await post('fetch', { entries: [{ queue, offset: 0, [name]: value }] }), name);
+                    assertServed(await post('fetch', { entries: [{ queue, offset: 0, [name]: value }] }), /ignored/);
                     assertRefused(await c.queen.pop(queue, { autoAck: true }, { body: JSON.stringify({ [name]: value }) }), name);
                 }
                 assert.equal((await c.queen.pop(queue, { autoAck: true, [name]: WHERE })).status, 400);
@@ -211,5 +216,8 @@ describe('a stray condition', () => {
         const answer = await c.queen.ackBatch(messages.map(({ transactionId, partitionId }) => ({ transactionId, partitionId, lease_id: ZERO_UUID })));
         assertServed(answer, /"lease_id" is not used/);
         assert.ok(answer.json.every((result) => result.success));
+        await deadLetters(c.queen, `${queue}-dead`, ['a']);
+        const [letter] = (await c.queen.dlq({ queue: `${queue}-dead` })).json.messages;
+        assertServed(await post(`dlq/${letter.id}/replay`, { queue, keep_id: true }), /"keep_id" is not used/);
     });
 });
