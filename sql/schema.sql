@@ -267,8 +267,6 @@ create table queen.queue_sources (
     obstacle text,                             -- why a keeper last failed to copy (reader_obstacle_v1)
     obstacle_detail text,
     obstacle_at timestamptz,
-    judged bigint not null default 0,          -- messages, since the condition last changed
-    matched bigint not null default 0,         -- those of them that met it
     condition_version int not null default 0,  -- rises with each change of the condition
     merged_at timestamptz,                     -- when a match was last dropped for its transaction id alone
     primary key (group_id),
@@ -277,6 +275,17 @@ create table queen.queue_sources (
     foreign key (source_id) references queues(id) on delete cascade
 );
 create index queue_sources_source on queue_sources (source_id);
+
+-- What a reading queue has judged of a source. Read it through reader_counts_v1.
+create table queen.reader_counts (
+    group_id bigint not null,
+    generation bigint not null,      -- every write raises it
+    condition_version int not null,  -- the counts are void once that of queue_sources differs
+    judged bigint not null,          -- messages
+    matched bigint not null,         -- those of them that met the condition
+    primary key (group_id, generation),
+    foreign key (group_id) references queue_sources(group_id) on delete cascade
+);
 
 -- The cursor and lease of one group in one partition. Find it through log_cursor_v1, and change it by the rules in functions/cursor/.
 -- The released_* columns describe the ack that ended the last lease, so that its repeat gets the same answer.

@@ -2,7 +2,7 @@
 --
 -- Returns:    NULL if the queue is neither a reader nor a source
 -- Algorithm:  programs written for 1.1.0 compare `route` as a whole, so the counts stand apart.
--- Tables:     those of reader_links_v1 (read)
+-- Tables:     those of reader_links_v1 and reader_counts_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_route_json_v1(p_queue queen.queues)
 returns json
@@ -32,10 +32,11 @@ begin
              'leftOut', (links.link).left_out,
              'obstacle', links.obstacle,
              'obstacleDetail', links.detail) as entry,
+         queen.reader_counts_v1(links.link) as counted,
          json_build_object(
              'queue', entry -> 'queue',
-             'judged', (links.link).judged,
-             'matched', (links.link).matched) as counts;
+             'judged', counted.judged,
+             'matched', counted.matched) as counts;
     return (
         select json_build_object(
             'route', json_object_agg(member.name, member.value), 'routeCounts', v_counts)

@@ -43,7 +43,7 @@ begin
 
     -- 3. Count anew for each source whose condition changes.
     update queen.queue_sources link
-    set judged = 0, matched = 0, condition_version = link.condition_version + 1
+    set condition_version = link.condition_version + 1
     from queen.reader_sources_v1(p_new) as listed
     join queen.reader_sources_v1(p_old) as earlier on earlier.name = listed.name
     join queen.queues source on source.name = listed.stored_name

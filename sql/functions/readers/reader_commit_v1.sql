@@ -14,8 +14,8 @@
 -- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
 --             keepers have judged a message, one of them stores its copy. The keeper never repeats
 --             a call whose outcome it does not know.
--- Tables:     queue_sources (update), log_groups, queues (read), those of queue_room_take_v1,
---             log_push_multi_v1, log_ack_multi_v1 and log_cleared_v1
+-- Tables:     log_groups (read), those of queue_room_take_v1, log_push_multi_v1, reader_count_v1,
+--             log_ack_multi_v1 and log_cleared_v1
 -- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
 --             those of log_ack_multi_v1. It waits at most 1 s for each.
 create or replace function queen.reader_commit_v1(
@@ -81,32 +81,17 @@ begin
         end if;
     end if;
 
-    -- 2. Count the batch, and find the place. The end of an intake deletes both rows.
-    update queen.queue_sources link
-    set (judged, matched) = (
-            select link.judged + coalesce(sum(counted.judged), 0),
-                   link.matched + coalesce(sum(counted.matched), 0)
-            from unnest(p_judged, p_counts || (p_duplicates + p_left_out)::int)
-                as counted (judged, matched)
-            where link.condition_version = coalesce(p_condition_version, link.condition_version)
-        ),
-        duplicates = link.duplicates + p_duplicates,
-        left_out = link.left_out + p_left_out,
-        merged_at = coalesce(
-            (
-                select now()
-                from queen.queues reader
-                where p_duplicates > 0
-                  and reader.id = link.reader_id
-                  and reader.reads_dedup_by is distinct from 'message'
-            ),
-            link.merged_at)
-    from queen.log_groups place
-    where link.group_id = p_group_id and place.id = p_group_id
-    returning place.consumer_group, place.queue_id
-    into v_group, v_source_id;
+    -- 2. Count the batch.
+    perform queen.reader_count_v1(
+        p_group_id, p_condition_version, coalesce(sum(batch.judged), 0),
+        coalesce(sum(batch.copies), 0), p_duplicates, p_left_out)
+    from unnest(p_judged, p_counts) as batch (judged, copies);
 
-    -- 3. Move the place.
+    -- 3. Move the place. The end of an intake ends its leases too.
+    select place.consumer_group, place.queue_id
+    into v_group, v_source_id
+    from queen.log_groups place
+    where place.id = p_group_id;
     if v_group is null
         or not (
             select bool_and(acked.ok)

@@ -3,19 +3,20 @@
 -- Parameters: p_limit  how many pairs of a reader and a source are shown. Those with a match that
 --                 has no copy come first, and then the oldest, so that a series seldom goes.
 -- Returns:    nothing about a pair that has never counted a message
--- Tables:     queue_sources, queues (read)
+-- Tables:     queue_sources, queues, those of reader_counts_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_readers_v1(p_limit int)
 returns table (family text, labels text, value bigint)
 language sql stable
 as $$
     with counted as materialized (
-        select link.reader_id, link.source_id, link.judged, link.matched, link.duplicates,
+        select link.reader_id, link.source_id, counts.judged, counts.matched, link.duplicates,
                link.left_out, link.merged_at,
                row_number() over (order by link.duplicates + link.left_out = 0, link.group_id)
                    <= p_limit as is_shown
         from queen.queue_sources link
-        where link.judged + link.duplicates + link.left_out > 0
+        cross join lateral queen.reader_counts_v1(link) as counts
+        where counts.generation + link.duplicates + link.left_out > 0
     )
     select figure.family,
            '{' || queen.prometheus_queue_v1(reader.name) || ','

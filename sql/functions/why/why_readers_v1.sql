@@ -5,8 +5,8 @@
 --             that it has read to the end. A reader gets reader_no_match for each source of which
 --             it has judged messages, and matched none.
 -- Algorithm:  a reader without an obstacle is behind only once a message has waited for some time.
--- Tables:     queues, those of reader_links_v1, why_reader_seek_v1, group_losses_v1 and
---             queue_load_v1 (read)
+-- Tables:     queues, those of reader_links_v1, reader_counts_v1, why_reader_seek_v1,
+--             group_losses_v1 and queue_load_v1 (read)
 -- Locks:      none
 create or replace function queen.why_readers_v1(p_queue queen.queues)
 returns table (state text, finding json)
@@ -128,11 +128,12 @@ begin
             select 'reader_no_match',
                    format(
                        'The reader %s has judged %s of %s, and none has met the condition %s.',
-                       v_names[1], queen.why_messages_v1((v_link.link).judged), v_names[2],
+                       v_names[1], queen.why_messages_v1(counted.judged), v_names[2],
                        v_link.condition),
                    c_compare || format('After a correction, ' || c_seek_back, variadic v_names),
-                   (v_link.link).judged, json_build_object('where', v_link.condition)
-            where v_link.is_source and (v_link.link).judged > 0 and (v_link.link).matched = 0
+                   counted.judged, json_build_object('where', v_link.condition)
+            from queen.reader_counts_v1(v_link.link) as counted
+            where v_link.is_source and counted.judged > 0 and counted.matched = 0
             union all
             select 'reader_empty',
                    format(
