@@ -1,7 +1,17 @@
 // What the release after 1.1.0 was the first to store.
 import assert from 'node:assert/strict';
 import { copies, placeOf } from '../../../lib/readers.mjs';
-import { get, post, queen } from './client.mjs';
+import { get, post, queen, WAIT } from './client.mjs';
+
+const ackOf = ({ transactionId, partitionId, leaseId }, more) => ({ transactionId, partitionId, leaseId, status: 'completed', ...more });
+const pop = async (queue) => (await queen.pop(queue, { batch: 10, wait: true, timeout: WAIT.waitMs })).json.messages;
+
+/* A leased batch of three messages that share an id. */
+async function sharingAnId(queue) {
+    await queen.configure(queue, { dedupWindowSeconds: 0, leaseTime: 3600 });
+    for (let n = 0; n < 3; n++) await queen.push(queue, ['a']);
+    return pop(queue);
+}
 
 export const FORMAT_12 = {
     async 'dedupBy, the ids of its copies, and the counts of a reader'() {
@@ -15,5 +25,26 @@ export const FORMAT_12 = {
             assert.equal(await newCopies(), 0);
             assert.deepEqual((await get('/api/v1/resources/queues/apart.copies')).routeCounts.from, [{ queue: 'apart.source', judged: 2, matched: 2 }]);
         };
+    },
+
+    async 'a batch that is delivered singly after a nack of a shared id'() {
+        const [first] = await sharingAnId('shared.nacked');
+        await post('/api/v1/ack', ackOf(first, { status: 'dlq' }));
+        return async () => {
+            for (const offset of [0, 1, 2]) {
+                const batch = await pop('shared.nacked');
+                assert.deepEqual(batch.map((message) => message.offset), [offset]);
+                await post('/api/v1/ack', ackOf(batch[0]));
+            }
+        };
+    },
+
+    async 'the offsets of the messages that a transaction has passed'() {
+        const batch = await sharingAnId('shared.passed');
+        const step = async (offset) => (await queen.post('/api/v1/transaction', {
+            operations: [{ type: 'ack', ...ackOf(batch[offset], { offset }) }, { type: 'push', queue: 'shared.results', payload: offset }],
+        })).json.success;
+        assert.equal(await step(2), true);
+        return async () => assert.deepEqual([await step(1), await step(1), await step(0)], [true, false, true]);
     },
 };
