@@ -9,20 +9,22 @@ import { send } from './lib/site.mjs';
 
 const PUSH = { headers: TENANT_HOST, body: '{}' };
 
-/* Resolves to {port, methods, frozen}. It answers unless `frozen` is set. */
+/* Resolves to {port, methods, frozen}. While `frozen` is set, it answers no check.
+ * It then answers any other request with "frozen", so that a test does not hang. */
 async function startFreezingHost(t) {
     const host = { methods: [], frozen: false };
     const server = net.createServer((socket) => socket.on('error', () => {}).once('data', (data) => {
         const [method] = String(data).split(' ');
         host.methods.push(method);
-        if (!host.frozen) socket.end(`HTTP/1.1 ${method === 'CHECK' ? 405 : 200} X\r\nConnection: close\r\nContent-Length: 6\r\n\r\nthawed`);
+        if (host.frozen && method === 'CHECK') return;
+        socket.end(`HTTP/1.1 ${method === 'CHECK' ? 405 : 200} X\r\nConnection: close\r\nContent-Length: 6\r\n\r\n${host.frozen ? 'frozen' : 'thawed'}`);
     }));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     t.after(() => server.close());
     return Object.assign(host, { port: server.address().port });
 }
 
-for (const example of EXAMPLES) describe(example, { concurrency: true }, () => {
+function checksOf(example) {
     async function start(t, ports, options) {
         const front = await startExample(example, ports, options);
         t.after(front.stop);
@@ -33,32 +35,41 @@ for (const example of EXAMPLES) describe(example, { concurrency: true }, () => {
         const silent = await startFreezingHost(t), ports = [];
         for (const name of ['a', 'b']) ports.push(await startMockHost(t, (request, response) => response.end(name)));
         ports.splice(place, 0, silent.port);
-        const url = await start(t, ports, { outer: 'proxy_cache_bypass 1; proxy_no_cache 1; proxy_cache_min_uses 100;' });
         silent.frozen = true;
-        // The start has sent a request, whose check holds for the rest of its period.
+        const url = await start(t, ports, { outer: 'proxy_cache_bypass 1; proxy_no_cache 1; proxy_cache_min_uses 100;' });
+
+        // On a slow machine the other hosts can fail a check too, so this may need another round.
         await until(async () => {
             silent.methods.length = 0;
-            await send(url, '/api/v1/push', { ...PUSH, signal: AbortSignal.timeout(200) }).catch(() => {});
-            return silent.methods.includes('CHECK');
-        }, 'the next check');
-
-        silent.methods.length = 0;
-        const served = [];
-        await until(async () => {
-            served.push((await send(url, '/api/v1/push', PUSH)).text);
-            return served.length >= 20 && served.includes('a') && served.includes('b');
-        }, 'both other hosts have served');
-        assert.deepEqual([new Set(served), silent.methods.filter((method) => method !== 'CHECK')], [new Set(['a', 'b']), []]);
-        assert.ok(silent.methods.length < 20, 'most requests need no check');
+            const served = new Set();
+            for (let i = 0; i < 20; i++) served.add((await send(url, '/api/v1/push', PUSH)).text);
+            return [...served].sort().join() === 'a,b' && silent.methods.length < 5;
+        }, 'both other hosts serve, and most requests need no check');
 
         silent.frozen = false;
         await until(async () => (await send(url, '/api/v1/push', PUSH)).text === 'thawed', 'the host is used again');
     });
 
+    it('checks the hosts for a caller whom "satisfy any" admits by address', async (t) => {
+        const host = await startFreezingHost(t);
+        const url = await start(t, [host.port, host.port], { outer: 'satisfy any; allow 127.0.0.1; deny all;' });
+        await send(url, '/api/v1/push', PUSH);
+        assert.ok(host.methods.includes('CHECK'));
+    });
+
+    for (const rules of ['deny all;', 'auth_request /sign-on;', 'satisfy any; auth_basic Queen; auth_basic_user_file /dev/null;']) {
+        it(`keeps a stranger out if the http block has "${rules}"`, async (t) => {
+            const host = await startFreezingHost(t);
+            const url = await start(t, [host.port, host.port], { outer: rules, before: 'location = /sign-on { return 401; }' });
+            assert.equal((await send(url, '/api/v1/push', PUSH)).status, rules === 'deny all;' ? 403 : 401);
+            assert.deepEqual(host.methods.filter((method) => method !== 'CHECK'), []);
+        });
+    }
+
     it('leaves access rules and limits as they are', async (t) => {
         const port = await startMockHost(t, (request, response) => response.end());
         const url = await start(t, [port, port], {
-            outer: 'limit_req_zone $http_x_limited zone=limited:1m rate=1r/m;',
+            outer: 'limit_req_zone $http_x_limited zone=limited:1m rate=1r/m; error_page 429 =200 /sorry;',
             after: `satisfy any; allow 127.0.0.2; deny all; auth_request /sign-on; limit_req zone=limited;
                 location = /sign-on { if ($http_x_user) { return 204; } return 401; }`,
         });
@@ -66,4 +77,9 @@ for (const example of EXAMPLES) describe(example, { concurrency: true }, () => {
         assert.deepEqual([await status({}), await status({ 'X-User': 'ann' }), await status({}, '127.0.0.2')], [401, 200, 200]);
         assert.deepEqual([await status({ 'X-Limited': '1' }, '127.0.0.2'), await status({ 'X-Limited': '1' }, '127.0.0.2')], [200, 429]);
     });
+}
+
+// The tests mostly wait for the next period of checks, so they do it together.
+describe('checks of the hosts', { concurrency: true }, () => {
+    for (const example of EXAMPLES) describe(example, { concurrency: true }, () => checksOf(example));
 });

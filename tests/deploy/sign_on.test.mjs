@@ -104,6 +104,12 @@ describe('without tokens', () => {
         for (const path of ['/admin/', '/admin/api/v1/whoami']) assert.equal((await send(url, path)).headers['www-authenticate'], 'Basic realm="Queen"');
     });
 
+    it("the manual's password file checks a name even if the http block admits the address", async (t) => {
+        const api = apiOf(await c.serve(t, `satisfy any; allow 127.0.0.1; deny all; ${example('auth_basic')}`), '/admin');
+        assert.equal(await rights(api, basic('alice', 'wrong')), '');
+        assert.equal(await rights(api, basic('alice')), 'rwca');
+    });
+
     it("the manual's sign-on proxy gives each group a role", async (t) => {
         const api = apiOf(await c.serve(t, example('auth_request')), '/admin');
         const member = (groups) => ({ Cookie: `user=carol@example.com; groups=${groups}`, 'X-Auth-Request-Groups': 'queen-admins', 'X-Auth-Request-Email': 'forged' });
