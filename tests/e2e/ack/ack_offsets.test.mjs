@@ -246,7 +246,10 @@ describe('the routes of one message', () => {
     });
 });
 
-describe('the fast paths', () => {
+// system/options.test.mjs runs this file again with them turned off.
+const areOff = [process.env.QUEEN_ACK_REGISTRY, process.env.QUEEN_ACK_FUSION].includes('0');
+
+describe('the fast paths', { skip: areOff && 'they are turned off' }, () => {
     /* An ack goes the full way if the flusher is late, so it gets several tries. */
     async function takes(ids, calls, isFast) {
         for (let tries = 0; tries < 20; tries++) {

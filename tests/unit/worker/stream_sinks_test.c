@@ -33,6 +33,12 @@ void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
     wakes++;
 }
 
+void push_links_warn_dropped(const struct push_links *links, const char *noun)
+{
+    (void)noun;
+    assert_null(links->first);
+}
+
 /* The linker needs these; the tests do not reach them. */
 struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice partition,
                              const struct txn_hash *hashes, size_t count,
