@@ -17,7 +17,8 @@ begin
     end if;
     v_expiries.unclear_upto := greatest(v_expiries.unclear_upto, c_end);
     update queen.log_consumers consumer
-    set expiries = v_expiries
+    set expiries = v_expiries,
+        shelved = queen
     where consumer.ctid = (
               select cursor_row.place
               from queen.log_cursor_row_v1(p_cursor.partition_id, p_cursor.consumer_group)

@@ -26,7 +26,7 @@ as $$
 declare
     -- The warnings of configure_v2 and lenient_configure_v1 about an option that was not applied.
     c_ignored constant text :=
-        '^option .* (was ignored|is stored but has no effect)|^\w+ stays '
+        '^option .* (was ignored|is stored but has no effect)|^[[:alnum:]_]+ stays '
         '|^queue .* is protected and was not changed';
     v_lost text;
 begin
