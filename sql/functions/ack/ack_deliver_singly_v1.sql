@@ -18,7 +18,7 @@ begin
     v_expiries.unclear_upto := greatest(v_expiries.unclear_upto, c_end);
     update queen.log_consumers consumer
     set expiries = v_expiries,
-        shelved = queen
+        shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.ctid = (
               select cursor_row.place
               from queen.log_cursor_row_v1(p_cursor.partition_id, p_cursor.consumer_group)
