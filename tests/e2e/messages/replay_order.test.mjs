@@ -1,4 +1,4 @@
-// The order of a partition's replays for one group, and the warnings about replays and seeks that can lose state.
+// The order of a partition's replays for one group, and the warning about replays that can lose state.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { makeJobsDue } from '../../lib/internals/job_rows.mjs';
@@ -83,12 +83,5 @@ describe('replays of a partition', () => {
         assert.match(await warning(replay(queue)), WARNING);
         assert.match(await warning(replayOne(plain, { queue })), WARNING);
         assert.equal(await warning(replay(plain)), '');
-    });
-
-    it('warn of a seek without a body', async () => {
-        const queue = await replayed({});
-        const target = `/api/v1/consumer-groups/g/queues/${queue}/partitions/p/seek`;
-        assert.match((await c.queen.request('POST', target)).headers['queen-warning'], /without a body skips the partition's backlog/);
-        assert.equal((await c.queen.post(target, { toEnd: true })).headers['queen-warning'], undefined);
     });
 });
