@@ -6,6 +6,6 @@ export const SETTINGS = [
     // It blocks all of its calls at once, so each needs a connection. Three of them use the ack lane: an ack by hash,
     // the release of a lock, and an ack that the worker takes over from the blocked flusher. The poll of the queue lists runs there too.
     { releases: ['f596b3d'], file: 'standby', env: { QUEEN_ACK_CONNECTIONS: '4' } },
-    // The patches change the course of its walks, so the first twelve no longer meet a tick into a paused queue.
+    // With the patches, its twelve default walks do not meet a tick into a paused queue.
     { releases: ['6ce9280'], file: 'system/queue_model', env: { QUEEN_TEST_WALKS: '15' } },
 ];
