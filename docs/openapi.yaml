@@ -4419,6 +4419,8 @@ paths:
       operationId: fetch
       summary: Read messages from given offsets
       description: |
+        Each entry of the answer is one page. While it has `hasMore`, fetch again at its `nextOffset`.
+        A host of 1.1.0 answers without these two fields. It ignores `limit` and `previousTs` with a warning, and refuses `last`.
         A message that is damaged or cannot be decrypted gives 500.
         Offsets start again at 0 if a partition is cleaned up or deleted, and then created again. So store the `partitionId` with your offset, and send both.
         The offsets of `Default` continue across a queue's first change of `leaseScope`. After a further change, reads by offset see the messages of the current setting.
@@ -4437,12 +4439,20 @@ paths:
                   maxItems: 1024
                   items:
                     type: object
-                    required: [queue, offset]
+                    required: [queue]
+                    oneOf:
+                      - {required: [offset], additionalProperties: true}
+                      - {required: [last], additionalProperties: true}
+                    dependentSchemas:
+                      previousTs: {required: [offset], properties: {offset: {minimum: 1}}, additionalProperties: true}
                     properties:
                       queue: {$ref: '#/components/schemas/Name'}
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
                       partitionId: {type: [string, 'null'], description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
                       offset: {type: integer, format: int64, minimum: 0}
+                      last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages.'}
+                      limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000. An invalid value is ignored with a warning.'}
+                      previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If a deletion has made that impossible to tell, it gets HISTORY_UNKNOWN.'}
                       maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
                 minBytes: {type: integer, format: int64, description: The default is 1.}
@@ -4461,7 +4471,7 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [queue, partition, records, highWatermark, logStartOffset]
+                      required: [queue, partition, records, nextOffset, hasMore, highWatermark, logStartOffset]
                       properties:
                         queue: {type: string}
                         partition: {type: string}
@@ -4479,10 +4489,12 @@ paths:
                               replayOf: {$ref: '#/components/schemas/ReplayOf'}
                               traceId: {type: string, format: uuid}
                               producerSub: {type: string}
+                        nextOffset: {type: integer, description: 'The offset after the last record. Without records, as after an error, it is the one at which the entry starts.'}
+                        hasMore: {type: boolean, description: 'The partition has records from nextOffset on, which a limit has kept out of this page. It is false after an error.'}
                         highWatermark: {type: integer, description: The next offset to be written.}
                         logStartOffset: {type: integer}
                         partitionId: {type: [string, 'null'], format: uuid, description: null while the partition does not exist.}
-                        error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE, PARTITION_REPLACED]}
+                        error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE, PARTITION_REPLACED, HISTORY_CHANGED, HISTORY_UNKNOWN]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/fetch/offsets:
     post:

@@ -243,9 +243,14 @@ const ADDITIONS = [
         corrects: 'The line about a damaged segment did not name its queue. The test takes the first line that does for that of the dead letters.',
     },
     ...[[SECOND, 'fetch'], [[...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], 'fetch/fetch']].map(([releases, file]) => ({
-        releases, file, test: 'reads from any offset and consumes nothing', error: "{ […] partition: 'Default', + partitionId: '…', queue: '…', […]",
-        corrects: 'A fetch did not say which partition its offsets belong to. The test compares the whole entry.',
+        releases, file, test: 'reads from any offset and consumes nothing', error: "{ + hasMore: false, […] + nextOffset: 5, partition: 'Default', + partitionId: '…', queue: '…', […]",
+        corrects: 'A fetch did not say which partition its offsets belong to, nor that it is only a page. The test compares the whole entry.',
     })),
+    {
+        releases: ['ab1ad7e3'], file: 'fetch/fetch', test: 'reads from any offset and consumes nothing',
+        error: "{ + hasMore: false, highWatermark: 5, logStartOffset: 0, + nextOffset: 5, partition: 'Default', […]",
+        corrects: 'A fetch did not say that it is only a page. The test compares the whole entry.',
+    },
     {
         releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
         error: "[…]+ [ + '--[…]' + ] - []", line: 35, corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",

@@ -1,7 +1,9 @@
 /* POST /api/v1/fetch: messages from given offsets on. */
 #include "worker/fetch/fetch.h"
 
+#include "base/clock.h"
 #include "wire/json_write.h"
+#include "wire/timestamp.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
 #include "worker/core/payload.h"
@@ -20,21 +22,34 @@ enum {
 
 /* Gives no rows if the segments have more than $7 bytes. PostgreSQL then reads only their heads. */
 PG_STATEMENT(fetch_statement, "fetch",
-             "select base_offset, created_at, blob, log_start, high, error, partition_id"
+             "select base_offset, created_at, blob, log_start, high, error, partition_id,"
+             " start_offset"
              " from (select *,"
              " sum(greatest(queen.log_segment_size_v1(blob), length(blob))) over () as bytes"
-             " from queen.fetch_v1($1, $2, $3, $4, $5, $6, $9)) as f"
+             " from queen.fetch_v1($1, $2, $3, $4, $5, $6, $9, $10, $11, $12)) as f"
              " where coalesce(bytes, 0) <= $7"
              " and (select queen.fetch_record_v1($1) where $8) is not false",
              PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_INT8, PG_INT4, PG_INT8,
-             PG_BOOL, PG_UUID_ARRAY);
-enum { ROW_BASE, ROW_CREATED_AT, ROW_BLOB, ROW_LOG_START, ROW_HIGH, ROW_ERROR, ROW_PARTITION_ID };
+             PG_BOOL, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY);
+enum {
+    ROW_BASE,
+    ROW_CREATED_AT,
+    ROW_BLOB,
+    ROW_LOG_START,
+    ROW_HIGH,
+    ROW_ERROR,
+    ROW_PARTITION_ID,
+    ROW_START,
+};
 
 struct fetch_entry {
     struct fetch_source source;
     int64_t offset, max_bytes;
+    int64_t last;        /* if not 0, it starts so many records before the end, and has no offset */
+    int64_t limit;       /* of records */
+    int64_t previous_us; /* the ts of the record before the offset */
     struct uuid partition_id; /* of the partition that the offset comes from */
-    bool has_partition_id;
+    bool has_partition_id, has_previous;
 };
 
 struct fetch {
@@ -56,6 +71,8 @@ struct fetch_answer {
     int row;
     int64_t bytes;   /* of payloads */
     int64_t records; /* of the current entry */
+    int64_t limit;   /* of those records */
+    int64_t next;    /* the offset after that entry's last record */
     bool complete;   /* an entry has an error or met a limit, so waiting is pointless */
     struct err err;
 };
@@ -65,7 +82,8 @@ static void fetch_build(struct pg_job *job, struct pg_params *params)
     const struct fetch *fetch = TABLE_OWNER(job, struct fetch, poll.call.pg.job);
     PG_ARRAY(params, PG_TEXT, fetch->count, fetch->entries[i].source.queue);
     PG_ARRAY(params, PG_TEXT, fetch->count, fetch->entries[i].source.partition);
-    PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].offset);
+    PG_ARRAY_IF(params, PG_INT8, fetch->count, fetch->entries[i].last == 0,
+                fetch->entries[i].offset);
     PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].max_bytes);
     /* Segments also hold ids, headers and messages before the offset. */
     int64_t budget = 4 * fetch->max_bytes + ENTRY_DEFAULT_BYTES;
@@ -78,12 +96,15 @@ static void fetch_build(struct pg_job *job, struct pg_params *params)
     pg_param_bool(params, !fetch->peek);
     PG_ARRAY_IF(params, PG_UUID, fetch->count, fetch->entries[i].has_partition_id,
                 &fetch->entries[i].partition_id);
+    PG_ARRAY(params, PG_INT4, fetch->count, (int32_t)fetch->entries[i].limit);
+    PG_ARRAY(params, PG_INT8, fetch->count, fetch->entries[i].last);
+    PG_ARRAY_IF(params, PG_TIMESTAMPTZ, fetch->count, fetch->entries[i].has_previous,
+                fetch->entries[i].previous_us - CLOCK_PG_EPOCH_US);
 }
 
 static bool answer_has_room(const struct fetch_answer *a)
 {
-    return a->bytes < a->fetch->max_bytes && a->records < ENTRY_MAX_RECORDS &&
-           a->body->n < FETCH_MAX_BYTES;
+    return a->bytes < a->fetch->max_bytes && a->records < a->limit && a->body->n < FETCH_MAX_BYTES;
 }
 
 static bool answer_record(struct fetch_answer *a, const struct frame *frame, int64_t offset)
@@ -106,10 +127,11 @@ static bool answer_record(struct fetch_answer *a, const struct frame *frame, int
     json_write_time(body, pg_get_time_us(a->result, a->row, ROW_CREATED_AT));
     payload_write_attributes(&payload, SHOW_ALL, 0, body);
     buf_putc(body, '}');
+    a->next = offset + 1;
     return true;
 }
 
-static bool answer_segment(struct fetch_answer *a, int64_t from)
+static bool answer_segment(struct fetch_answer *a)
 {
     struct segment_iter it;
     struct frame frame;
@@ -120,7 +142,7 @@ static bool answer_segment(struct fetch_answer *a, int64_t from)
     for (; it.at < it.frames.n && answer_has_room(a); offset++) {
         if (!segment_next(&it, &frame))
             return err_set(&a->err, "offset %" PRId64 ": damaged frame", offset);
-        if (offset >= from && !answer_record(a, &frame, offset))
+        if (offset >= a->next && !answer_record(a, &frame, offset))
             return false;
     }
     return true;
@@ -134,13 +156,18 @@ static bool answer_entry(struct fetch_answer *a, const struct fetch_entry *entry
     BUF_PUT_LITERAL(body, ",\"partition\":");
     json_write_string(body, entry->source.partition);
     BUF_PUT_LITERAL(body, ",\"records\":[");
+    a->limit = entry->limit;
+    a->next = pg_get_int8(a->result, a->row, ROW_START);
     for (a->records = 0; !pg_is_null(a->result, a->row, ROW_BLOB); a->row++)
-        if (answer_has_room(a) && !answer_segment(a, entry->offset))
+        if (answer_has_room(a) && !answer_segment(a))
             return false;
     int64_t high = pg_get_int8(a->result, a->row, ROW_HIGH);
     bool failed = !pg_is_null(a->result, a->row, ROW_ERROR);
     buf_printf(body, "],\"highWatermark\":%" PRId64 ",\"logStartOffset\":%" PRId64, high,
                pg_get_int8(a->result, a->row, ROW_LOG_START));
+    bool has_more = !failed && a->next < high;
+    buf_printf(body, ",\"nextOffset\":%" PRId64 ",\"hasMore\":%s", a->next,
+               has_more ? "true" : "false");
     BUF_PUT_LITERAL(body, ",\"partitionId\":");
     if (pg_is_null(a->result, a->row, ROW_PARTITION_ID)) {
         BUF_PUT_LITERAL(body, "null");
@@ -153,7 +180,8 @@ static bool answer_entry(struct fetch_answer *a, const struct fetch_entry *entry
         json_write_string(body, pg_get_bytes(a->result, a->row, ROW_ERROR));
     }
     buf_putc(body, '}');
-    a->complete |= failed || entry->offset + a->records < high;
+    a->complete |= failed || has_more || a->records == a->limit ||
+                   (entry->last > 0 && a->records == entry->last);
     a->row++;
     return true;
 }
@@ -238,26 +266,62 @@ static bool entry_read_partition_id(struct request *r, struct json_value value, 
     return false;
 }
 
+/* Releases have served any value under this name, and hasMore tells what a page leaves out. */
+static int64_t entry_read_limit(struct json_value value)
+{
+    int64_t limit = ENTRY_MAX_RECORDS;
+    struct err err;
+    if (json_field_int(value, "limit", &limit, &err) && limit > 0)
+        return input_clamp("limit", limit, 1, ENTRY_MAX_RECORDS);
+    input_ignore("limit must be a whole number from 1 to %d, so it was ignored", ENTRY_MAX_RECORDS);
+    return ENTRY_MAX_RECORDS;
+}
+
+static bool entry_read_start(struct json_value offset, struct json_value last,
+                             struct fetch_entry *entry, struct err *err)
+{
+    if (json_present(last) && json_present(offset))
+        return err_set(err, "last cannot be combined with offset");
+    if (json_present(last))
+        return json_field_range(last, "last", 1, INT32_MAX, &entry->last, err);
+    if (!json_field_int(offset, "offset", &entry->offset, err))
+        return false;
+    return entry->offset >= 0 ||
+           err_set(
+               err,
+               "missing or negative offset; logStartOffset and highWatermark give the valid range");
+}
+
+/* A mark that cannot be read is refused, because the reader relies on its check. */
+static bool entry_read_previous(struct request *r, struct json_value value,
+                                struct fetch_entry *entry, struct err *err)
+{
+    struct slice text = {0};
+    entry->has_previous = json_present(value);
+    if (!entry->has_previous)
+        return true;
+    if (entry->offset < 1)
+        return err_set(err, "previousTs needs an offset of 1 or more, because it is the ts of the "
+                            "record before that offset");
+    return json_field_text(value, "previousTs", request_arena(r), &text, err) &&
+           timestamp_parse(text, "previousTs", &entry->previous_us, err);
+}
+
 static int entry_read(struct request *r, struct json_iter *it, struct fetch_entry *entry,
                       struct err *err)
 {
-    struct json_value queue, partition, partition_id, offset, max_bytes;
-    const struct json_field fields[] = {{"queue", &queue},
-                                        {"partition", &partition},
-                                        {"partitionId", &partition_id},
-                                        {"offset", &offset},
-                                        {"maxBytes", &max_bytes}};
+    struct json_value queue, partition, partition_id, offset, last, limit, previous, max_bytes;
+    const struct json_field fields[] = {
+        {"queue", &queue},         {"partition", &partition}, {"partitionId", &partition_id},
+        {"offset", &offset},       {"last", &last},           {"limit", &limit},
+        {"previousTs", &previous}, {"maxBytes", &max_bytes}};
     *entry = (struct fetch_entry){.offset = -1, .max_bytes = ENTRY_DEFAULT_BYTES};
     if (!json_field_next_pick(it, JSON_FIELDS(fields), err) ||
-        !json_field_int(offset, "offset", &entry->offset, err) ||
+        !entry_read_start(offset, last, entry, err) ||
+        !entry_read_previous(r, previous, entry, err) ||
         !json_field_int(max_bytes, "maxBytes", &entry->max_bytes, err))
         return 400;
-    if (entry->offset < 0) {
-        (void)err_set(
-            err,
-            "missing or negative offset; logStartOffset and highWatermark give the valid range");
-        return 400;
-    }
+    entry->limit = entry_read_limit(limit);
     entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
     entry->has_partition_id = entry_read_partition_id(r, partition_id, &entry->partition_id);
     struct fetch_source *source = &entry->source;

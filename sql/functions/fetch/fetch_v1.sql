@@ -6,8 +6,12 @@
 --             p_max_records  per entry
 --             p_partition_ids  aligned: the partition that each offset comes from, or NULL.
 --                            Offsets start again at 0 in a later partition of the same name.
+--             p_limits       aligned: fewer records than p_max_records, or NULL
+--             p_lasts        aligned: start so many records before the end. The entry's offset is
+--                            then NULL.
+--             p_previous_ts  aligned: the time of the record before the offset, or NULL
 -- Returns:    for each entry in order: its segments, then a row without a blob that has its bounds
---             and error
+--             and error. Each row has the offset at which the entry starts.
 -- Tables:     queues, log_partitions, log_segments (read)
 -- Locks:      none
 create or replace function queen.fetch_v1(
@@ -17,7 +21,10 @@ create or replace function queen.fetch_v1(
     p_max_bytes bigint[],
     p_budget bigint,
     p_max_records int,
-    p_partition_ids uuid[] default null
+    p_partition_ids uuid[] default null,
+    p_limits int[] default null,
+    p_lasts bigint[] default null,
+    p_previous_ts timestamptz[] default null
 )
 returns table (
     base_offset bigint,
@@ -26,7 +33,8 @@ returns table (
     log_start bigint,
     high bigint,
     error text,
-    partition_id uuid
+    partition_id uuid,
+    start_offset bigint
 )
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -38,6 +46,7 @@ declare
     v_queue_id uuid;
     v_own_from bigint;
     v_first bigint;
+    v_end bigint;
     v_bytes bigint;
 begin
     for i, v_id, log_start, high, error, v_queue_id, v_own_from in
@@ -47,6 +56,7 @@ begin
         order by e.ord
     loop
         partition_id := v_id;
+        start_offset := coalesce(p_offsets[i], greatest(high - p_lasts[i], log_start));
         -- The entry's id must be this partition's, or that of the one whose offsets it continues.
         if error is null
             and p_partition_ids[i] is not null
@@ -59,20 +69,30 @@ begin
         then
             error := 'PARTITION_REPLACED';
         end if;
-        if error is null and p_offsets[i] not between log_start and high then
+        if error is null and p_previous_ts[i] is not null and start_offset >= log_start then
+            if start_offset > high then
+                error := 'HISTORY_CHANGED';
+            else
+                error := queen.fetch_history_check_v1(
+                    case
+                        when start_offset = high then v_id
+                        else queen.fetch_holder_v1(v_queue_id, v_id, v_own_from, start_offset - 1)
+                    end,
+                    start_offset - 1, p_previous_ts[i]);
+            end if;
+        end if;
+        if error is null and start_offset not between log_start and high then
             error := 'OFFSET_OUT_OF_RANGE';
         end if;
-        if error is null and p_offsets[i] < high and p_budget > 0 then
-            if p_offsets[i] < v_own_from then
-                select u.id
-                into v_id
-                from queen.partitions_named_v1(v_queue_id, 'Default') as u (id)
-                where u.id <> v_id;
-            end if;
+        if error is null and start_offset < high and p_budget > 0 then
+            v_id := queen.fetch_holder_v1(v_queue_id, v_id, v_own_from, start_offset);
+            v_end := least(
+                start_offset + least(p_limits[i], p_max_records),
+                case when start_offset < v_own_from then v_own_from end);
             select s.base_offset
             into v_first
             from queen.log_segments s
-            where s.partition_id = v_id and s.base_offset <= p_offsets[i]
+            where s.partition_id = v_id and s.base_offset <= start_offset
             order by s.base_offset desc
             limit 1;
             v_bytes := 0;
@@ -81,7 +101,7 @@ begin
                 from queen.log_segments s
                 where s.partition_id = v_id
                   and s.base_offset >= coalesce(v_first, 0)
-                  and s.base_offset < p_offsets[i] + p_max_records
+                  and s.base_offset < v_end
                 order by s.base_offset
             loop
                 exit when p_budget <= 0

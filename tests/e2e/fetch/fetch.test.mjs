@@ -28,7 +28,7 @@ describe('fetch', () => {
         assert.deepEqual(entries.map(ids), ['bcde', 'e', '']);
         const { messages } = await c.queen.take(queue, [...'abcde'], { batch: 10 });
         assert.deepEqual(entries[1], {
-            queue, partition: 'Default', highWatermark: 5, logStartOffset: 0, partitionId: messages[4].partitionId,
+            queue, partition: 'Default', highWatermark: 5, logStartOffset: 0, nextOffset: 5, hasMore: false, partitionId: messages[4].partitionId,
             records: [{ offset: 4, transactionId: 'e', payload: { t: 'e' }, ts: messages[4].createdAt }],
         });
     });

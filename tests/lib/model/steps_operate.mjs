@@ -146,11 +146,24 @@ export async function expectLosses(t) {
     t.expect('expired unread', t.model.flows.map(listed), t.model.flows.map(({ expiredUnread }) => expiredUnread));
 }
 
+/* The sizes follow the step's number, so that this draws nothing from the walk's random sequence. */
+async function expectPages(t, log) {
+    const count = 1 + t.walk.steps % 7, offset = log.start + t.walk.steps % (log.end - log.start + 1);
+    const pages = [[{ offset, limit: count }, offset], [{ last: count }, Math.max(log.end - count, log.start)]];
+    const { entries } = await t.call('POST', '/fetch', { entries: pages.map(([fields]) => ({ queue: t.queue, partition: log.name, ...fields })) });
+    pages.forEach(([fields, from], i) => {
+        const { records, nextOffset, hasMore } = entries[i], end = Math.min(from + count, log.end);
+        t.expect(`page ${JSON.stringify(fields)} of ${log.name}`, [records.map(({ transactionId }) => transactionId), nextOffset, hasMore],
+            [log.messages.slice(from, end).map(({ id }) => id), end, end < log.end]);
+    });
+}
+
 export async function inspect(t) {
     const { logs, counter } = t.model;
     for (const log of logs) {
         const { logStartOffset, highWatermark } = await fetchFrom(t, log, log.end);
         t.expect(`bounds of ${log.name}`, [logStartOffset, highWatermark], [log.start, log.end]);
+        await expectPages(t, log);
     }
     await expectBacklogs(t);
     await expectDeadLetters(t);

@@ -1,0 +1,89 @@
+// A reader that sends the ts of its last record learns when its offset has been used again.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { runScript } from '../../deploy/lib/script.mjs';
+import { ageMessages, runSegmentExpiry } from '../../lib/internals/segments.mjs';
+import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { quiet } from '../../lib/quiet.mjs';
+
+describe('the mark of a reader', () => {
+    const c = useQueen({ workers: 1 });
+    const send = (entries, more) => c.queen.post('/api/v1/fetch', { entries, ...more });
+    const read = async (...request) => (await send(...request)).json.entries.map(
+        ({ records, error }) => `${error ?? ''}${records.map((record) => record.transactionId).join('')}`);
+    const other = (place, previousTs = '2020-01-01T00:00:00.000000Z') => ({ ...place, previousTs });
+
+    /* For each stored record, the entry with which a reader continues after it. */
+    async function placesOf(queue, partition) {
+        const [{ records, partitionId }] = (await send([{ queue, partition, last: 100 }])).json.entries;
+        return records.map(({ offset, ts }) => ({ queue, partition, partitionId, offset: offset + 1, previousTs: ts }));
+    }
+
+    it('is checked to the microsecond, inside a segment and at the end', async () => {
+        const queue = unique();
+        for (const segment of ['ab', 'c']) await c.queen.push(queue, [...segment]);
+        const places = await placesOf(queue);
+        const near = (place) => other(place, place.previousTs.replace(/\d(?=Z)/, (digit) => digit ^ 1));
+        assert.deepEqual(await read(places), ['bc', 'c', '']);
+        assert.deepEqual(await read(places.map(near)), Array(3).fill('HISTORY_CHANGED'));
+        const waiting = read([places[2]], { maxWaitMs: 30000 });
+        await quiet(c.instance);
+        await c.queen.push(queue, ['d']);
+        assert.deepEqual(await waiting, ['d']);
+    });
+
+    it('is judged after its record is deleted, or said to be unknown', async () => {
+        const queue = unique();
+        for (const segment of ['ab', 'c']) await c.queen.push(queue, [...segment]);
+        const [a, b, last] = await placesOf(queue);
+        await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
+        assert.deepEqual(await read([a, b, last, other(last)]), ['OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE', '', 'HISTORY_CHANGED']);
+        await c.queen.push(queue, ['d']);
+        assert.deepEqual(await read([last, other(last, '2999-01-01T00:00:00Z'), other(last, null)]), ['HISTORY_UNKNOWN', 'HISTORY_CHANGED', 'd']);
+    });
+
+    it('is said to be unknown after retention', async () => {
+        const queue = unique();
+        await c.queen.push(queue, [...'ab']);
+        await ageMessages(c.instance, queue, '2 days');
+        await c.queen.push(queue, ['c']);
+        const [, b, last] = await placesOf(queue);
+        await c.queen.configure(queue, { retentionEnabled: true, retentionSeconds: 86400 });
+        await until(async () => await runSegmentExpiry(c.instance, queue) === 0, 'the old segment is deleted');
+        assert.deepEqual(await read([b, last]), ['HISTORY_UNKNOWN', '']);
+    });
+
+    it('is checked where a job partition takes over the offsets of Default', async () => {
+        const queue = unique();
+        await c.queen.push(queue, [...'ab']);
+        const [a, b] = await placesOf(queue);
+        await c.queen.configure(queue, { leaseScope: 'message' });
+        await c.queen.push(queue, ['c']);
+        assert.deepEqual(await read([a, b, other(b)]), ['b', 'c', 'HISTORY_CHANGED']);
+    });
+
+    it('is refused if it cannot be checked', async () => {
+        const place = other({ queue: 'q', offset: 1 });
+        for (const fields of [{ previousTs: 'x' }, { previousTs: '' }, { previousTs: 5 }, { previousTs: {} }, { offset: 0 }, { offset: null, last: 1 }]) {
+            assertError(await send([{ ...place, ...fields }]), 400, /entry 0: .*previousTs/);
+        }
+    });
+
+    it('tells of a restore, whether the log is shorter, as long or longer', async () => {
+        const queue = unique(), archive = `${c.instance.runDir}/queen.dump`;
+        await c.queen.push(queue, ['a'], 'p');
+        runScript(c.instance, 0, ['backup', archive]);
+        await c.queen.push(queue, [...'bc'], 'p');
+        await c.queen.push(queue, ['a'], 'later');
+        const [saved, , lost] = await placesOf(queue, 'p'), [later] = await placesOf(queue, 'later');
+        await c.instance.down();
+        runScript(c.instance, 0, ['restore', archive]);
+        await c.instance.up();
+        assert.deepEqual(await read([later, { ...later, partitionId: null }]), ['PARTITION_REPLACED', 'HISTORY_CHANGED']);
+        for (const id of 'xyz') {
+            await c.queen.push(queue, [id], 'p');
+            assert.deepEqual(await read([lost], { maxWaitMs: 30000 }), ['HISTORY_CHANGED']);
+        }
+        assert.deepEqual(await read([saved, other(lost, null)]), ['xyz', 'z']);
+    });
+});
