@@ -1909,6 +1909,65 @@ paths:
                     items: {type: string}
                     description: The queues that read this one, directly or through others, each after its sources. It omits those that the token does not cover, and is absent if none is left.
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/queues/{queue}/truncate:
+    post:
+      operationId: truncatePartition
+      summary: Delete a partition's messages before an offset
+      description: |
+        - It deletes exactly those messages, whatever `retentionKeepLast` says. Offsets and deduplication go on. Dead letters, replays, traces and the copies in reading queues stay.
+        - It commits in steps, and goes on if the client leaves. A repeat is harmless, so send it again after a 503.
+        - A job queue gets 400 with the code `not_ordered`, and an offset beyond the end 400 with `offset_out_of_range`. An unknown queue or partition gets 404 with `queue_not_found` or `partition_not_found`.
+        - Any other field or query parameter gets 400, because it may be a misspelt `dryRun`.
+      tags: [Queues]
+      x-access: admin
+      parameters:
+        - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [partition, beforeOffset]
+              additionalProperties: false
+              properties:
+                partition: {$ref: '#/components/schemas/Name'}
+                beforeOffset: {type: integer, minimum: 0, maximum: 9007199254740991, description: The first offset that stays. At most the partition's highWatermark.}
+                partitionId: {type: string, format: uuid, description: Refuse if the partition has another id.}
+                force: {type: boolean, default: false, description: Also delete what a group or reader has not finished. It counts as expired unread.}
+                override: {type: boolean, default: false, description: A protected queue needs it.}
+                dryRun: {type: boolean, default: false, description: 'Give the same answer or refusal, and delete nothing.'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [success, dryRun, queue, partition, partitionId, deleted, logStartOffset, highWatermark, unfinished, deadLettersKept]
+                properties:
+                  success: {type: boolean}
+                  dryRun: {type: boolean}
+                  queue: {type: string}
+                  partition: {type: string}
+                  partitionId: {type: string, format: uuid}
+                  deleted: {type: integer, description: Messages that this call has deleted.}
+                  logStartOffset: {type: integer, description: The first offset that is stored afterwards.}
+                  highWatermark: {type: integer, description: The offset of the next push.}
+                  unfinished: {$ref: '#/components/schemas/UnfinishedGroups'}
+                  deadLettersKept: {type: integer, description: Dead letters of messages before beforeOffset.}
+        '409':
+          description: A group or reader is behind, the partition has another id, or the queue is protected.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, code]
+                properties:
+                  error: {type: string}
+                  code: {type: string, enum: [unfinished, partition_replaced, protected]}
+                  unfinished: {$ref: '#/components/schemas/UnfinishedGroups'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/partitions:
     get:
       operationId: listPartitions
@@ -7380,6 +7439,16 @@ components:
       description: >-
         Present while a group that a pop by namespace or task, or a seek, has subscribed has not popped this queue. It keeps its place and holds retention.
         It counts for the queue's `pending`, `maxSize`, flows and the job routes' default group only in the partitions where a seek or a position has placed it.
+    UnfinishedGroups:
+      type: array
+      description: The groups that had not finished the messages of a truncation, the furthest behind first.
+      items:
+        type: object
+        required: [consumerGroup, messages]
+        properties:
+          consumerGroup: {type: string}
+          reader: {type: string, description: 'The reading queue, if this group is its place in the source.'}
+          messages: {type: integer}
     ExpiredUnread:
       type: integer
       description: >-

@@ -117,6 +117,7 @@ create table queen.log_partitions (
     epoch bigint not null default 0,         -- of the newest segment
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
     spared_until bigint,                     -- the offset whose push ends its row in log_spared; NULL = it never had one
+    truncated_before bigint,                 -- of the last truncation that left it empty; the cleanup keeps it while this is its end
     primary key (id, generation)
 );
 create index log_partitions_empty on log_partitions (last_write_at) where oldest_live_at is null;
@@ -199,6 +200,7 @@ create table queen.log_old_txns (
     kept_at timestamptz not null default now(),  -- purged 15 minutes later, unless a live lease covers the row
     hashes bytea,                                -- as in log_txns; NULL until a worker has read the blob
     blob bytea,                                  -- a leased segment that retention has deleted
+    ids_only boolean,                            -- a truncation has removed the blob's payloads
     primary key (partition_id, base_offset),
     check ((hashes is null) <> (blob is null))
 );

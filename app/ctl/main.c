@@ -236,6 +236,12 @@ static const struct command commands[] = {
      "Options, groups, dead letters, timers and schedules stay. A protected queue needs "
      "--override.",
      remote_command},
+    {TASK_QUEUES, "truncate",
+     "QUEUE --partition NAME --before-offset N [--force] [--dry-run] [--yes] [--override]",
+     "Delete a partition's messages before an offset.\n"
+     "It refuses while a group or reader has not finished them, unless you add --force. A "
+     "protected queue needs --override.",
+     remote_command},
     {TASK_QUEUES, "erase", "QUEUE --partition NAME [--dry-run] [--yes] [--override]",
      "Erase all that Queen holds of one partition.\n"
      "That includes its dead letters, timers, schedules and traces. A protected queue needs "

@@ -299,3 +299,31 @@ bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t i
             return err_set(err, "frame %lld of a segment cannot be read", (long long)i);
     return index >= 0 || err_set(err, "a segment has no frame %lld", (long long)index);
 }
+
+bool segment_split(struct segment_packer *p, struct segment_unpacker *u, struct slice blob,
+                   int64_t count, struct buf *head, struct buf *rest, struct err *err)
+{
+    struct segment_iter it;
+    struct frame frame;
+    struct buf ids = {0};
+    int64_t read = 0;
+    bool encrypted = false;
+    if (!segment_open(u, blob, &it, err))
+        return false;
+    for (; read < count && segment_next(&it, &frame); read++)
+        frame_append(&ids, &(struct frame){.message_id = frame.message_id,
+                                           .transaction_id = frame.transaction_id});
+    struct slice kept = {it.frames.p + it.at, it.frames.n - it.at};
+    while (segment_next(&it, &frame))
+        encrypted = encrypted || cipher_is_envelope(frame.payload);
+    bool is_whole = read == count && it.at == it.frames.n;
+    if (is_whole) {
+        segment_pack(p, buf_slice(&ids), head);
+        if (kept.n > 0)
+            segment_pack(p, kept, rest);
+        if (encrypted)
+            buf_put(rest, encrypted_mark, sizeof encrypted_mark);
+    }
+    buf_free(&ids);
+    return is_whole || err_set(err, "a frame of the segment cannot be read");
+}

@@ -61,4 +61,11 @@ MUST_CHECK bool segment_next(struct segment_iter *it, struct frame *frame);
 MUST_CHECK bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
                                    struct frame *frame, struct err *err);
 
+/* Splits a blob after `count` frames, and appends a blob of one piece to each buffer. `head` gets
+ * those frames with nothing but their ids. `rest` gets the others as they are, or nothing if there
+ * is none. False with err if the blob is damaged or has fewer frames. */
+MUST_CHECK bool segment_split(struct segment_packer *p, struct segment_unpacker *u,
+                              struct slice blob, int64_t count, struct buf *head, struct buf *rest,
+                              struct err *err);
+
 #endif

@@ -22,6 +22,7 @@
 #include "worker/control/queue_options.h"
 #include "worker/control/resources.h"
 #include "worker/control/switches.h"
+#include "worker/control/truncate.h"
 #include "worker/control/why.h"
 #include "worker/core/task_header.h"
 #include "worker/ephemeral/ephemeral.h"
@@ -142,6 +143,9 @@ static const struct route routes[] = {
     {"POST", "api/v1/queues/:/erase", ACCESS_ADMIN, WORK_BULK, erase_handle, .reach = BY_QUEUE,
      .flags = ROUTE_QUEUE_FIRST, .change = {TARGET_MESSAGES, .has_dry_run = true},
      .labels = {.queue_part = 1}},
+    {"POST", "api/v1/queues/:/truncate", ACCESS_ADMIN, WORK_BULK, truncate_handle,
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST,
+     .change = {TARGET_MESSAGES, .has_dry_run = true}, .labels = {.queue_part = 1}},
     {"GET", "api/v1/resources/overview", ACCESS_READ, WORK_REPORT, resources_handle_overview,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/activity", ACCESS_READ, WORK_REPORT, resources_handle_activity,

@@ -20,6 +20,7 @@ MUST_CHECK bool command_export(struct client *client, const struct options *opti
 MUST_CHECK bool command_apply(struct client *client, const struct options *options);
 MUST_CHECK bool command_clear(struct client *client, const struct options *options);
 MUST_CHECK bool command_erase(struct client *client, const struct options *options);
+MUST_CHECK bool command_truncate(struct client *client, const struct options *options);
 MUST_CHECK bool command_delete(struct client *client, const struct options *options);
 MUST_CHECK bool command_timers_list(struct client *client, const struct options *options);
 MUST_CHECK bool command_timers_show(struct client *client, const struct options *options);

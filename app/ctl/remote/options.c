@@ -104,6 +104,7 @@ static const struct {
     [OPT_FLOW_AFTER] = {.name = "after"},
     [OPT_FLOW_STRICT] = {"strict", .flag = true},
     [OPT_FORCE] = {"force", .flag = true},
+    [OPT_BEFORE_OFFSET] = {"before-offset", .max = (INT64_C(1) << 53) - 1},
 };
 
 static bool options_is_state(const char *value)

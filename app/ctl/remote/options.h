@@ -72,6 +72,7 @@ enum option_id {
     OPT_FLOW_AFTER,
     OPT_FLOW_STRICT,
     OPT_FORCE,
+    OPT_BEFORE_OFFSET,
     OPT_COUNT,
 };
 

@@ -1,4 +1,4 @@
-/* queenctl delete, clear and erase: each says what would be lost, and asks. */
+/* queenctl delete, clear, erase and truncate: each says what would be lost, and asks. */
 #include "base/exit_code.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
@@ -243,5 +243,65 @@ bool command_erase(struct client *client, const struct options *options)
         terminal_print("%.*s", SLICE_ARGS(client->answer.raw));
     else if (!dry_run)
         terminal_print("Erased: %s.", counts != NULL ? counts : "nothing");
+    return true;
+}
+
+/* The dry run overrides the protection, which removal_confirm() explains. The call after it names
+ * the partition that was counted. */
+static bool truncate_call(struct client *client, const struct options *options, bool dry_run)
+{
+    struct json_object *body = json_tree_new();
+    json_tree_add_text(body, "partition", options->value[OPT_PARTITION]);
+    json_tree_add_int(body, "beforeOffset", options_number(options, OPT_BEFORE_OFFSET, 0));
+    json_tree_add_bool(body, "dryRun", dry_run);
+    json_tree_add_bool(body, "force", options->value[OPT_FORCE] != NULL);
+    json_tree_add_bool(body, "override", dry_run || options->value[OPT_OVERRIDE] != NULL);
+    if (!dry_run)
+        json_tree_add_text(body, "partitionId",
+                           answer_text(&client->arena, client->answer, "partitionId"));
+    client_path(client, "queues/:/truncate", options->queue);
+    client_allow_repeat(client, dry_run);
+    return client_call(client, "POST", body);
+}
+
+static void truncate_note_unfinished(struct client *client)
+{
+    struct json_value group;
+    for (struct json_iter it = answer_each(client->answer, "unfinished"); json_next(&it, &group);) {
+        bool is_reader = answer_has(group, "reader");
+        terminal_note("The %s %s has not finished %lld of them.",
+                      is_reader ? "reading queue" : "group",
+                      answer_text(&client->arena, group, is_reader ? "reader" : "consumerGroup"),
+                      answer_int(group, "messages"));
+    }
+}
+
+bool command_truncate(struct client *client, const struct options *options)
+{
+    struct json_value queue;
+    if (!queue_look_up(client, options->queue, &queue))
+        return false;
+    if (!json_present(queue))
+        return client_not_found(client, "queue", options->queue);
+    if (!truncate_call(client, options, true)) {
+        if (answer_has(client->answer, "unfinished"))
+            terminal_note("--force deletes them, and counts them as expired unread.");
+        return false;
+    }
+    terminal_note("Messages to delete permanently: %lld.", answer_int(client->answer, "deleted"));
+    truncate_note_unfinished(client);
+    if (answer_int(client->answer, "deadLettersKept") > 0)
+        terminal_note("Dead letters from before that offset stay: %lld.",
+                      answer_int(client->answer, "deadLettersKept"));
+    bool dry_run = options->value[OPT_DRY_RUN];
+    if (!removal_confirm(client, options, queue) ||
+        (!dry_run && !truncate_call(client, options, false)))
+        return false;
+    if (options->value[OPT_JSON])
+        terminal_print("%.*s", SLICE_ARGS(client->answer.raw));
+    else if (!dry_run)
+        terminal_print("Deleted %lld. The partition starts at offset %lld.",
+                       answer_int(client->answer, "deleted"),
+                       answer_int(client->answer, "logStartOffset"));
     return true;
 }

@@ -7,11 +7,10 @@
 #include "shm/spool_order.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "wire/uri.h"
 #include "worker/access/audit.h"
-#include "worker/access/change_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/call/report.h"
+#include "worker/control/removal.h"
 #include "worker/push/push_gate.h"
 #include "worker/wait/wake.h"
 
@@ -76,20 +75,12 @@ static int erase_render(struct admin_call *call, const PGresult *r, struct buf *
     return 200;
 }
 
-/* The steps of a dry run have changed nothing. */
-static void dry_run_fail(struct admin_call *call, const struct pg_outcome *outcome)
-{
-    call->midway = false;
-    call->pg.unsettled = false;
-    admin_call_fail(call, outcome);
-}
-
 static void erase_start(struct report *report)
 {
     struct admin_call *call = &report->call;
     call->render = erase_render;
     if (call->number[DRY_RUN] != 0)
-        call->fail = dry_run_fail;
+        call->fail = removal_fail_dry_run;
     else
         call->audit = AUDIT_BEGIN(call, "partition.erase", {"queue", call->text[QUEUE]},
                                   {"partition", call->text[PARTITION]});
@@ -108,42 +99,13 @@ static void spool_wait_done(struct push_gate *gate, enum push_gate_result result
     request_answer(gate->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 
-/* An erase cannot be undone, and what it does not know may be a misspelt dry run. */
-static bool refuse_unknown(const struct input_screen *screen, struct slice name, struct slice value,
-                           struct err *err)
-{
-    (void)screen;
-    (void)value;
-    return err_set(err,
-                   "%.*s is unknown, so nothing was erased; an erase takes partition and dryRun",
-                   INPUT_QUOTE(name));
-}
-
-static bool erase_screen_input(struct err *err)
-{
-    static const struct input_screen screen = {refuse_unknown};
-    struct input *input = input_current();
-    struct slice name, value;
-    input->screen = &screen;
-    for (const char *p = input->query.p;
-         input->query.n > 0 && uri_pair(&p, input->query.p + input->query.n, &name, &value);)
-        if (!slice_is(name, "dryRun"))
-            return refuse_unknown(&screen, name, value, err);
-    return true;
-}
-
 static bool erase_read(struct request *r, struct slice *partition, bool *dry_run, struct err *err)
 {
     struct json_value name, dry;
     const struct json_field fields[] = {{"partition", &name}, {"dryRun", &dry}};
-    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
-        !change_guard_read_dry_run(dry, dry_run, err))
-        return false;
-    if (dry.type == JSON_NULL)
-        return err_set(err, "dryRun must be true or false, found null");
-    if (name.type != JSON_STRING)
-        return err_set(err, "partition is required and must be a string");
-    return json_field_string(name, "partition", request_arena(r), partition, err);
+    return json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) &&
+           removal_read_dry_run(dry, dry_run, err) &&
+           removal_read_partition(name, request_arena(r), partition, err);
 }
 
 void erase_handle(const struct route_call *c)
@@ -151,10 +113,8 @@ void erase_handle(const struct route_call *c)
     struct err err;
     struct slice partition = {0};
     bool dry_run = false;
-    if (!erase_screen_input(&err)) {
-        request_answer_error(c->r, 400, "query parameter %s", err.text);
+    if (!removal_screen_input(c->r, "nothing was erased; an erase takes partition and dryRun"))
         return;
-    }
     if (!erase_read(c->r, &partition, &dry_run, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;

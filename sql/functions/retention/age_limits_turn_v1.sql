@@ -1,9 +1,18 @@
--- age_limits_turn_v1: whether this transaction may delete by age. Only one does at a time.
+-- age_limits_turn_v1: whether this transaction may delete by age, or count losses in another way.
+-- Only one does at a time.
 --
--- Locks:      advisory (try)
-create or replace function queen.age_limits_turn_v1()
+-- Parameters: p_wait  wait for the turn; the caller must hold no other lock
+-- Locks:      advisory
+create or replace function queen.age_limits_turn_v1(p_wait boolean default false)
 returns boolean
-language sql
+language plpgsql
 as $$
-    select pg_try_advisory_xact_lock(hashtextextended('queen.log_retention_expired', 42));
+declare
+    c_key constant bigint := hashtextextended('queen.log_retention_expired', 42);
+begin
+    if p_wait then
+        perform pg_advisory_xact_lock(c_key);
+    end if;
+    return pg_try_advisory_xact_lock(c_key);
+end
 $$;

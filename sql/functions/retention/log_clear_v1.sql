@@ -8,8 +8,8 @@
 -- Algorithm:  the cursors move first, and their rows go; then segments go, and log_start moves
 --             behind them. The hash rows stay until their time: a push that is repeated is still a
 --             duplicate.
--- Tables:     log_partitions (update), log_segments (delete), those of job_letters_seek_v1,
---             log_cursors_clear_v1 and jobs_delete_v1
+-- Tables:     those of job_letters_seek_v1, log_cursors_clear_v1, jobs_delete_v1 and
+--             log_segments_delete_v1
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group), then their rows
 --             of log_jobs
 create or replace function queen.log_clear_v1(
@@ -50,37 +50,8 @@ begin
          queen.log_cursors_v1(row(p.*)) as c
     where (c.cursor).jobs_floor is not null;
 
-    delete from queen.log_segments s
-    where queen.storage_pace_v1(length(s.blob))
-      and s.ctid = any (array(
-              select t.place
-              from (
-                  select x.place, sum(x.bytes) over (rows unbounded preceding) - x.bytes as before
-                  from unnest(p_partition_ids, c_uptos) as u (id, upto)
-                  cross join lateral (
-                      select y.ctid as place, length(y.blob) as bytes
-                      from queen.log_segments y
-                      where y.partition_id = u.id and y.base_offset <= u.upto
-                      order by y.base_offset
-                  ) as x
-                  limit 10 * p_step
-              ) as t
-              where (t.before > p_step * 40000) is not true
-          ));
-    with moved as (
-        update queen.log_partitions p
-        set log_start = coalesce(h.base_offset, p.last_offset + 1), oldest_live_at = h.created_at
-        from unnest(p_partition_ids, c_uptos) as u (id, upto)
-        cross join lateral queen.log_partition_v1(u.id) as earlier
-        left join lateral queen.log_head_v1(u.id, 0) as h on true
-        cross join lateral queen.log_partition_row_v1(u.id) as r
-        where p.ctid = r.place
-        returning p.id,
-                  p.log_start - earlier.log_start as messages,
-                  p.log_start <= u.upto as has_more
-    )
-    select coalesce(sum(m.messages), 0), coalesce(array_agg(m.id) filter (where m.has_more), '{}')
+    select *
     into cleared, unfinished
-    from moved m;
+    from queen.log_segments_delete_v1(p_partition_ids, c_uptos, p_step);
 end
 $$;

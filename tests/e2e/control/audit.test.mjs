@@ -33,6 +33,11 @@ const audited = {
         { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
     'POST api/v1/queues/:/erase': (w) => [`${V1}/queues/${QUEUE}/erase`, { partition: w.mark },
         { message: 'partition.erase', count: '8', queue: QUEUE, partition: w.mark }],
+    'POST api/v1/queues/:/truncate': async (w) => {
+        await w.ok('POST', `${V1}/push`, { items: [1, 2].map((payload) => ({ queue: 'ordered', partition: w.mark, payload })) });
+        return [`${V1}/queues/ordered/truncate`, { partition: w.mark, beforeOffset: 1, force: true },
+            { message: 'partition.truncate', count: '1', queue: 'ordered', partition: w.mark, before_offset: '1', force: 'true' }];
+    },
     'DELETE api/v1/dlq': () => [`${V1}/dlq?queue=${QUEUE}&consumerGroup=g&from=${PAST}`, undefined,
         { message: 'dlq.purge', count: '1', queue: QUEUE, group: 'g', from: PAST }],
     'POST api/v1/dlq/replay': () => [`${V1}/dlq/replay`, { queue: QUEUE }, { message: 'dlq.replay', count: '1', queue: QUEUE }],

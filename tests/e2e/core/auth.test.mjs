@@ -52,7 +52,7 @@ const RULES = [
     [/^GET \/(health|metrics|auth)\b/, 'PUBLIC'],
     [/ \/api\/v1\/(system|stats)\//, 'ADMIN'],
     [/^DELETE \/api\/v1\/(consumer-groups|resources|queues|dlq$)/, 'ADMIN'],
-    [/\/(end-lease|erase)$/, 'ADMIN'],
+    [/\/(end-lease|erase|truncate)$/, 'ADMIN'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],
     [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed)$/, 'READ'],
     [/^POST .*\/(push|timers|definitions\/create)$/, 'WRITE'],

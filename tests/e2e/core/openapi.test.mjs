@@ -141,6 +141,9 @@ describe('the OpenAPI document', () => {
             [200, 'POST configure', '"route"', { queue: 'reader', options }], [200, 'GET export', 'partitionBy'],
             [400, 'POST configure', 'route_loop', { queue, options: { from: 'reader' } }],
             [200, `POST queues/${queue}/erase`, '"readers"', { partition: 'p' }],
+            [201, 'POST push', 'queued', { items: [{ queue, partition: 'p', payload: 1 }] }],
+            [200, `POST queues/${queue}/truncate`, '"deleted"', { partition: 'p', beforeOffset: 1, force: true }],
+            [409, `POST queues/${queue}/truncate`, 'partition_replaced', { partition: 'p', beforeOffset: 1, partitionId: '00000000-0000-4000-8000-000000000001' }],
             [409, `DELETE ${place}`, 'reading queue'], [409, `DELETE ${place}/queues/${queue}`, 'reading queue'],
             [409, `DELETE resources/queues/${queue}`, 'has_readers'], [200, `DELETE resources/queues/${queue}?force=true`, 'deleted'],
         ]) {

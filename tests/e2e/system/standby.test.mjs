@@ -181,6 +181,12 @@ const CALLS = {
         send: (queue) => queen.post(`/api/v1/queues/${queue}/erase`, { partition: 'Default' }),
         check: noDeadLetters,
     },
+    'partition-truncate': {
+        statement: /partition_truncate/,
+        prepare: (queue) => queen.push(queue, ['a']).then(() => queen.push(queue, ['b'])),
+        send: (queue) => queen.post(`/api/v1/queues/${queue}/truncate`, { partition: 'Default', beforeOffset: 1 }),
+        check: (queue) => holds(queue, ['b']),
+    },
     'dead-letter-purge': {
         statement: /dlq_purge/,
         prepare: deadLetter,

@@ -27,6 +27,19 @@ export const FORMAT_12 = {
         };
     },
 
+    async 'a partition that is truncated inside a leased segment, and one that is truncated to its end'() {
+        await queen.configure('cut.log', { leaseTime: 3600 });
+        await queen.push('cut.log', ['a', 'b', 'c']);
+        const batch = await pop('cut.log');
+        await queen.push('cut.log', ['d'], 'emptied');
+        for (const partition of ['Default', 'emptied']) await post('/api/v1/queues/cut.log/truncate', { partition, beforeOffset: 1, force: true });
+        return async () => {
+            const { entries } = await post('/api/v1/fetch', { entries: ['Default', 'emptied'].map((partition) => ({ queue: 'cut.log', partition, offset: 1 })) });
+            assert.deepEqual(entries.map(({ logStartOffset, records }) => [logStartOffset, records.map(({ transactionId }) => transactionId)]), [[1, ['b', 'c']], [1, []]]);
+            for (const message of batch) assert.equal((await post('/api/v1/ack', ackOf(message)))[0].success, true);
+        };
+    },
+
     async 'a batch that is delivered singly after a nack of a shared id'() {
         const [first] = await sharingAnId('shared.nacked');
         await post('/api/v1/ack', ackOf(first, { status: 'dlq' }));
