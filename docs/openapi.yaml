@@ -2552,6 +2552,8 @@ paths:
         Partitions without lag follow those with lag, by name. `limit` is 100 by default, and at most 1,000. An unknown group or queue gives 404.
         A page reads the partitions that have work, and the names of others up to its end. So a search with few matches reads every name, while `partition` looks up one.
         While a new group is still getting its cursors, the order by lag is inexact: a partition that it has not reached yet is listed among those without lag.
+
+        `state`, `failing`, `attempts` and `lastError` describe the message at the cursor. Among jobs and retries, they describe the first that is failing, or else one that is leased.
       tags: [Consumer groups]
       x-access: read
       parameters:
@@ -2597,6 +2599,7 @@ paths:
                         partitionId: {type: string, format: uuid}
                         jobs: {type: boolean, description: The group leases each message of this partition by itself.}
                         cursor: {type: [integer, 'null'], description: 'The offset of the next message to ack, or of the next job to hand out. Null, like the lags, where the group has no position.'}
+                        logStartOffset: {type: integer, description: 'The oldest stored offset, or highWatermark if there is none.'}
                         highWatermark: {type: integer, description: The offset that the next push gets.}
                         offsetLag: {type: [integer, 'null'], description: 'The messages from the cursor on, and the open jobs and retries before it.'}
                         timeLagSeconds: {type: [integer, 'null']}
@@ -2608,6 +2611,17 @@ paths:
                             messages: {type: integer}
                             acquiredAt: {type: string, format: date-time}
                             expiresAt: {type: string, format: date-time}
+                        state: {type: [string, 'null'], description: 'caught_up, or the state that why gives the message. Null where the group has no position.'}
+                        failing: {type: boolean, description: 'The message or its batch has failed, or a lease of it has expired. It stays true during the next delivery.'}
+                        deliveredSingly: {type: boolean, description: 'Pops get one message at a time, because of maxDeliveries or a nack that fitted several messages.'}
+                        attempts: {type: integer, description: 'The deliveries of the message so far, a running one included.'}
+                        lastError:
+                          type: [object, 'null']
+                          description: As in why.
+                          properties:
+                            error: {type: string}
+                            at: {type: string, format: date-time}
+                            offset: {type: integer}
                   hasMore: {type: boolean}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
@@ -2839,7 +2853,7 @@ paths:
           has cancelled it and no other awaits it. Counts such as a queue's `completed` include cancelled messages.
         - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact. An unknown `status` lists nothing.
           A time window that ended long ago is slow on many partitions.
-        - An `offset` above 10,000 gets 400. `from` and `to` reach older messages.
+        - An `offset` above 10,000 gets 400. `from` and `to` reach older messages, and so does `toOffset`.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -2852,6 +2866,7 @@ paths:
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/limit'
         - {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, maximum: 10000, default: 0}}
+        - {name: toOffset, in: query, description: 'Start the list at the message with this offset, or the nearest before it. It needs queue and partition. With it, from has no default.', schema: {type: integer, format: int64, minimum: 0}}
       responses:
         '200':
           description: OK

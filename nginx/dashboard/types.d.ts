@@ -53,6 +53,7 @@ declare namespace Api {
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
         lastConsumedAt: string | null; lease: { messages: number; acquiredAt: string; expiresAt: string } | null;
+        logStartOffset?: number; state?: string | null; failing?: boolean; deliveredSingly?: boolean; attempts?: number; lastError?: Cursor['lastError'];
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };

@@ -24,9 +24,9 @@ PG_STATEMENT(
     " l.total_groups, l.lease_expires_at, l.blob, l.facts"
     " from queen.messages_mode_v1($1, $3, $4) as m"
     " left join queen.messages_list_v1($1, $2, $3, $4, $5,"
-    " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9)"
+    " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9, $10)"
     " with ordinality as l on true order by l.ordinality",
-    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT8);
 
 enum {
     LIST_QUEUE_MODE,
@@ -53,6 +53,8 @@ enum { FILTERS = 7 };
 struct messages_call {
     struct admin_call admin;
     struct slice filters[FILTERS];
+    bool has_to_offset;
+    int64_t to_offset;
 };
 
 void message_write_mode(struct buf *body, bool queue_mode, int64_t bus_groups)
@@ -162,6 +164,10 @@ static void list_build(struct pg_job *job, struct pg_params *params)
         pg_param_text(params, list->filters[i]);
     pg_param_int4(params, (int32_t)call->number[0]);
     pg_param_int4(params, (int32_t)call->number[1]);
+    if (list->has_to_offset)
+        pg_param_int8(params, list->to_offset);
+    else
+        pg_param_null(params);
 }
 
 /* Opens the segment that a row brings: where each frame begins, as struct segment_iter. */
@@ -248,6 +254,31 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
+/* Needs the filters. False: refused and answered. */
+static bool list_read_to_offset(struct request *r, struct slice query, struct messages_call *call)
+{
+    struct err err;
+    struct slice text = {0};
+    if (!uri_param_text(query, "toOffset", request_arena(r), &text, &err) ||
+        (text.n > 0 && !uri_param_int(query, "toOffset", &call->to_offset, &err))) {
+        request_answer_error(r, 400, "%s", err.text);
+        return false;
+    }
+    call->has_to_offset = text.n > 0;
+    if (call->to_offset < 0) {
+        request_answer_error(r, 400, "toOffset must be at least 0, found %lld",
+                             (long long)call->to_offset);
+        return false;
+    }
+    if (call->has_to_offset && (call->filters[0].n == 0 || call->filters[1].n == 0)) {
+        request_answer_error(r, 400,
+                             "toOffset needs queue and partition, because each partition has its "
+                             "own offsets");
+        return false;
+    }
+    return true;
+}
+
 void messages_handle_list(const struct route_call *c)
 {
     struct request *r = c->r;
@@ -261,6 +292,8 @@ void messages_handle_list(const struct route_call *c)
         if (!listing_read_text(r, query, names[i], &call->filters[i]))
             return;
     if (call->filters[2].n == 0 && !listing_read_text(r, query, "ns", &call->filters[2]))
+        return;
+    if (!list_read_to_offset(r, query, call))
         return;
     if (!listing_read_page(r, query, MESSAGES_DEFAULT_LIMIT, &call->admin.number[0],
                            &call->admin.number[1]))

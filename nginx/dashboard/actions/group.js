@@ -42,9 +42,24 @@ function seekTarget({ position, time, offset }) {
     return { timestamp: new Date(time) };
 }
 
+/** Where the group stands, and where it can go. A host of 1.1.0 sends no logStartOffset.
+ * @param {Api.GroupPartition} row @param {boolean} named jobs share the name Default with another partition */
+function offsetFacts({ partition, jobs, cursor, logStartOffset, highWatermark }, named) {
+    const stored = logStartOffset === highWatermark ? 'None' : `${logStartOffset} to ${highWatermark - 1}`;
+    return facts({
+        'Partition': named && `${partition}${jobs ? ' (jobs)' : ''}`,
+        'Cursor': offsetText(cursor),
+        'Stored offsets': logStartOffset !== undefined && stored,
+        'End': offsetText(highWatermark),
+    }, 'inline');
+}
+
 /** @param {string} queue @param {string} group @param {string} [partition] all if absent */
-export function seek(queue, group, partition) {
-    const route = `${path`consumer-groups/${group}/queues/${queue}`}${partition ? path`/partitions/${partition}` : ''}/seek`;
+export async function seek(queue, group, partition) {
+    const groupRoute = path`consumer-groups/${group}/queues/${queue}`;
+    /** @type {Api.GroupPartition[]} The page that offers the seek may be seconds old. */
+    const rows = partition ? (await get(groupRoute, { partition })).partitions : [];
+    const route = `${groupRoute}${partition ? path`/partitions/${partition}` : ''}/seek`;
     const title = `Seek ${groupPhrase(group)} in ${queue}${partition ? ` / ${partition}` : ''}`;
     const position = choice('Move to', 'position', {
         time: 'A point in time',
@@ -62,7 +77,7 @@ export function seek(queue, group, partition) {
     };
     ask({
         title,
-        body: [position, moment, offset],
+        body: [rows.map((row) => offsetFacts(row, rows.length > 1)), position, moment, offset],
         confirm: 'Preview',
         async run(values) {
             const target = seekTarget(values);

@@ -1,7 +1,7 @@
 // One consumer group in one queue: its figures, its lag over time, and its position in each partition.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
 import { get, path } from '../core/api.js';
-import { count, duration, groupName, isReaderGroup, localTime, NONE, number, since } from '../core/format.js';
+import { count, duration, groupName, isReaderGroup, localTime, NONE, number, offsetText, since } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -9,6 +9,7 @@ import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
 import { badge, choice, countLink, facts, field, heading, link, notice, queueLink, readerLink, time } from '../ui/parts.js';
+import { textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
 const SORTS = { lag: 'Lag in messages', time: 'Lag in time', name: 'Name' };
@@ -47,8 +48,22 @@ function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFir
     ];
 }
 
-/** Offsets have no separators, so that one can be copied into a seek. @param {number | null} offset */
-const offsetText = (offset) => (offset === null ? NONE : String(offset));
+/** A host of 1.1.0 sends no state. @param {Api.GroupPartition} row */
+function stateCell({ state, failing, deliveredSingly, lastError }) {
+    if (!state) return NONE;
+    const states = [...(failing ? ['failing'] : []), state, ...(deliveredSingly ? ['delivered_singly'] : [])];
+    return [
+        states.flatMap((each) => [' ', badge(each)]).slice(1),
+        lastError && el('div', { className: 'last-error', title: `Last error, of offset ${lastError.offset} at ${localTime(lastError.at)}` },
+            textPreview(lastError.error, `Last error, of offset ${lastError.offset}`)),
+    ];
+}
+
+/** Opens the list of messages at the cursor, if a message is there. @param {string} queue @param {Api.GroupPartition} row */
+function cursorLink(queue, { partition, cursor, highWatermark }) {
+    const text = offsetText(cursor);
+    return cursor !== null && cursor < highWatermark ? link(text, 'messages', { queue, partition, toOffset: text }) : text;
+}
 
 /** @param {Api.GroupPartition} row */
 function leaseText({ lease, jobs }) {
@@ -72,10 +87,12 @@ function partitionListing({ queue, consumerGroup, partition: only, search = '', 
             ['Partition', ({ partition, jobs }) => (jobs
                 ? [link(partition, 'queue', { queue, consumerGroup, tab: 'jobs' }), ' ', badge('jobs')]
                 : link(partition, 'queue', { queue, consumerGroup, partition }))],
-            ['Cursor', (row) => offsetText(row.cursor), 'figure'],
+            ['Cursor', (row) => cursorLink(queue, row), 'figure'],
             ['End', (row) => offsetText(row.highWatermark), 'figure'],
             ['Lag', (row) => number(row.offsetLag), 'figure'],
             ['Oldest pending', (row) => duration(row.offsetLag ? row.timeLagSeconds : null), 'figure'],
+            ['State', stateCell],
+            ['Attempt', (row) => (row.attempts ? number(row.attempts) : NONE), 'figure'],
             ['Lease', leaseText],
             ['Last ack', (row) => time(row.lastConsumedAt), 'figure'],
             mayWrite() && ['', (row) => action('Seek', () => seek(queue, consumerGroup, row.partition)), 'actions'],

@@ -20,10 +20,13 @@ export function messagesPage(query) {
             filters: [
                 queueFilter(query),
                 exactFilter('Partition', 'partition', query),
+                field('Go to offset', 'toOffset', { type: 'search', inputMode: 'numeric', value: query.toOffset ?? '', placeholder: 'In one partition' }),
                 choice('Status', 'status', STATUSES, query.status),
                 field('Pushed before', 'to', { type: 'datetime-local', value: query.to ?? '' }),
             ],
             async load({ to, ...filters }, page) {
+                filters.toOffset = filters.toOffset.trim();
+                if (filters.toOffset && !(filters.queue && filters.partition)) throw new Error('To go to an offset, enter a queue and a partition.');
                 // Without `from`, the API lists the last hour only.
                 const { messages } = await get('messages', { ...filters, ...page, from: new Date(0).toISOString(), to: to && new Date(to).toISOString() });
                 return { rows: /** @type {Api.Message[]} */ (messages) };

@@ -3,6 +3,7 @@
 -- Parameters: p_queue, p_partition, p_namespace, p_task, p_status  '' = all
 --             p_from, p_to  of created_at, both inclusive; NULL = the last hour, no end
 --             p_limit, p_offset
+--             p_to_offset  the highest offset to list; with it, a NULL p_from is no bound
 -- Returns:    one row per message. blob: its segment, on the first row of each segment; NULL on the
 --             others, and on all of a segment when the segments before it hold 64 MB together. facts: of message_rows_v1, or ''
 -- Algorithm:  queues and their partitions by their last write, newest first, until none can hold anything newer
@@ -12,7 +13,7 @@
 -- Locks:      none
 create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
                                        p_status text, p_from timestamptz, p_to timestamptz,
-                                       p_limit int, p_offset int)
+                                       p_limit int, p_offset int, p_to_offset bigint default null)
 returns table (partition_id uuid, partition text, queue text, namespace text, task text, priority int,
                base_offset bigint, "offset" bigint, created_at timestamptz, status text, consumed_by int, total_groups int,
                lease_expires_at timestamptz, blob bytea, facts text)
@@ -26,7 +27,7 @@ declare
     v_need constant bigint := greatest(p_limit, 0)::bigint + greatest(p_offset, 0);
     v_now constant timestamptz := clock_timestamp();
     -- The oldest that can still be on the page: the window's begin, then the page's last message.
-    v_floor timestamptz := coalesce(p_from, v_now - interval '1 hour');
+    v_floor timestamptz := coalesce(p_from, case when p_to_offset is null then v_now - interval '1 hour' else 'epoch' end);
     v_queue record;
     v_part record;
     v_progress record;
@@ -63,6 +64,7 @@ begin
             v_low := greatest(queen.log_offset_at_v1(v_part.id, v_floor) + 1, v_part.log_start);
             v_high := case when p_to is null or v_part.last_created_at <= p_to then v_part.last_offset
                            else queen.log_offset_at_v1(v_part.id, p_to + interval '1 microsecond') end;
+            v_high := least(v_high, p_to_offset);
             select * into v_progress from queen.log_progress_v1(v_part.id);
             v_listed := null;
             if p_status = 'dead_letter' then

@@ -10,7 +10,7 @@
 -- Algorithm:  only active partitions can lag, once the group is seeded. The others come from the
 --             index of names, which is read up to the end of the page.
 -- Tables:     queues, log_groups, log_catalog, group_activity, those of group_is_shown_v1,
---             groups_idle_v1, cursor_lag_v1, parked_latest_v1 and group_partition_json_v1 (read)
+--             groups_idle_v1, cursor_lag_v1, parked_latest_v1 and group_partitions_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_progress_v1(
     p_group text, p_queue text, p_partition text, p_search text, p_sort text, p_limit int,
@@ -137,12 +137,7 @@ begin
                 from queen.queue_rest_v1(v_queue.id) as resting
                 where resting.consumer_group is null
             ),
-            'partitions', (
-                select coalesce(
-                    json_agg(queen.group_partition_json_v1(page.id, p_group) order by page.place),
-                    '[]')
-                from unnest(v_page[: p_limit]) with ordinality as page (id, place)
-            ),
+            'partitions', queen.group_partitions_json_v1(v_queue, p_group, v_page[: p_limit]),
             'hasMore', cardinality(v_page) > p_limit),
         queen.group_losses_json_v1(v_queue.id, p_group));
     v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_queue.id, p_group));

@@ -2,20 +2,26 @@
 -- one from moving.
 --
 -- Parameters: p_queue_id; p_now  the moment at which leases and delays are judged
+--             p_partition_ids  these partitions, active or not; NULL = the active ones
+--             p_group  NULL = all
 -- Returns:    a row per cursor. pending, oldest, and the columns from group_id on: as of
 --             cursor_lag_v1, with the cursor's rows.
 --             behind_retry: its lease is that of a retry; room: the reason of group_room_v1.
 --             The others leave those to why_rows_v1. head: its first pending offset;
 --             attempts: deliveries of the head; expiries: its expired leases, counted as the next
---             claim will; isolating: maxDeliveries delivers it alone; expiries_since_late_ack: see
---             log_late_ack_v1; lease_id, batch_end: of the last lease, unless an ack ended it;
+--             claim will; isolating: maxDeliveries delivers it alone; singly: that does, or a
+--             nack that fitted several messages; expiries_since_late_ack: see log_late_ack_v1;
+--             lease_id, batch_end: of the last lease, unless an ack ended it;
 --             ready_at: since when anything can be claimed. From reason on, the columns are those
 --             of claim_hold_v1, and of group_room_v1 where nothing else holds the cursor.
 -- Algorithm:  a conflating cursor has no record of expiries, so they are the deliveries that no
 --             failure explains.
 -- Tables:     queues, log_groups, those of log_active_v1, cursor_lag_v1 and group_room_v1 (read)
 -- Locks:      none
-create or replace function queen.why_cursors_v2(p_queue_id uuid, p_now timestamptz)
+create or replace function queen.why_cursors_v2(
+    p_queue_id uuid, p_now timestamptz, p_partition_ids uuid[] default null,
+    p_group text default null
+)
 returns table (
     partition_id uuid,
     partition text,
@@ -54,7 +60,8 @@ returns table (
     jobs_floor timestamptz,
     behind_retry boolean,
     room text,
-    slow_rows bigint
+    slow_rows bigint,
+    singly boolean
 )
 language sql stable
 as $$
@@ -65,9 +72,11 @@ as $$
         join queen.log_groups on log_groups.queue_id = queues.id
         cross join lateral queen.group_room_v1(
             queues, log_groups.consumer_group, p_now) as group_room
-        where queues.id = p_queue_id and group_room.reason is not null
+        where queues.id = p_queue_id
+          and (p_group is null or log_groups.consumer_group = p_group)
+          and group_room.reason is not null
     )
-    -- 2. Describe each cursor of an active partition.
+    -- 2. Describe each cursor.
     select backlog.partition_id, backlog.partition, backlog.consumer_group, backlog.head,
            backlog.lag as pending,
            backlog.oldest,
@@ -116,10 +125,20 @@ as $$
            consumer.jobs_floor,
            queen.lease_is_retry_v1(backlog.cursor) as behind_retry,
            rooms.reason as room,
-           backlog.slow as slow_rows
+           backlog.slow as slow_rows,
+           coalesce((next_claim.expiries).single_upto, (next_claim.expiries).unclear_upto)
+               is not null as singly
     from queen.queues
-    cross join lateral queen.log_active_v1(queues.id) as active
-    cross join lateral queen.cursor_lag_v1(active.id) as backlog
+    cross join lateral (
+        select active.id
+        from queen.log_active_v1(queues.id) as active
+        where p_partition_ids is null
+        union all
+        select named.id
+        from unnest(p_partition_ids) as named (id)
+        where p_partition_ids is not null
+    ) as chosen
+    cross join lateral queen.cursor_lag_v1(chosen.id, p_group) as backlog
     cross join lateral (select (backlog.cursor).*) as consumer
     cross join lateral queen.claim_hold_v1(
         backlog.cursor, p_now, queues, backlog.unread, backlog.head_at) as hold

@@ -235,11 +235,8 @@ begin
                    job.retries_used, job.lease_expired, job.expiries, false as isolating,
                    job.expiries_since_late_ack, false as conflated, false as behind_retry,
                    null as lease_id, job.batch_end, 1 as batch_size, job.last_error,
-                   coalesce(
-                       nullif(job.reason, 'retry_pause'),
-                       queen.claim_pause_v1(v_queue, chosen.consumer_group),
-                       job.reason,
-                       case when replay.paused_until is not null then 'retry_pause' end,
+                   queen.why_row_reason_v1(
+                       v_queue, chosen.consumer_group, job.reason, replay.paused_until,
                        chosen.room) as reason,
                    job.leased_until, coalesce(job.paused_until, replay.paused_until),
                    null as delayed_until, chosen.limited_until,
@@ -299,20 +296,10 @@ begin
                    and behind.batch_end = behind.head as head_only
         ) as lease
         cross join lateral (
-            select case
-                when queen.group_is_reader_v1(behind.consumer_group)
-                    then coalesce(nullif(behind.reason, 'leased'), 'awaiting_copy')
-                when v_maintenance.pop then 'maintenance'
-                when behind.reason in ('paused', 'group_paused') then behind.reason
-                when queen.why_duplicate_step_v1(
-                        behind.batch_end, behind.expiries, behind.last_error)
-                    then 'duplicate_step'
-                when behind.crashing then 'crash_loop'
-                when behind.reason is not null then behind.reason
-                when behind.lease_expired then 'lease_expired'
-                when behind.attempts > 0 then 'retrying'
-                else 'waiting'
-            end as state
+            select queen.why_state_v1(
+                behind.consumer_group, v_maintenance.pop, behind.reason,
+                queen.why_duplicate_step_v1(behind.batch_end, behind.expiries, behind.last_error),
+                behind.crashing, behind.lease_expired, behind.attempts) as state
             offset 0
         ) as verdict
     ),

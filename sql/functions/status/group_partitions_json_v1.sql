@@ -1,0 +1,63 @@
+-- group_partitions_json_v1: `partitions` in the answer of group_progress_v1.
+--
+-- Returns:    an element for each of p_partition_ids, in that order. It has nulls for the group's
+--             figures where the group has no position.
+-- Tables:     log_partitions, those of cursor_lag_v1, cursor_leases_v1, group_consumed_at_v1,
+--             job_cursor_is_v1 and why_partitions_v1 (read)
+-- Locks:      none
+create or replace function queen.group_partitions_json_v1(
+    p_queue queen.queues, p_group text, p_partition_ids uuid[]
+)
+returns json
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+begin
+    return (
+        with states as materialized (
+            select * from queen.why_partitions_v1(p_queue, p_group, p_partition_ids, c_now)
+        )
+        select coalesce(json_agg(rendered.element order by page.place), '[]')
+        from unnest(p_partition_ids) with ordinality as page (id, place)
+        cross join lateral queen.log_partition_v1(page.id) as stored
+        left join lateral queen.cursor_lag_v1(stored.id, p_group) as consumer on true
+        left join states on states.partition_id = page.id
+        cross join lateral (
+            select json_build_object(
+                'partition', queen.partition_label_v1(stored.name),
+                'partitionId', stored.id,
+                'jobs', queen.job_cursor_is_v1(stored.id, p_group),
+                'cursor', consumer.head,
+                'logStartOffset', stored.log_start,
+                'highWatermark', stored.last_offset + 1,
+                'offsetLag', consumer.lag,
+                'timeLagSeconds',
+                    case
+                        when consumer.lag is not null
+                            then queen.seconds_since_v1(
+                                queen.lag_since_v1(
+                                    p_queue, consumer.oldest, consumer.unread, consumer.ready_at))
+                    end,
+                'lastConsumedAt',
+                    queen.time_text_v1(
+                        queen.group_consumed_at_v1(consumer.group_id, consumer.cursor))::json,
+                'lease', (
+                    select json_build_object(
+                        'messages', sum(lease.messages),
+                        'acquiredAt', queen.time_text_v1(min(lease.acquired_at))::json,
+                        'expiresAt', queen.time_text_v1(min(lease.expires_at))::json)
+                    from queen.cursor_leases_v1(
+                        stored.id, consumer.group_id, consumer.cursor, consumer.head) as lease
+                    having count(*) > 0
+                ),
+                'state', case when consumer.lag = 0 then 'caught_up' else states.state end,
+                'failing', states.failing is true,
+                'deliveredSingly', states.singly is true,
+                'attempts', coalesce(states.attempts, 0),
+                'lastError', queen.nack_error_json_v1(states.last_error)) as element
+        ) as rendered
+    );
+end
+$$;
