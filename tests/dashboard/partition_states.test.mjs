@@ -68,7 +68,7 @@ describe("the partitions on a group's page", () => {
         await ui.row('j77').waitFor();
         assert.equal((await offsets())[0], '77');
         await ui.type('Go to offset', 'x');
-        await ui.sees('toOffset must be');
+        await ui.sees('is not a whole number');
         await ui.type('Partition', '');
         await ui.sees('To go to an offset, enter a queue and a partition.');
     });

@@ -128,6 +128,6 @@ export function groupPage(query) {
             isAdmin() && !isReaderGroup(consumerGroup) && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
             mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
         panel(load, render, { live: true }),
-        partitionListing(query, route),
+        el('div', 'group-partitions', partitionListing(query, route)),
     ];
 }

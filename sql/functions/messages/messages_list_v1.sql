@@ -27,7 +27,8 @@ declare
     v_need constant bigint := greatest(p_limit, 0)::bigint + greatest(p_offset, 0);
     v_now constant timestamptz := clock_timestamp();
     -- The oldest that can still be on the page: the window's begin, then the page's last message.
-    v_floor timestamptz := coalesce(p_from, case when p_to_offset is null then v_now - interval '1 hour' else 'epoch' end);
+    v_floor timestamptz := coalesce(
+        p_from, case when p_to_offset is null then v_now - interval '1 hour' else 'epoch' end);
     v_queue record;
     v_part record;
     v_progress record;
