@@ -261,7 +261,7 @@ tags:
 
       ## Counts and listings
 
-      - `pending` counts the messages after the slowest group's cursor, leased ones included; without a group, all stored messages. Delete an unused group to
+      - `pending` counts the messages from the slowest group's cursor on, leased ones included; without a group, all stored messages. Delete an unused group to
         stop it from holding the count up. Depth with `group=` is that group's own.
 
       `resources/queues`, `resources/partitions` and `consumer-groups` take these parameters besides `limit` and `offset`:
@@ -336,7 +336,7 @@ tags:
       - A group keeps its dead letter if it might not receive the copy: it conflates, was deleted, or has its cursor beyond the end of the partition.
       - A request to replay the removed dead letter, by its id or by partition and transaction id, succeeds once and pushes nothing.
         It answers `moved`, and `replayedAs` names the existing copy with the status `duplicate`.
-      - A replay also pushes nothing if an earlier copy is still ahead of the group's cursor. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
+      - A replay also pushes nothing if the group's cursor has not yet passed an earlier copy. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
 
       With `keepId`, only the group of the dead letter receives the copy, which keeps its `transactionId`. Use it for jobs, so that a look-up or a wait by that id sees the outcome.
       A job with a receipt of `queen.once`, in any group, is always replayed in this way, unless `queue` names another queue. A `partition` is then ignored with a warning.
@@ -556,7 +556,7 @@ tags:
       - A sink message without `queue` gets 400. A missing payload is `{}`.
       - A sink message with `"link":{"offset","transactionId"}` is a link from the cycle's partition, or from its `partitionId`. A payload or id of its own replaces the source's.
         With a payload, a missing source only gets a warning; without one, the cycle fails. The payload is encrypted if the source was and the host has a key.
-      - `release_lease: false` never moves the cursor past the leased batch. `count` defaults to the whole batch, and `ack_result.count` is the number completed.
+      - `release_lease: false` never moves the cursor past a message outside the leased batch. `count` defaults to the whole batch, and `ack_result.count` is the number completed.
       - Repeating a committed cycle fails with `invalid or expired lease`. With `release_lease: false` the lease is still live, so read the state before repeating a cycle
         after `outcome_unknown`.
       - State values are stored byte for byte. `key_prefix` has no wildcards. `windowEnd` is read as a double.
@@ -683,7 +683,7 @@ paths:
         **Conflation** needs a named group: `conflation=true` without one gets 400.
 
         - `autoAck=true` on a conflating group delivers the newest message and commits everything up to it.
-        - An ack of any message in the leased span completes the batch if it carries the lease id. Without the id, it moves the cursor to that message only.
+        - An ack of any message in the leased span completes the batch if it carries the lease id. Without the id, it moves the cursor only just past that message.
         - The answer for a conflated batch always has `conflated`, even when it is 0.
         - A pop by namespace or task serves each queue by its own policy. If the policies differ, the answer omits `conflation` and, if the pop sent that parameter, sets `conflationConflict`.
         - During an outage, an empty answer echoes the policy that the pop asked for.
@@ -2927,7 +2927,7 @@ paths:
       summary: Search for messages, one step at a time
       description: |
         At least one of transactionId, header and text is required, and a message must match all that are given.
-        Repeat the call with cursor set to next until that is null.
+        Repeat the call with the parameter cursor set to next until that is null.
 
         | Parameter | Matches |
         |---|---|
@@ -2976,7 +2976,7 @@ paths:
 
         The timers come first, and `counting` is true until they are searched. The search then covers all messages that have reached the log so far.
         So a timer that fires or is cancelled meanwhile is not missed, but it can be found again with the same `id`.
-        A host before 1.0.0 ignores the parameter, and refuses a cursor that is still among the timers.
+        A host before 1.0.0 ignores the parameter, and refuses a `next` that is still among the timers.
 
         ## Hits
 
@@ -3010,7 +3010,7 @@ paths:
         - $ref: '#/components/parameters/to'
         - {name: limit, in: query, description: 'Most messages in one step, up to 100.', schema: {type: integer, format: int64, default: 50}}
         - {name: includeWaiting, in: query, description: Also search the jobs and timers that wait outside the log., schema: {type: boolean, default: false}}
-        - {name: cursor, in: query, description: next of the previous step of the same search., schema: {type: string}}
+        - {name: cursor, in: query, description: 'next of the previous step of the same search. It has nothing to do with the cursor of a group.', schema: {type: string}}
       responses:
         '200':
           description: OK

@@ -159,7 +159,7 @@ static const struct command commands[] = {
      "SIGTERM lets running jobs finish; a second one ends them.",
      work_command},
     {TASK_MESSAGES, "jobs",
-     "[list] QUEUE [--state STATE] [--limit N] [--after CURSOR] | show|run|cancel QUEUE ID...",
+     "[list] QUEUE [--state STATE] [--limit N] [--after NEXT] | show|run|cancel QUEUE ID...",
      "List, show, run or cancel the jobs of a job queue.\n"
      "STATE is scheduled, held, ready, running, retrying, completed, dead or cancelled.\n"
      "list takes --partition NAME. show includes the history, result and progress.\n"
@@ -172,7 +172,7 @@ static const struct command commands[] = {
      "A queue with several consumer groups needs --group GROUP, except for show.",
      remote_command},
     {TASK_MESSAGES, "schedule",
-     "list [QUEUE] [--limit N] [--after CURSOR] | show|set|delete|pause|resume|run QUEUE KEY",
+     "list [QUEUE] [--limit N] [--after NEXT] | show|set|delete|pause|resume|run QUEUE KEY",
      "Manage recurring messages.\n"
      "set needs --payload JSON, and --cron EXPRESSION [--timezone NAME] or --every SECONDS.\n"
      "--overlap skip pushes no job while the last one is unfinished.\n"
