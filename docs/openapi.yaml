@@ -106,8 +106,8 @@ info:
 
     | Condition | Routes | Obeyed |
     |---|---|---|
-    | `expectedOffset` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
-    | `expectedOffset` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
+    | `expectedOffset`, `expectedPartitionId` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
+    | `expectedOffset`, `expectedPartitionId` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
     | `status` | Acks, transaction, ephemeral ack, stream cycle | `failed`, `retry` and `dlq`, by each ack without a status. A word for success restricts nothing. |
     | `where`, `filter` | Pops, the `next` of an ack, and `configure` of a reading queue | Never. A fetch only warns, and so does `configure` of other queues. |
     | `requiredLeases` | Transaction | Beside `operations` |
@@ -1013,6 +1013,7 @@ paths:
         | 400, 413 | The request is malformed or too large. |
         | 403 | It uses something that is not allowed or is switched off. |
         | 409 `offset_conflict` | Rolled back, because a push or link is not at its `expectedOffset`, or because only some of the partitions with one are repeats. |
+        | 409 `partition_replaced` | Rolled back, because the partition of a push or link does not have its `expectedPartitionId`. |
         | 503 `timeout` | PostgreSQL is unreachable, and nothing was done. |
         | 503 `outcome_unknown` | It may have committed. |
 
@@ -1092,6 +1093,7 @@ paths:
                           uniqueKey: {$ref: '#/components/schemas/UniqueKey'}
                           flow: {$ref: '#/components/schemas/Flow'}
                           expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
+                          expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
                           deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
@@ -1113,6 +1115,7 @@ paths:
                             then: {anyOf: [{required: [partitionId]}, {required: [queue]}]}
                           headers: {$ref: '#/components/schemas/Headers', description: Replace the source's headers of the same name.}
                           expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
+                          expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
                       - type: object
                         required: [type, transactionId, partitionId]
                         properties:
@@ -6396,23 +6399,24 @@ components:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     OffsetConflict:
-      description: An item would not be stored at its expectedOffset. Nothing was stored.
+      description: An item would not be stored at its expectedOffset, or in the partition with its expectedPartitionId. Nothing was stored.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content:
         application/json:
           schema:
             type: object
-            required: [error, code, queue, partition, expectedOffset, nextOffset]
+            required: [error, code, queue, partition, expectedOffset]
             properties:
               error: {type: string}
-              code: {type: string, enum: [offset_conflict]}
+              code: {type: string, enum: [offset_conflict, partition_replaced]}
               index: {type: integer, description: The item of a push.}
               failedIndex: {type: integer, description: The operation of a transaction.}
               queue: {type: string}
               partition: {type: string}
               expectedOffset: {type: integer}
-              nextOffset: {type: integer, description: The offset that the partition's next message gets.}
+              expectedPartitionId: {type: string, format: uuid, description: With partition_replaced.}
+              nextOffset: {type: integer, description: 'With offset_conflict: the offset that the partition''s next message gets.'}
             additionalProperties: true
     PreconditionFailed:
       description: If-Match or If-None-Match does not hold. Nothing was written.
@@ -6536,6 +6540,12 @@ components:
       description: >-
         The item is stored only at this offset, and the request's later items for its partition only directly behind it; see api.md#conditional-appends.
         In a queue that makes jobs or has the option spread, the item needs a partition other than Default.
+    ExpectedPartitionId:
+      type: [string, 'null']
+      format: uuid
+      description: >-
+        The partitionId of a fetch or pop. It needs an expectedOffset in the same item. If the partition has another id or does not exist, the request gets 409 partition_replaced.
+        A host of 1.1.0 ignores it with a warning, or answers 400 under strict handling.
     PushedOffset: {type: integer, description: 'The offset of the message, or of the original of a duplicate. It is absent while that message has not reached the log.'}
     PushItem:
       type: object
@@ -6548,6 +6558,7 @@ components:
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
+        expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
@@ -6572,6 +6583,7 @@ components:
         delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
+        expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
     SinkItem:
       type: object
       required: [queue]

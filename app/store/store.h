@@ -118,7 +118,8 @@ size_t store_row_duplicates(const PGresult *r, int row);
 /* With p_unlimited: nothing was stored, because the segment's queue has maxSize in effect. */
 bool store_row_is_limited(const PGresult *r, int row);
 
-/* With p_expected: nothing was stored, because the segment would have begun at STORE_BASE. */
+/* With p_expected: nothing was stored, because the segment would have begun at STORE_BASE, or
+ * in the partition STORE_PARTITION_ID. */
 bool store_row_is_conflict(const PGresult *r, int row);
 
 /* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that

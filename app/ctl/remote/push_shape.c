@@ -29,9 +29,8 @@ static bool shape_has(const struct shape *shape, const char *member)
     return answer_get(shape->value, member).type != JSON_ABSENT;
 }
 
-bool shape_key_is_condition(struct slice key)
+static bool key_spells(struct slice key, const char *wanted)
 {
-    const char *wanted = "\"expectedoffset\"";
     for (size_t i = 0; i < key.n; i++) {
         if (key.p[i] == '_' || key.p[i] == '-')
             continue;
@@ -39,6 +38,11 @@ bool shape_key_is_condition(struct slice key)
             return false;
     }
     return *wanted == '\0';
+}
+
+bool shape_key_is_condition(struct slice key)
+{
+    return key_spells(key, "\"expectedoffset\"") || key_spells(key, "\"expectedpartitionid\"");
 }
 
 bool shape_has_condition(struct json_value value)

@@ -25,7 +25,8 @@ struct shape {
 /* Fails if a member of a push item stands twice. */
 MUST_CHECK bool shape_read(struct json_value value, struct shape *out, struct err *err);
 
-/* Whether a key, with its quotes, is expectedOffset in any case and with any _ or -. */
+/* Whether a key, with its quotes, is expectedOffset or expectedPartitionId, in any case and with
+ * any _ or -. */
 bool shape_key_is_condition(struct slice key);
 
 /* Whether the value is an object with such a member that is not null. */

@@ -30,8 +30,12 @@ static bool group_derive(const struct push_group *group)
     for (size_t i = 0; i < group->count; i++) {
         struct push_item *item = group->items[i];
         bool pending = item->status == PUSH_PENDING;
-        if (item->stated.applies)
-            next = item->stated;
+        if (item->stated.applies) {
+            next.applies = true;
+            next.offset = item->stated.offset;
+        }
+        if (item->stated.partition_id != NULL)
+            next.partition_id = item->stated.partition_id;
         item->condition = next;
         any |= pending && next.applies;
         if (pending || (item->logged && item->offset == next.offset))
@@ -69,8 +73,12 @@ bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t
     bool stated = false, any = false;
     for (const struct push_item *item = items; item < items + count; item++) {
         stated |= item->stated.applies;
-        if (item->stated.applies && item->leader != NULL && !item->leader->stated.applies)
+        if (!item->stated.applies || item->leader == NULL)
+            continue;
+        if (!item->leader->stated.applies)
             item->leader->stated = item->stated;
+        else if (item->leader->stated.partition_id == NULL)
+            item->leader->stated.partition_id = item->stated.partition_id;
     }
     if (!stated)
         return false;
@@ -128,10 +136,43 @@ size_t push_conditions_mark(const struct push_group *groups, size_t count, uint6
     return written;
 }
 
+/* The id that the group's partition must have, or NULL. If its items disagree, it is one that no
+ * partition has. */
+static const struct uuid *group_partition_id(const struct push_group *group)
+{
+    static const struct uuid impossible;
+    const struct uuid *id = NULL;
+    for (size_t i = 0; i < group->count; i++) {
+        const struct uuid *own = group->items[i]->condition.partition_id;
+        if (id == NULL)
+            id = own;
+        else if (own != NULL && !uuid_equal(own, id))
+            return &impossible;
+    }
+    return id;
+}
+
 void push_conditions_bind(const struct push_group *groups, size_t count, struct pg_params *params)
 {
     int64_t base = 0;
     PG_ARRAY_IF(params, PG_INT8, count, group_base(&groups[i], &base), base);
+    const struct uuid *id = NULL;
+    PG_ARRAY_IF(params, PG_UUID, count, (id = group_partition_id(&groups[i])) != NULL, id);
+}
+
+const struct push_item *push_conflict_replaced(const struct push_conflict *conflict)
+{
+    for (size_t i = 0; i < conflict->group->count; i++) {
+        const struct uuid *id = conflict->group->items[i]->condition.partition_id;
+        if (id != NULL && !uuid_equal(id, &conflict->partition_id))
+            return conflict->group->items[i];
+    }
+    return NULL;
+}
+
+const char *push_conflict_code(const struct push_conflict *conflict)
+{
+    return push_conflict_replaced(conflict) != NULL ? "partition_replaced" : "offset_conflict";
 }
 
 /* Returns the group's count if no condition fails. */
@@ -150,12 +191,20 @@ const struct push_item *push_conflict_item(const struct push_conflict *conflict)
 {
     if (conflict->repeat != NULL)
         return conflict->repeat;
+    const struct push_item *replaced = push_conflict_replaced(conflict);
+    if (replaced != NULL)
+        return replaced;
     size_t place = conflict_place(conflict);
     return place < conflict->group->count ? conflict->group->items[place] : NULL;
 }
 
 void push_conflict_text(const struct push_conflict *conflict, struct err *text)
 {
+    if (push_conflict_replaced(conflict) != NULL) {
+        (void)err_set(text, "the partition does not have this expectedPartitionId, so it was "
+                            "deleted or replaced; nothing was stored");
+        return;
+    }
     if (conflict->repeat != NULL) {
         (void)err_set(text, "this item is a duplicate, but those with an expectedOffset for "
                             "another partition are new, so this is no repeat of a request; "

@@ -23,20 +23,26 @@ const struct push_item *push_group_barred_by(const struct push_group *group);
  * many it wrote. */
 size_t push_conditions_mark(const struct push_group *groups, size_t count, uint64_t *marks);
 
-/* The parameter p_expected, for the segments of these groups. */
+/* The parameters p_expected and p_expected_ids, for the segments of these groups. */
 void push_conditions_bind(const struct push_group *groups, size_t count, struct pg_params *params);
 
 /* A group that cannot be stored at the end of its partition. */
 struct push_conflict {
     const struct push_group *group;
-    struct uuid partition_id;
-    int64_t next; /* the partition's next offset */
+    struct uuid partition_id; /* never shown: the refusal may have undone its creation */
+    int64_t next;             /* the partition's next offset */
     /* Set by push_conflict_check.h if the group's own conditions hold: the duplicate that bars it.
      * `next` is then that of the duplicate's partition. */
     const struct push_item *repeat;
 };
 
-/* That duplicate, or else the first item whose condition fails there, or NULL. */
+/* The first item that expects another partition id, or NULL. */
+const struct push_item *push_conflict_replaced(const struct push_conflict *conflict);
+
+/* The `code` of the refusal. */
+const char *push_conflict_code(const struct push_conflict *conflict);
+
+/* The duplicate that bars the group, or that item, or the first whose offset fails, or NULL. */
 const struct push_item *push_conflict_item(const struct push_conflict *conflict);
 
 /* Says why that item is refused, without naming its place in the request. */

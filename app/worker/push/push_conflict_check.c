@@ -112,7 +112,8 @@ static void check_next(struct push_conflict_check *check)
     if (push_conflict_item(conflict) == NULL) {
         conflict->repeat = push_group_barred_by(conflict->group);
         pg_call_run(&check->pg, &next_statement, next_build, next_done);
-    } else if (expected_base(conflict->group) >= conflict->next) {
+    } else if (push_conflict_replaced(conflict) != NULL ||
+               expected_base(conflict->group) >= conflict->next) {
         check->done(check, CONFLICT_STANDS);
     } else {
         pg_call_run(&check->pg, &expected_statement, expected_build, expected_done);

@@ -85,13 +85,28 @@ static int item_delay(const struct worker *w, struct arena *arena, struct json_v
 /* The largest whole number that every JSON library reads exactly. */
 static const int64_t MAX_EXPECTED_OFFSET = (INT64_C(1) << 53) - 1;
 
-bool push_condition_read(struct json_value expected_offset, struct push_item *item, struct err *err)
+static bool condition_read_partition_id(struct arena *arena, struct json_value value,
+                                        struct push_condition *stated, struct err *err)
+{
+    if (!json_present(value))
+        return true;
+    struct uuid *id = arena_alloc(arena, sizeof *id);
+    if (value.type != JSON_STRING || !uuid_read(json_prose(value, arena), id))
+        return err_set(err, "expectedPartitionId must be a UUID, as a fetch or pop gives it");
+    stated->partition_id = id;
+    return true;
+}
+
+bool push_condition_read(struct arena *arena, struct json_value expected_offset,
+                         struct json_value expected_id, struct push_item *item, struct err *err)
 {
     if (!json_present(expected_offset))
-        return true;
+        return !json_present(expected_id) ||
+               err_set(err, "expectedPartitionId needs an expectedOffset in the same item");
     item->stated.applies = true;
     if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
-                          &item->stated.offset, err))
+                          &item->stated.offset, err) ||
+        !condition_read_partition_id(arena, expected_id, &item->stated, err))
         return false;
     return item->timer == NULL ||
            err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
@@ -117,7 +132,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct json_value delay_seconds, deliver_at, key, flow, expected_offset;
+    struct json_value delay_seconds, deliver_at, key, flow, expected_offset, expected_id;
     bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
         {"queue", &queue},
@@ -131,9 +146,10 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {sink ? "data" : "uniqueKey", sink ? &data : &key},
         {"flow", &flow},
         {"expectedOffset", &expected_offset},
+        {"expectedPartitionId", &expected_id},
         {"data", &data},
         {"type", NULL}};
-    size_t count = origin == PUSH_TRANSACTION ? 13 : sink ? 9 : 11;
+    size_t count = origin == PUSH_TRANSACTION ? 14 : sink ? 9 : 12;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -183,5 +199,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         status = flow_parse(r, flow, item, &delay.flow, err);
     if (status == 0)
         status = item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
-    return status != 0 || push_condition_read(expected_offset, item, err) ? status : 400;
+    if (status == 0 && !push_condition_read(arena, expected_offset, expected_id, item, err))
+        return 400;
+    return status;
 }

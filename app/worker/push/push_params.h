@@ -32,8 +32,9 @@ MUST_CHECK int push_link_parse(struct request *r, struct json_value source,
 void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
                    struct push_item *item);
 
-/* Reads the member expectedOffset of an item whose delay has been read. */
-MUST_CHECK bool push_condition_read(struct json_value expected_offset, struct push_item *item,
+/* Reads the members expectedOffset and expectedPartitionId of an item whose delay has been read. */
+MUST_CHECK bool push_condition_read(struct arena *arena, struct json_value expected_offset,
+                                    struct json_value expected_id, struct push_item *item,
                                     struct err *err);
 
 /* In the request's arena. */

@@ -129,8 +129,13 @@ void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
     json_write_string(out, item->partition);
     BUF_PUT_LITERAL(out, ",\"expectedOffset\":");
     buf_put_int(out, item->condition.offset);
-    BUF_PUT_LITERAL(out, ",\"nextOffset\":");
-    buf_put_int(out, conflict->next);
+    if (push_conflict_replaced(conflict) != NULL) {
+        BUF_PUT_LITERAL(out, ",\"expectedPartitionId\":");
+        json_write_uuid(out, item->condition.partition_id);
+    } else {
+        BUF_PUT_LITERAL(out, ",\"nextOffset\":");
+        buf_put_int(out, conflict->next);
+    }
 }
 
 static void push_answer_conflict(const struct push_call *push)
@@ -141,7 +146,7 @@ static void push_answer_conflict(const struct push_call *push)
     struct err text;
     push_conflict_text(conflict, &text);
     buf_printf(&body, "{\"error\":\"items[%td]: %s\",\"code\":\"%s\",\"index\":%td", index,
-               text.text, PUSH_CONFLICT_CODE, index);
+               text.text, push_conflict_code(conflict), index);
     push_conflict_write(conflict, &body);
     buf_putc(&body, '}');
     request_answer(push->r, 409, NULL, (struct slice){0}, &body);

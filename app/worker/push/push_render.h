@@ -20,9 +20,8 @@ static inline int push_fault_status(enum push_fault fault)
 
 void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
 
-#define PUSH_CONFLICT_CODE "offset_conflict"
-
-/* Appends the members queue, partition, expectedOffset and nextOffset to an answer. */
+/* Appends the members queue, partition and expectedOffset to an answer, and then nextOffset or
+ * expectedPartitionId. */
 void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
 
 /* True: push_items_keyless() has found an item, and r was answered. */

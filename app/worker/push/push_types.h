@@ -33,6 +33,7 @@ struct push_key {
 struct push_condition {
     bool applies;
     int64_t offset;
+    const struct uuid *partition_id; /* that its partition must have; NULL = any */
     /* If not NULL, no offset will do: this item of another conditional partition is a duplicate,
      * and nothing in this partition is known to be one. */
     const struct push_item *barred_by;
@@ -44,7 +45,7 @@ struct push_item {
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
-    struct push_condition stated;    /* its expectedOffset */
+    struct push_condition stated;    /* its expectedOffset and expectedPartitionId */
     struct push_condition condition; /* that one, or what an earlier item's implies */
     bool spread;                     /* its queue has chosen its partition */
     bool withheld;                   /* failed for now: kept out of the spool (push_spool.h) */

@@ -17,8 +17,8 @@
 PG_STATEMENT(whole_statement, "push_limited",
              "select " STORE_COLUMNS " from queen.log_push_limited_v1(" STORE_TELL_ARGS ","
              " p_limit_queues => $18, p_limit_counts => $19, p_limit_requests => $20,"
-             " p_limit_acked_by => $21, p_expected => $22)",
-             STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY);
+             " p_limit_acked_by => $21, p_expected => $22, p_expected_ids => $23)",
+             STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY);
 
 /* A push that waits for, or takes part in, such a statement. In the request's arena. */
 struct whole_member {

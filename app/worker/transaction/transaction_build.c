@@ -21,8 +21,8 @@ const struct pg_statement transaction_statement = {
            " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
            " p_limit_acked_by => $48, p_errors => $49::jsonb,"
            " p_key_digests => $50, p_key_ids => $51, p_members => $52,"
-           " p_timer_flows => $53::jsonb, p_expected => $54)",
-    .param_count = 54,
+           " p_timer_flows => $53::jsonb, p_expected => $54, p_expected_ids => $55)",
+    .param_count = 55,
     .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
               /* acks */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
@@ -33,7 +33,8 @@ const struct pg_statement transaction_statement = {
               /* positions, partitions of the leases */
               PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
               /* errors of the nacks, unique keys, members, flows, conditions */
-              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_TEXT, PG_INT8_ARRAY}};
+              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_TEXT, PG_INT8_ARRAY,
+              PG_UUID_ARRAY}};
 
 void transaction_build_hashes(const struct transaction *t, struct pg_params *params)
 {

@@ -91,19 +91,20 @@ static bool parse_link(struct txn_parse *p, struct json_value op, size_t index)
 {
     struct transaction *t = p->t;
     struct push_item *item = &t->pushes[t->push_count++];
-    struct json_value queue, partition, from, headers, expected_offset;
+    struct json_value queue, partition, from, headers, expected_offset, expected_id;
     const struct json_field fields[] = {{"queue", &queue},
                                         {"partition", &partition},
                                         {"from", &from},
                                         {"headers", &headers},
                                         {"expectedOffset", &expected_offset},
+                                        {"expectedPartitionId", &expected_id},
                                         {"type", NULL}};
     struct err err;
     item->partition = SLICE_LITERAL("Default");
     if (!json_field_pick(op, JSON_FIELDS(fields), &err) ||
         !json_field_string(queue, "queue", p->arena, &item->queue, &err) ||
         !json_field_string(partition, "partition", p->arena, &item->partition, &err) ||
-        !push_condition_read(expected_offset, item, &err))
+        !push_condition_read(p->arena, expected_offset, expected_id, item, &err))
         return refuse(p->refusal, 400, "operations[%zu]: %s", index, err.text);
     if (!json_present(queue) || !json_present(from))
         return refuse(p->refusal, 400, "operations[%zu]: a link needs queue and from", index);

@@ -242,8 +242,8 @@ struct push_conflict *transaction_read_conflict(const struct transaction *t, str
 
 void transaction_refuse_conflict(struct transaction *t, const struct push_conflict *conflict)
 {
-    struct txn_refusal refusal = {
-        .status = 409, .reason = PUSH_CONFLICT_CODE, .conflict = conflict};
+    struct txn_refusal refusal = {.status = 409, .conflict = conflict};
+    (void)snprintf(refusal.reason, sizeof refusal.reason, "%s", push_conflict_code(conflict));
     push_conflict_text(conflict, &refusal.text);
     (void)err_prefix(&refusal.text, "operation %zu",
                      entry_of_push(t, push_conflict_item(conflict)));

@@ -3,11 +3,13 @@
 --
 -- Parameters: p_limit_*   as of queue_demands_v1
 --             p_expected  by segment: the offset at which it must begin; NULL = any
+--             p_expected_ids  by segment: the id that its partition must have; NULL = any
 --             the others as of log_push_multi_v1
 -- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has
 --             duplicates, no segment was stored: the rest of a request must not be left to a later
 --             call, which may find the queue full. Nor was any stored if a row has the status 4:
---             its segment would have begun at base_offset, which is not the expected one.
+--             its segment would have begun at base_offset, which is not the expected one, or
+--             its partition has another id. The latter outranks duplicates.
 -- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
 --             log_transaction_call_v2.
 -- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
@@ -34,7 +36,8 @@ create or replace function queen.log_push_limited_v1(
     p_limit_counts int[],
     p_limit_requests int[],
     p_limit_acked_by int[],
-    p_expected bigint[] default null
+    p_expected bigint[] default null,
+    p_expected_ids uuid[] default null
 )
 returns setof queen.push_result
 language plpgsql
@@ -69,7 +72,9 @@ begin
                     p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
                     p_suspect_offsets, p_tell)
             loop
-                if v_row.status = c_queued and v_row.base_offset <> p_expected[v_row.ordinal] then
+                if v_row.partition_id <> p_expected_ids[v_row.ordinal]
+                    or (v_row.status = c_queued and v_row.base_offset <> p_expected[v_row.ordinal])
+                then
                     v_row.status := c_conflict;
                 end if;
                 v_stored := v_stored and v_row.status = c_queued;

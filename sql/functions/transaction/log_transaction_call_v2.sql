@@ -18,7 +18,7 @@
 --                 limit on its queues; NULL = maxSize is not checked
 --             p_members     of merged transactions: which of them has sent each timer, and then
 --                 each ack
---             p_expected    as of log_push_limited_v1
+--             p_expected, p_expected_ids  as of log_push_limited_v1
 -- Returns:    one row, with the outcome or else a refusal. outcome: {"kv":[result as a JSON
 --             text],"timers":[{status,deliverUs,txn (hex),postpones}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],"acks":[as of
@@ -33,7 +33,8 @@
 --             QT007 when maxSize leaves no room, or applies to a queue although p_limit_queues is
 --             empty; QT008 when job_keys_hold_v1 fails for p_key_*;
 --             QT009 with {"push":place from 0,"index":0,"id":its partition,"next":that one's next
---             offset} as DETAIL when a segment would not begin at its expected offset
+--             offset} as DETAIL when a segment would not begin at its expected offset, or its
+--             partition has another id. The latter outranks duplicates.
 -- Algorithm:  a lock on the request id makes a repeat wait for the try before it, which then is
 --             either recorded, and answered from the record, or did nothing. A refused repeat is
 --             recorded too: an earlier try that arrives later fails on the primary key. Not so
@@ -97,7 +98,8 @@ create or replace function queen.log_transaction_call_v2(
     p_key_ids uuid[] default null,
     p_members int[] default null,
     p_timer_flows jsonb default null,
-    p_expected bigint[] default null
+    p_expected bigint[] default null,
+    p_expected_ids uuid[] default null
 )
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
@@ -114,6 +116,7 @@ declare
     v_pushes jsonb;
     v_again jsonb;
     v_conflict jsonb;
+    v_replaced int; -- the first segment whose partition does not have its expected id
     v_found queen.push_result[]; -- segments with duplicates
     v_postponed jsonb; -- rows of push_repeats_settle_v1
     v_acks jsonb;
@@ -229,8 +232,10 @@ begin
                            'index', 0,
                            'id', pushed.partition_id,
                            'next', pushed.base_offset))
-                       filter (where pushed.base_offset <> p_expected[pushed.ordinal]) -> 0
-            into v_pushes, v_found, v_limited, v_conflict
+                       filter (where pushed.base_offset <> p_expected[pushed.ordinal]) -> 0,
+                   min(pushed.ordinal)
+                       filter (where pushed.partition_id <> p_expected_ids[pushed.ordinal])
+            into v_pushes, v_found, v_limited, v_conflict, v_replaced
             from queen.log_push_multi_v1(
                 p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
                 p_retry => false, p_verified_from => p_verified_from,
@@ -242,7 +247,16 @@ begin
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';
             end if;
-            -- 6a. Refuse duplicates, except for delayed items that postpone their original.
+            -- 6a. Refuse a partition with another id, whatever it holds.
+            if v_replaced is not null then
+                raise exception 'a partition does not have its expectedPartitionId'
+                    using errcode = 'QT009', detail = jsonb_build_object(
+                        'push', v_replaced - 1,
+                        'index', 0,
+                        'id', v_pushes -> (v_replaced - 1) -> 'id',
+                        'next', v_pushes -> (v_replaced - 1) -> 'base')::text;
+            end if;
+            -- 6b. Refuse duplicates, except for delayed items that postpone their original.
             if v_found is not null then
                 with kept as (
                     select repeated.*
@@ -266,7 +280,7 @@ begin
                           not in (select kept.segment, kept.item from kept);
                 perform queen.transaction_duplicates_refuse_v1(v_again);
             end if;
-            -- 6b. Refuse a condition that fails.
+            -- 6c. Refuse an offset that is not the expected one.
             if v_conflict is not null then
                 raise exception 'a push is not at its expectedOffset'
                     using errcode = 'QT009', detail = v_conflict::text;
@@ -377,7 +391,7 @@ begin
         or sqlstate 'QT006' -- purged hashes must be restored
         or sqlstate 'QT007' -- maxSize
         or sqlstate 'QT008' -- the job of a unique key has started
-        or sqlstate 'QT009' -- expectedOffset
+        or sqlstate 'QT009' -- expectedOffset or expectedPartitionId
     then
         get stacked diagnostics state = returned_sqlstate,
             error = message_text,
