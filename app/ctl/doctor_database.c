@@ -3,6 +3,7 @@
 
 #include "base/sizing.h"
 #include "ctl/ctl.h"
+#include "ctl/doctor_commit.h"
 #include "ctl/migrate_privileges.h"
 #include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
@@ -190,11 +191,6 @@ static const char unreadable_sql[] =
     " and relnamespace = to_regnamespace('queen') and not has_table_privilege(oid, 'select')"
     " limit 1";
 
-static void check_failed(struct findings *f, const struct err *err)
-{
-    finding(f, SEVERITY_WARNING, "cannot be checked: %s", err->text);
-}
-
 static void query_check(struct findings *f, PGconn *pg, const struct query_check *check,
                         const char *param)
 {
@@ -202,7 +198,7 @@ static void query_check(struct findings *f, PGconn *pg, const struct query_check
     f->check = check->name;
     PGresult *r = sql_rows(pg, check->sql, param != NULL, &param, &err);
     if (r == NULL) {
-        check_failed(f, &err);
+        finding_unchecked(f, &err);
         return;
     }
     if (PQntuples(r) == 0)
@@ -257,7 +253,7 @@ static void connections_check(struct findings *f, PGconn *pg, const struct setti
     int64_t capacity, own = sizing_most_connections(s, workers > 0 ? workers : sizing_workers(s));
     f->check = "connections";
     if (!capacity_count(pg, own, &capacity, &err)) {
-        check_failed(f, &err);
+        finding_unchecked(f, &err);
         return;
     }
     if (workers == 0)
@@ -369,5 +365,6 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     pooler_check(f, pg, s);
     query_check(f, pg, &standbys, NULL);
     query_check(f, pg, &transactions, older_than);
+    doctor_commit_time(f, pg, s);
     PQfinish(pg);
 }

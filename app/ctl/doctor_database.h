@@ -1,4 +1,4 @@
-/* The checks of queenctl doctor on the database. They only read. */
+/* The checks of queenctl doctor on the database. They change no data. */
 #ifndef CTL_DOCTOR_DATABASE_H
 #define CTL_DOCTOR_DATABASE_H
 

@@ -22,3 +22,8 @@ void finding(struct findings *f, enum severity severity, const char *fmt, ...)
             *p = ' ';
     (void)printf("%-8s %s: %s\n", labels[severity], f->check, text);
 }
+
+void finding_unchecked(struct findings *f, const struct err *err)
+{
+    finding(f, SEVERITY_WARNING, "cannot be checked: %s", err->text);
+}

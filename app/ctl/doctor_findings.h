@@ -20,4 +20,7 @@ struct findings {
 /* The text of a warning or an error states the problem and then what to change. */
 void finding(struct findings *f, enum severity severity, const char *fmt, ...) PRINTF_LIKE(3, 4);
 
+/* Warns that the running check has failed. */
+void finding_unchecked(struct findings *f, const struct err *err);
+
 #endif

@@ -2,6 +2,7 @@
 #include "pg/blocking.h"
 
 #include "base/clock.h"
+#include "pg/cancel.h"
 #include "pg/conninfo.h"
 #include "pg/limit.h"
 
@@ -17,6 +18,7 @@ enum {
     QUEUED_MAX = 16,    /* servers */
     FULL_MS = 15000,    /* longer than a running host keeps a connection that it does not use */
     FULL_PAUSE_MS = 200,
+    CANCEL_MS = 2000, /* for a cancelled statement to end */
 };
 
 /* By server: an attempt that was given up, but that a pooler still counts (see backlog.h). No other
@@ -169,5 +171,41 @@ PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool pa
     if (verbosity != PQERRORS_VERBOSE)
         message_shorten(why.text);
     (void)err_set(err, "%s", why.text);
+    return NULL;
+}
+
+/* Reads results until the connection is idle, and keeps the last one. False at the deadline. */
+static bool results_await(PGconn *pg, unsigned limit_ms, PGresult **last)
+{
+    uint64_t deadline_ms = clock_mono_ms() + limit_ms;
+    for (;;) {
+        while (PQisBusy(pg)) {
+            if (!socket_wait(pg, POLLIN, deadline_ms))
+                return false;
+            if (PQconsumeInput(pg) != 1)
+                break; /* the next result has the error */
+        }
+        PGresult *r = PQgetResult(pg);
+        if (r == NULL)
+            return true;
+        PQclear(*last);
+        *last = r;
+    }
+}
+
+PGresult *pg_exec_within(PGconn *pg, const char *sql, unsigned limit_ms, struct err *err)
+{
+    PGresult *last = NULL;
+    if (PQsendQuery(pg, sql) != 1) {
+        (void)err_set(err, "%s", PQerrorMessage(pg));
+        return NULL;
+    }
+    if (results_await(pg, limit_ms, &last))
+        return last;
+    /* A thread sends the cancellation, so the program must not end at once. */
+    cancel_send(pg);
+    (void)results_await(pg, CANCEL_MS, &last);
+    PQclear(last);
+    (void)err_set(err, "no answer within %u ms", limit_ms);
     return NULL;
 }

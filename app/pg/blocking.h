@@ -1,4 +1,4 @@
-/* Connecting for the programs without an event loop. */
+/* Connecting and waiting for the programs without an event loop. */
 #ifndef PG_BLOCKING_H
 #define PG_BLOCKING_H
 
@@ -11,5 +11,11 @@
  * lets it, and for 15 s if the server has no connection left. */
 MUST_CHECK PGconn *pg_connect_blocking(const char *conninfo, PGVerbosity verbosity, bool patient,
                                        struct err *err);
+
+/* As PQexec(), but returns NULL with err if there is no whole answer within limit_ms. It then
+ * cancels the statement, and the caller must close the connection. Unlike statement_timeout, this
+ * also bounds a commit. */
+MUST_CHECK PGresult *pg_exec_within(PGconn *pg, const char *sql, unsigned limit_ms,
+                                    struct err *err);
 
 #endif
