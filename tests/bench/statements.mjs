@@ -19,7 +19,7 @@ const stored = 'ids, sizes, packed, blobs, null, null, null, null, null';
 const byOffset = 'ids, groups, leases, ends, sizes, zeros';
 const push = `queen.log_allocate_v1(${stored})`;
 const pushLease = `queen.log_push_lease_v1(${stored}, groups, sizes, zeros, leases) where take > 0`;
-const [serve, one] = ['serve', 'one'].map((name) => `queen.log_pop_${name}_v1(claims, ids, groups, sizes, zeros, leases, manual, queues, 1000000)`);
+const [serve, batch, one] = ['serve', 'batch', 'one'].map((name) => `queen.log_pop_${name}_v1(claims, ids, groups, sizes, zeros, leases, manual, queues, 1000000)`);
 const [search, oneJob] = [false, true].map((short) => `queen.log_pop_multi_v1(queues, anywhere, groups, sizes, ones, zeros, leases, manual, modes, blanks,
   p_most_bytes => 1000000, p_one_job => ${short}) where take > 0`);
 const ack = `queen.log_ack_multi_v2(${byOffset})`;
@@ -44,7 +44,8 @@ const ackJobs = "unnest(claims) as c, queen.job_ack_v1(ids[c], 'g', 'w', offsets
 /** @type {Pair[]} */
 const PAIRS = [
   { before: [push], sides: [[serve], [search]], after: [ack], size: 10 },
-  { before: [push], sides: [[one], [serve]], after: [ack] },
+  { before: [push], sides: [[batch], [serve]], after: [ack], size: 10 },
+  { before: [push], sides: [[one], [batch]], after: [ack] },
   { sides: [[pushLease], [push, one]], after: [ack] },
   { before: [pushJobs], sides: [[oneJob], [search]], after: [complete], jobs: true },
   { before: [push, one], sides: [[ackCompleted], [ackByHash]] },

@@ -26,7 +26,7 @@ insert into calls (lane, sql) values
                                                    '{""}', p_most_bytes => 9999, p_one_job => true)$$),
     ('pop', $$take = 1 from queen.log_pop_multi_v1('{j}', '{null}', '{g}', '{5}', '{5}', '{0}', '{w}', '{f}', '{all}',
                                                    '{""}')$$),
-    ('pop', $$take = 1 from queen.log_pop_serve_v1('{1}', %2$L, '{g}', '{5}', '{0}', '{w}', '{f}', '{q}')$$),
+    ('pop', $$take = 1 from queen.log_pop_batch_v1('{1}', %2$L, '{g}', '{5}', '{0}', '{w}', '{f}', '{q}')$$),
     ('ack', $$outcome = 'postponed'
               from queen.job_ack_v1((%1$L::uuid[])[1], 'g', 'w', '{2}', %3$L, '{failed}', null, null)$$),
     ('ack', $$queen.log_ack_by_hash_v1((%2$L::uuid[])[1], 'g', 'w', %4$L, '{failed}') -> 'leaseReleased' = 'true'$$);

@@ -1,4 +1,4 @@
--- log_pop_one_v1, and the log_pop_batch_v1 of older hosts, against their authority, log_pop_serve_v1.
+-- log_pop_one_v1 and log_pop_batch_v1 against their authority, log_pop_serve_v1.
 begin;
 \ir helpers.psql
 select no_plan();
@@ -46,15 +46,15 @@ end $$;
 select cmp_ok(pg_temp.compare(pg_temp.sized(60, 120)), '>', pg_temp.sized(20, 40), 'random claims get the same rows and leave the same cursors');
 
 select pg_temp.push('plain', 'p', '{a,b}'), pg_temp.push('plain', 'p', '{c,d}'), pg_temp.pop('plain', 'w', 1), pg_temp.ack('plain', 'w', 'a:completed') \g /dev/null
+set local track_functions = 'all';
 select is((select string_agg(pg_temp.served(blob, start_idx, take), ' ' order by base_offset)
            from queen.log_pop_batch_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{2}', '{0}', '{w}', '{f}', '{plain}')),
           'b c', 'a batch spans segments');
 select pg_temp.ack('plain', 'w', 'c:completed') \g /dev/null
-set local track_functions = 'all';
 select is((select pg_temp.served(blob, start_idx, take)
            from queen.log_pop_one_v1('{1}', array[pg_temp.pid('plain')], '{g}', '{1}', '{0}', '{w}', '{f}', '{plain}')), 'd', 'a single message');
-select is((select string_agg(funcname, ' ' order by funcname) from pg_stat_xact_user_functions where funcname ~ '^log_p(op|lain)_' and calls > 0),
-          'log_pop_one_v1', 'a first delivery does not need the authority');
+select is((select string_agg(funcname, ' ' order by funcname) from pg_stat_xact_user_functions where funcname ~ '^log_p(op|lain)_'),
+          'log_pop_batch_v1 log_pop_one_v1', 'a first delivery does not need the authority');
 
 select * from finish();
 rollback;

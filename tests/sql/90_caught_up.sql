@@ -16,7 +16,7 @@ create function pg_temp.search(p_queue text, p_group text, p_short boolean defau
                                 p_most_bytes => 1000000, p_one_job => p_short) $$;
 create function pg_temp.named(p_group text) returns text language sql as $$
     select string_agg(pg_temp.served(blob, start_idx, take), ',' order by base_offset)
-    from queen.log_pop_serve_v1('{1}', array[pg_temp.pid('q')], array[p_group], '{1000}', '{600}', '{w}', '{f}', '{q}', p_chosen => '{batch}') $$;
+    from queen.log_pop_batch_v1('{1}', array[pg_temp.pid('q')], array[p_group], '{1000}', '{600}', '{w}', '{f}', '{q}', p_chosen => '{batch}') $$;
 
 -- Returns how many pushes have leased.
 create function pg_temp.compare_batches(p_rounds int) returns int language plpgsql as $$

@@ -61,6 +61,8 @@ begin
         end loop;
         if not p_jobs then
             perform queen.log_pop_one_v1('{1}', q.ids, '{g}', '{1}', '{0}', '{w}', '{f}', q.queues);
+            perform queen.log_pop_batch_v1(
+                '{1}', q.ids, '{g}', '{2}', '{0}', '{w}', '{f}', q.queues);
         end if;
     elsif p_jobs then
         perform queen.job_ack_v1(q.ids[1], 'g', 'w', '{0}', c_hash, '{failed}', null, null);

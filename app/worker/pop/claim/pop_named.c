@@ -29,7 +29,9 @@ enum {
 #define SERVE_TYPES                                                                                \
     PG_INT4_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY,      \
         PG_BOOL_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY, PG_TEXT_ARRAY
-PG_STATEMENT(serve_statement, "ready", SERVE_SQL("log_pop_serve_v1", ", p_chosen => $12"),
+PG_STATEMENT(serve_statement, "ready_serve", SERVE_SQL("log_pop_serve_v1", ", p_chosen => $12"),
+             SERVE_TYPES, PG_TEXT_ARRAY);
+PG_STATEMENT(batch_statement, "ready", SERVE_SQL("log_pop_batch_v1", ", p_chosen => $12"),
              SERVE_TYPES, PG_TEXT_ARRAY);
 PG_STATEMENT(one_statement, "ready_one", SERVE_SQL("log_pop_one_v1", ""), SERVE_TYPES);
 
@@ -154,14 +156,15 @@ static void named_done(struct pg_job *job, const struct pg_outcome *outcome)
 
 /* The statement */
 
-/* The short statement serves only calls that each lease one message of one partition. */
+/* The cheapest one that can serve all the calls. */
 static const struct pg_statement *named_statement(const struct named_claim *claim)
 {
-    bool singles = named_partition_count(claim) == claim->count;
-    for (size_t i = 0; i < claim->count; i++)
-        singles &= !pop_call_auto_commits(claim->calls[i]) &&
-                   pop_call_ordered_budget(claim->calls[i]) == 1;
-    return singles ? &one_statement : &serve_statement;
+    bool simple = named_partition_count(claim) == claim->count, singles = true;
+    for (size_t i = 0; i < claim->count; i++) {
+        simple &= !pop_call_auto_commits(claim->calls[i]);
+        singles &= pop_call_ordered_budget(claim->calls[i]) == 1;
+    }
+    return !simple ? &serve_statement : singles ? &one_statement : &batch_statement;
 }
 
 static void named_build(struct pg_job *job, struct pg_params *params)
@@ -190,7 +193,7 @@ static void named_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, claim->count, calls[i]->attempt.target.queue);
     pg_param_int4(params, pop_size_most(claim->engine->w, claim->count));
     pop_bind_labels(params, calls, claim->count);
-    if (job->statement == &serve_statement)
+    if (job->statement != &one_statement)
         pop_bind_chosen(params, calls, claim->count);
 }
 
