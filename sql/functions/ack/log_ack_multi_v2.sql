@@ -8,6 +8,7 @@
 --             other ack has changed nothing, and the caller passes it to log_ack_by_hash_v1, which
 --             also answers repeats.
 -- Algorithm:  an ack advances when its lease is live and it continues where the cursor stands.
+--             A loop collects the renewals, because every call would pay to start the aggregates.
 -- Tables:     log_consumers (update)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group).
 --             (The plan is a nested loop over the sorted inputs.) Then those of log_renew_acked_v1.
@@ -27,9 +28,13 @@ as $$
 #variable_conflict use_column
 declare
     v_now constant timestamptz := clock_timestamp();
+    v_renewal_is_due boolean;
+    -- The acks whose leases are due for renewal
+    v_due_pids uuid[];
+    v_due_groups text[];
+    v_due_workers text[];
 begin
-    return query
-    with advanced as (
+    for ordinal, released, v_renewal_is_due in
         update queen.log_consumers c
         set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
              attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
@@ -56,15 +61,17 @@ begin
           and queen.lease_is_held_v1(c, p_workers[i.ord], clock_timestamp())
           and i.upto <= c.batch_end
           and greatest(c.committed + 1 - c.attempt_offset, 0) = p_before[i.ord]
-        returning i.ord, c.batch_end is null as released, (c.sizing).renew_at < v_now as due
-    )
-    select a.ord, a.released
-    from advanced a
-    where (
-              select queen.log_renew_acked_v1(
-                  array_agg(p_pids[d.ord]), array_agg(p_groups[d.ord]), array_agg(p_workers[d.ord]))
-              from advanced d
-              where d.due
-          ) is not false;
+        returning i.ord, c.batch_end is null, (c.sizing).renew_at < v_now
+    loop
+        return next;
+        if v_renewal_is_due then
+            v_due_pids := v_due_pids || p_pids[ordinal];
+            v_due_groups := v_due_groups || p_groups[ordinal];
+            v_due_workers := v_due_workers || p_workers[ordinal];
+        end if;
+    end loop;
+    if v_due_pids is not null then
+        perform queen.log_renew_acked_v1(v_due_pids, v_due_groups, v_due_workers);
+    end if;
 end
 $$;

@@ -42,6 +42,7 @@ declare
     v_now timestamptz := clock_timestamp();
     v_epoch bigint := queen.log_epoch_v1();
     v_bare constant boolean := -1 = any (p_known_upto);
+    v_late boolean := false;
     v_gap record;
     v_told bytea[];
 begin
@@ -50,7 +51,10 @@ begin
         v_now := clock_timestamp();
         v_epoch := queen.log_epoch_v1();
     end if;
-    if p_tell > 0 or v_bare and queen.request_is_late_v1(p_request_id) then
+    if v_bare then -- on its own, because each transaction sets up the whole of a condition
+        v_late := queen.request_is_late_v1(p_request_id);
+    end if;
+    if p_tell > 0 or v_late then
         perform from unnest(p_partition_ids) as u (id),
             lateral (select from queen.log_partitions x where x.id = u.id order by x.generation desc limit 1 for no key update) as p;
         v_now := clock_timestamp();

@@ -3,7 +3,7 @@
 export const KINDS = {
     pushes: /log_(allocate|push_lease)_v/,
     slowPushes: /log_push_multi_v/,
-    claims: /log_pop_(one|serve)_v/, // of partitions that the ready board names
+    claims: /log_pop_(one|batch|serve)_v/, // of partitions that the ready board names
     searches: /log_pop_(multi|list|discover)_v/, // a claim of jobs is one of these
     labels: /pop_labelled_queues_v/,
     looks: /log_pop_ready_v/,
