@@ -363,8 +363,11 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     durability_check(f, pg);
     connections_check(f, pg, s, workers);
     pooler_check(f, pg, s);
+    unsigned errors = f->count[SEVERITY_ERROR];
     query_check(f, pg, &standbys, NULL);
+    bool commits_are_stuck = f->count[SEVERITY_ERROR] > errors;
     query_check(f, pg, &transactions, older_than);
-    doctor_commit_time(f, pg, s);
+    if (!commits_are_stuck)
+        doctor_commit_time(f, pg, s);
     PQfinish(pg);
 }

@@ -78,9 +78,16 @@ describe('the commit time in queenctl doctor', () => {
         t.after(() => Promise.all([bouncer.remove(), standby.remove()]));
         await server.psql('checkpoint'); // commits wait once the checkpointer has reloaded
         await standby.signal('SIGSTOP');
-        for (const line of await Promise.all([server, bouncer].map((through) => finding(databaseUrl([through]))))) {
-            assert.match(line, /^warning: commit time: a commit did not finish: no answer within 5000 ms\. Check .* standbys/);
+        for (const through of [server, bouncer]) {
+            assert.match(await finding(databaseUrl([through])), /^warning: commit time: a commit did not finish: no answer within 5000 ms\. Check .* standbys/);
+            await until(async () => (await server.psql("select count(*) from pg_stat_activity where wait_event = 'SyncRep'")) === '0', 'the commit ends');
         }
-        await until(async () => (await server.psql("select count(*) from pg_stat_activity where wait_event = 'SyncRep'")) === '0', 'the commits end');
+    });
+
+    it('tries no commit when the standby is gone', async () => {
+        await until(async () => (await server.psql('select count(*) from pg_stat_replication')) === '0', 'the standby has left');
+        const output = await doctor(databaseUrl([server]));
+        assert.match(output, /error: +standby waits: no synchronous standby/);
+        assert.doesNotMatch(output, /commit time/);
     });
 });
